@@ -57,22 +57,37 @@ pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
 find_library(UNISTRING unistring REQUIRED)
 
-# One library for each folder, which sees the headers of what it links and of nothing else: its headers are
-# reached as "<folder>/<name>.h" through a directory that holds that one folder.
-function(brusio_folder target folder)
-  set(source_dir ${CMAKE_SOURCE_DIR}/${folder})
+# Creates an include directory that contains only `folder`, and returns its path in `view`. A target can therefore
+# include "<folder>/<name>.h" only from its own folder and from the folders that it links.
+function(brusio_view target folder)
   string(REGEX REPLACE "^src/" "" include_name ${folder})
   set(view ${CMAKE_BINARY_DIR}/view/${target})
   get_filename_component(parent ${view}/${include_name} DIRECTORY)
   file(MAKE_DIRECTORY ${parent})
-  file(CREATE_LINK ${source_dir} ${view}/${include_name} SYMBOLIC)
-  file(GLOB sources CONFIGURE_DEPENDS ${source_dir}/*.c)
+  file(CREATE_LINK ${CMAKE_SOURCE_DIR}/${folder} ${view}/${include_name} SYMBOLIC)
+  set(view ${view} PARENT_SCOPE)
+endfunction()
+
+# brusio_program(target folder libraries...): builds the sources of one folder as an executable.
+function(brusio_program target folder)
+  brusio_view(${target} ${folder})
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/*.c)
+  add_executable(${target} ${sources})
+  target_include_directories(${target} PRIVATE ${view})
+  target_link_libraries(${target} PRIVATE ${ARGN})
+  target_compile_definitions(${target} PRIVATE BRUSIO_VERSION="${PROJECT_VERSION}")
+endfunction()
+
+# brusio_folder(target folder libraries...): builds the sources of one folder as a library.
+function(brusio_folder target folder)
+  brusio_view(${target} ${folder})
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${folder}/*.c)
   if(sources)
     add_library(${target} STATIC ${sources})
     target_include_directories(${target} PUBLIC ${view})
     target_link_libraries(${target} PUBLIC ${ARGN})
     # What tests and simulators compute with for minutes is worth more of the compiler's time.
-    if(BRUSIO_SANITIZE AND folder MATCHES "^(sim|src/(base|model|wire|core/.*))$")
+    if(BRUSIO_SANITIZE AND folder MATCHES "^(sim/.*|src/(base|model|wire|core/.*))$")
       target_compile_options(${target} PRIVATE -O2)
     endif()
   else()
@@ -102,13 +117,31 @@ target_link_libraries(app_annotations PRIVATE PkgConfig::IDN)
 brusio_folder(app_annotations_files src/app/annotations/files app_annotations)
 brusio_folder(app_annotations_amule src/app/annotations/amule app_annotations)
 target_link_libraries(app_annotations_amule PRIVATE ${UNISTRING})
-brusio_folder(adapter src/adapter port)
-target_link_libraries(adapter PRIVATE PkgConfig::UV PkgConfig::LMDB PkgConfig::GNUTLS)
+
+brusio_folder(adapter_os src/adapter/os port)
+target_link_libraries(adapter_os PRIVATE PkgConfig::UV)
+brusio_folder(adapter_tls src/adapter/tls adapter_os)
+target_link_libraries(adapter_tls PRIVATE PkgConfig::GNUTLS)
+brusio_folder(adapter_net src/adapter/net adapter_os)
+target_link_libraries(adapter_net PRIVATE PkgConfig::UV PkgConfig::GNUTLS)
+
+brusio_folder(store_common src/store/common adapter_os)
+brusio_folder(store_wal src/store/wal store_common)
+brusio_folder(store_memtable src/store/memtable store_common)
+brusio_folder(store_lmdb src/store/lmdb store_wal store_memtable)
+target_link_libraries(store_lmdb PRIVATE PkgConfig::UV PkgConfig::LMDB)
+brusio_folder(store_engine src/store/engine store_lmdb)
+
 brusio_folder(front_entry src/front/entry model)
-brusio_folder(front_http src/front/http host json front_entry)
-set_source_files_properties(src/front/http/openapi.c PROPERTIES
+brusio_folder(front_status src/front/status host json)
+brusio_folder(front_http_server src/front/http/server front_status front_entry)
+target_link_libraries(front_http_server PRIVATE PkgConfig::MICROHTTPD)
+brusio_folder(front_http_keys src/front/http/keys front_http_server)
+brusio_folder(front_http_admin src/front/http/admin front_http_server)
+set_source_files_properties(src/front/http/admin/openapi.c PROPERTIES
   OBJECT_DEPENDS ${CMAKE_SOURCE_DIR}/docs/openapi.json
   COMPILE_DEFINITIONS OPENAPI_FILE="${CMAKE_SOURCE_DIR}/docs/openapi.json")
+brusio_folder(front_http src/front/http front_http_keys front_http_admin)
 target_link_libraries(front_http PRIVATE PkgConfig::MICROHTTPD)
 brusio_folder(front_resp src/front/resp host front_entry)
 # The page, which needs no other step: what a browser gets are these files.
@@ -117,30 +150,30 @@ add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_files.c
   COMMAND ${CMAKE_COMMAND} -DPAGE=${CMAKE_SOURCE_DIR}/src/front/page -DOUT=${CMAKE_BINARY_DIR}/page_files.c
           -P ${CMAKE_SOURCE_DIR}/src/front/page/embed.cmake
   DEPENDS ${page_files} VERBATIM)
-target_sources(front_http PRIVATE ${CMAKE_BINARY_DIR}/page_files.c)
+target_sources(front_http_admin PRIVATE ${CMAKE_BINARY_DIR}/page_files.c)
 brusio_folder(app_annotations_http src/app/annotations/http front_http app_annotations)
-brusio_folder(sim sim host)
-target_link_libraries(sim PRIVATE PkgConfig::JANSSON m)
 
-add_executable(brusiod src/prog/brusiod.c src/prog/daemon_options.c src/prog/rebuild.c src/prog/offline_voter.c
-               src/prog/author_key.c src/prog/annotation_rules.c src/prog/certificate_watch.c src/prog/clock_watch.c src/prog/daemon_addresses.c
-               src/prog/daemon_advice.c src/prog/daemon_metrics.c src/prog/reload.c src/prog/service.c
-               src/prog/settings.c src/prog/unmounted.c)
-target_link_libraries(brusiod PRIVATE app_annotations_http front_resp adapter PkgConfig::UV)
-target_compile_definitions(brusiod PRIVATE BRUSIO_VERSION="${PROJECT_VERSION}")
-add_executable(brusio-sim src/prog/brusio-sim.c src/prog/sim_check.c src/prog/sim_command.c src/prog/sim_epidemic.c
-               src/prog/sim_epidemic_run.c src/prog/sim_sync.c)
-target_link_libraries(brusio-sim PRIVATE sim)
+brusio_folder(cli_util src/cli/util core_reconcile json)
+brusio_folder(cli_client src/cli/client cli_util PkgConfig::CURL)
+brusio_folder(cli_session src/cli/session cli_client)
+brusio_folder(cli_backup src/cli/backup cli_session)
+brusio_folder(cli_commands src/cli/commands cli_backup PkgConfig::EDIT)
+brusio_folder(cli_cluster src/cli/cluster cli_commands)
+brusio_folder(app_annotations_cli src/app/annotations/cli cli_commands app_annotations_files app_annotations_amule)
 
-# The client's core, whose headers are reached as "cli/<name>.h".
-file(GLOB cli_sources CONFIGURE_DEPENDS src/prog/cli/*.c)
-add_library(prog_cli STATIC ${cli_sources})
-target_include_directories(prog_cli PUBLIC src/prog)
-target_link_libraries(prog_cli PUBLIC core_reconcile json PkgConfig::CURL PkgConfig::EDIT)
-brusio_folder(app_annotations_cli src/app/annotations/cli prog_cli app_annotations_files app_annotations_amule)
-add_executable(brusio src/prog/brusio.c src/prog/recover_voters.c src/prog/offline_voter.c)
-target_link_libraries(brusio PRIVATE app_annotations_cli core_map adapter)
-target_compile_definitions(brusio PRIVATE BRUSIO_VERSION="${PROJECT_VERSION}")
+brusio_folder(sim_ports sim/ports host m)
+brusio_folder(sim_check sim/check sim_ports)
+target_link_libraries(sim_check PRIVATE PkgConfig::JANSSON)
+brusio_folder(sim_cluster sim/cluster sim_check)
+brusio_folder(sim_faults sim/faults sim_cluster)
+brusio_folder(sim_runs sim/runs sim_faults)
+brusio_folder(sim_gossip sim/gossip sim_runs)
+
+brusio_folder(prog_offline src/prog/offline core_map store_engine)
+brusio_program(brusiod src/prog/brusiod
+  app_annotations_http front_resp adapter_net adapter_tls prog_offline PkgConfig::UV)
+brusio_program(brusio src/prog/brusio app_annotations_cli cli_cluster prog_offline)
+brusio_program(brusio-sim sim/main sim_gossip)
 
 if(BRUSIO_INSTALL)
   add_subdirectory(packaging)

@@ -5,7 +5,7 @@
 //
 // The cost of a put holds what is done behind it, until LMDB has everything. DIRECTORY is made, and
 // the stores left in it for a look with the tools of LMDB.
-#include "adapter/store_logged.h"
+#include "store/engine/store_logged.h"
 #include "base/check.h"
 #include "base/random.h"
 

@@ -1,8 +1,8 @@
 // Any datagram is a beacon or none: what passes was made with the key, is encoded to the same
 // bytes, and names somebody at an address. What was made right passes exactly when nothing was
 // changed.
-#include "adapter/beacon_datagram.h"
-#include "adapter/net_address.h"
+#include "adapter/net/beacon_datagram.h"
+#include "adapter/net/net_address.h"
 #include "base/check.h"
 #include "input.h"
 

@@ -1,7 +1,7 @@
 // Any JSON is a valid description of a local cluster, which is written as JSON that is read as the
 // same, or an error with a sentence.
 #include "base/check.h"
-#include "cli/cluster_file.h"
+#include "cli/client/cluster_file.h"
 
 static void check_file(const struct cluster_file *file)
 {

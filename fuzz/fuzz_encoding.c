@@ -5,7 +5,7 @@
 #include "base/percent.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "cli/encoding.h"
+#include "cli/util/encoding.h"
 
 static void check_percent(struct slice bytes)
 {

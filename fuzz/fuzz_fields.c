@@ -2,7 +2,7 @@
 // JSON library finds in the same bytes, if these are UTF-8 without a mark (fuzz_encoding has the
 // others).
 #include "base/check.h"
-#include "front/http/fields.h"
+#include "front/http/server/fields.h"
 #include "json/members.h"
 
 #include <jansson.h>

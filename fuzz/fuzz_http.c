@@ -16,7 +16,7 @@
 #include "app/annotations/http/annotation_routes.h"
 #include "base/check.h"
 #include "fake_host.h"
-#include "front/http/history.h"
+#include "front/status/history.h"
 #include "front/http/server.h"
 #include "http_library.h"
 

@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "base/utf8.h"
-#include "front/http/bearer.h"
-#include "front/http/entity_tag.h"
-#include "front/http/json_text.h"
+#include "front/http/server/bearer.h"
+#include "front/http/server/entity_tag.h"
+#include "front/http/server/json_text.h"
 #include "input.h"
 
 #include <jansson.h>

@@ -1,8 +1,8 @@
 // A write-ahead log of records and of anything else between them: exactly the records that were
 // written are found, in order, and replay of two such logs visits each number once. A batch's
 // operations of any bytes load as what is written again as the same bytes, or not at all.
-#include "adapter/log_replay.h"
-#include "adapter/store_batch.h"
+#include "store/wal/log_replay.h"
+#include "store/common/store_batch.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "input.h"

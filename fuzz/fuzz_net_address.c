@@ -1,6 +1,6 @@
 // Any text is an address or none. What was parsed fits its bounds; a literal is written as a text
 // that is parsed to the same. Numbers in text are those that a naive reader finds.
-#include "adapter/net_address.h"
+#include "adapter/net/net_address.h"
 #include "base/check.h"
 #include "base/number.h"
 #include "base/slice.h"

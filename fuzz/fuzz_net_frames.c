@@ -1,6 +1,6 @@
 // A stream of bytes, in pieces of any sizes, gives the messages that a naive reading of the whole
 // finds, and a bad length is found where it stands. The first byte tells how pieces are cut.
-#include "adapter/net_frames.h"
+#include "adapter/net/net_frames.h"
 #include "base/check.h"
 #include "input.h"
 

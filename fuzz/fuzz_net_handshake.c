@@ -1,7 +1,7 @@
 // A handshake with whoever sends any bytes ends in an error; with one who does it right, but for
 // the changes that the input makes to what passes, both sides finish exactly when nothing was
 // changed.
-#include "adapter/net_handshake.h"
+#include "adapter/net/net_handshake.h"
 #include "base/check.h"
 #include "input.h"
 

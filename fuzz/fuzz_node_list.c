@@ -1,7 +1,7 @@
 // Any JSON that a server may answer is a list of nodes within its bounds, or an error with a
 // sentence that leaves a list that can be released.
 #include "base/check.h"
-#include "cli/node_list.h"
+#include "cli/client/node_list.h"
 
 static void check_list(const struct node_list *list)
 {

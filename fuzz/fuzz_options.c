@@ -1,7 +1,7 @@
 // Any command line, one word to a line, is valid options or an error with a sentence.
 #include "app/annotations/cli/annotate_commands.h"
 #include "base/check.h"
-#include "cli/options.h"
+#include "cli/util/options.h"
 
 #include <stdlib.h>
 #include <string.h>

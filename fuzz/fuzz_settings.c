@@ -1,6 +1,6 @@
 // Any file of settings is taken, or refused with a sentence; what was taken is of the table.
 #include "base/check.h"
-#include "settings.h"
+#include "prog/brusiod/settings.h"
 
 #include <stdio.h>
 #include <sys/mman.h>

@@ -1,7 +1,7 @@
 // The store in memory, and two hot tables in front of such a store as the write-ahead log has them,
 // against a naive list of pairs: whatever is put, removed, committed, frozen, filled into the base
 // and read, all three say the same.
-#include "adapter/hot_merge.h"
+#include "store/memtable/hot_merge.h"
 #include "base/check.h"
 #include "input.h"
 #include "store_memory.h"

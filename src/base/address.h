@@ -1,6 +1,6 @@
 // The two parts of "host:port", as addresses stand in maps, options and files.
 //
-// Does not judge the host: what is typed is checked where it is used (adapter/net_address.h).
+// Does not judge the host: what is typed is checked where it is used (adapter/net/net_address.h).
 #ifndef BRUSIO_BASE_ADDRESS_H
 #define BRUSIO_BASE_ADDRESS_H
 

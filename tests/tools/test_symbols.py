@@ -8,14 +8,14 @@ import unittest
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("BRUSIO_BUILD_DIR") or os.path.join(ROOT, "build"))
-OF_OTHER_PROGRAMS = {"libprog_cli.a", "libsim.a"}
+OF_OTHER_PROGRAMS = ("libcli_", "libsim_")
 
 
 class SymbolsTest(unittest.TestCase):
     def test_no_name_is_defined_twice(self) -> None:
         places = collections.defaultdict(set)
         for library in glob.glob(os.path.join(BUILD, "lib*.a")):
-            if os.path.basename(library) in OF_OTHER_PROGRAMS:
+            if os.path.basename(library).startswith(OF_OTHER_PROGRAMS):
                 continue
             listed = subprocess.run(["nm", "--defined-only", "--extern-only", "--format=posix", library],
                                     check=True, stdout=subprocess.PIPE, text=True).stdout

@@ -2,16 +2,16 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "front/http/admission.h"
-#include "front/http/aside.h"
-#include "front/http/cluster_news.h"
-#include "front/http/framing.h"
-#include "front/http/intake.h"
-#include "front/http/last_hour.h"
+#include "front/http/server/admission.h"
+#include "front/http/server/aside.h"
+#include "front/http/admin/cluster_news.h"
+#include "front/http/server/framing.h"
+#include "front/http/server/intake.h"
+#include "front/http/admin/last_hour.h"
 #include "front/entry/listener.h"
-#include "front/http/router.h"
-#include "front/http/stream.h"
-#include "front/http/worker.h"
+#include "front/http/routes.h"
+#include "front/http/server/stream.h"
+#include "front/http/server/worker.h"
 
 #include <errno.h>
 #include <microhttpd.h>

@@ -44,6 +44,6 @@ foreach(name ${names})
                         "     {page_packed_${number}, ${packed_bytes}}, UINT64_C(0x1${sum})},\n")
   math(EXPR number "${number} + 1")
 endforeach()
-file(WRITE ${OUT} "// Made by src/front/page/embed.cmake.\n#include \"front/http/page.h\"\n\n"
+file(WRITE ${OUT} "// Made by src/front/page/embed.cmake.\n#include \"front/http/admin/page.h\"\n\n"
   "__asm__(\".section .rodata\\n\"\n${symbols}        \".previous\\n\");\n\n${externs}\n"
   "const struct page_file page_files[] = {\n${entries}};\nconst size_t page_files_count = ${number};\n")

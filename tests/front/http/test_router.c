@@ -1,8 +1,8 @@
 // Paths as a table: the route of each, and what is left for its handler.
 
 #include "app/annotations/http/annotation_routes.h"
-#include "front/http/handlers.h"
-#include "front/http/router.h"
+#include "front/http/server/handlers.h"
+#include "front/http/routes.h"
 #include "testing.h"
 
 TEST(test_router__finds_routes)

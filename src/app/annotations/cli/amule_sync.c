@@ -4,7 +4,7 @@
 #include "app/annotations/cli/mule_sync.h"
 
 #include "base/check.h"
-#include "cli/interrupt.h"
+#include "cli/util/interrupt.h"
 
 #include <stdlib.h>
 #include <string.h>

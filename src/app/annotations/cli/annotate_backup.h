@@ -2,7 +2,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_H
 
-#include "cli/signed_family.h"
+#include "cli/client/signed_family.h"
 
 extern const struct signed_family annotate_backup;
 

@@ -2,8 +2,8 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_COMMANDS_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_COMMANDS_H
 
-#include "cli/command.h"
-#include "cli/menu.h"
+#include "cli/session/command.h"
+#include "cli/commands/menu.h"
 
 enum {
     OPTION_CHANNEL = OPTION_COUNT,

@@ -2,7 +2,7 @@
 #include "app/annotations/cli/annotate_commands.h"
 #include "app/annotations/cli/annotation_view.h"
 #include "app/annotations/cli/annotations.h"
-#include "cli/following.h"
+#include "cli/session/following.h"
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/utf8.h"
-#include "cli/download.h"
+#include "cli/client/download.h"
 #include "json/members.h"
 
 #include <string.h>

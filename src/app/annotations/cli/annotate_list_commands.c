@@ -5,7 +5,7 @@
 #include "app/annotations/cli/annotations.h"
 
 #include "base/check.h"
-#include "cli/cursor.h"
+#include "cli/client/cursor.h"
 #include "json/members.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "app/annotations/cli/annotation_pages.h"
 
 #include "base/check.h"
-#include "cli/download.h"
+#include "cli/client/download.h"
 
 #include <string.h>
 

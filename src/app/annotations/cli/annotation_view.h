@@ -13,7 +13,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATION_VIEW_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATION_VIEW_H
 
-#include "cli/output.h"
+#include "cli/util/output.h"
 
 // Prints an annotation; with its versions in conflict, if `whole`.
 void annotation_view_print(const struct output *output, const json_t *annotation, bool whole);

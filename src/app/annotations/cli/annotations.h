@@ -4,7 +4,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATIONS_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATIONS_H
 
-#include "cli/client.h"
+#include "cli/client/client.h"
 
 enum { ANNOTATION_PATH_BYTES_MAX = 64 * 1024 };
 

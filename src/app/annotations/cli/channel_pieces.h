@@ -2,7 +2,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
 
-#include "cli/client.h"
+#include "cli/client/client.h"
 
 // Gives the whole channel as one collection, whose items say what proves them.
 WARN_UNUSED enum err channel_fetch(struct client *client, const char *channel, json_t **document,

@@ -7,9 +7,9 @@
 #define BRUSIO_APP_ANNOTATIONS_CLI_MULE_H
 
 #include "app/annotations/amule/ec_messages.h"
-#include "cli/client.h"
-#include "cli/connection.h"
-#include "cli/session.h"
+#include "cli/client/client.h"
+#include "cli/client/connection.h"
+#include "cli/session/session.h"
 
 // Where it is, and how to log in.
 struct mule_place {

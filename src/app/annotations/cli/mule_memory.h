@@ -8,7 +8,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_MULE_MEMORY_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_MULE_MEMORY_H
 
-#include "cli/file.h"
+#include "cli/util/file.h"
 
 #include <jansson.h>
 

@@ -4,8 +4,8 @@
 #include "app/annotations/amule/mule_files.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "cli/interrupt.h"
-#include "cli/transfer.h"
+#include "cli/util/interrupt.h"
+#include "cli/client/transfer.h"
 #include "json/members.h"
 
 #include <stdio.h>

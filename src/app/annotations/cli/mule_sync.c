@@ -4,7 +4,7 @@
 #include "app/annotations/annotation.h"
 #include "app/annotations/cli/annotations.h"
 #include "base/check.h"
-#include "cli/interrupt.h"
+#include "cli/util/interrupt.h"
 #include "json/members.h"
 
 #include <stdio.h>

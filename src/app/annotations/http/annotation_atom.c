@@ -13,7 +13,7 @@
 #include "base/percent.h"
 #include "base/sha256.h"
 #include "base/text.h"
-#include "front/http/target.h"
+#include "front/http/server/target.h"
 #include "json/members.h"
 
 #include <inttypes.h>

@@ -15,8 +15,8 @@
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
-#include "front/http/event_id.h"
-#include "front/http/stream.h"
+#include "front/http/server/event_id.h"
+#include "front/http/server/stream.h"
 #include "json/members.h"
 
 #include <stdlib.h>

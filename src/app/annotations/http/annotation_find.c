@@ -1,7 +1,7 @@
 #include "app/annotations/http/annotation_find.h"
 
 #include "base/check.h"
-#include "front/http/entity_tag.h"
+#include "front/http/server/entity_tag.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 
-#include "front/http/exchange.h"
+#include "front/http/server/exchange.h"
 
 // channels.c: channels of annotations.
 void handle_channels(struct exchange *exchange);

@@ -7,7 +7,7 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
-#include "front/http/aside.h"
+#include "front/http/server/aside.h"
 #include "json/members.h"
 
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 
 #include "app/annotations/annotation_query.h"
-#include "front/http/exchange.h"
+#include "front/http/server/exchange.h"
 
 #include <jansson.h>
 

@@ -5,7 +5,7 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_MUTES_H
 
 #include "app/annotations/annotation_query.h"
-#include "front/http/exchange.h"
+#include "front/http/server/exchange.h"
 
 // Makes the request for them.
 struct request annotation_mutes_request(void);

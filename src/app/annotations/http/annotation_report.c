@@ -5,7 +5,7 @@
 #include "app/annotations/http/annotation_change.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "base/check.h"
-#include "front/http/front.h"
+#include "front/http/server/front.h"
 #include "json/members.h"
 
 #include <stdlib.h>

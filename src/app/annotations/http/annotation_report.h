@@ -14,7 +14,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_REPORT_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_REPORT_H
 
-#include "front/http/reporter.h"
+#include "front/http/server/reporter.h"
 
 extern const struct reporter annotation_reporter;
 

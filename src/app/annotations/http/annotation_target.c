@@ -3,8 +3,8 @@
 #include "app/annotations/http/author_names.h"
 #include "base/check.h"
 #include "base/percent.h"
-#include "front/http/aside.h"
-#include "front/http/target.h"
+#include "front/http/server/aside.h"
+#include "front/http/server/target.h"
 #include "json/members.h"
 
 #include <errno.h>

@@ -8,8 +8,8 @@
 
 #include "app/annotations/annotation_entry.h"
 #include "app/annotations/annotation_query.h"
-#include "front/http/exchange.h"
-#include "front/http/fields.h"
+#include "front/http/server/exchange.h"
+#include "front/http/server/fields.h"
 
 // The family of signed keyspaces whose channels hold annotations.
 #define ANNOTATION_FAMILY "annotations"

@@ -3,7 +3,7 @@
 #include "app/annotations/http/annotation_find.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "base/check.h"
-#include "front/http/target.h"
+#include "front/http/server/target.h"
 #include "json/members.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 
 #include "app/annotations/annotation_id.h"
-#include "front/http/exchange.h"
+#include "front/http/server/exchange.h"
 
 #include <jansson.h>
 

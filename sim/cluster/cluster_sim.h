@@ -1,0 +1,88 @@
+// A whole cluster in virtual time: the daemon's own hosts and cores over simulated ports.
+//
+// Promise: one seed, one run, event for event. Every map that any node learns is checked: one map
+// for each epoch.
+#ifndef BRUSIO_SIM_CLUSTER_CLUSTER_SIM_H
+#define BRUSIO_SIM_CLUSTER_CLUSTER_SIM_H
+
+#include "sim/cluster/coverage.h"
+#include "sim/cluster/sim_node.h"
+
+#define CLUSTER_SIM_NODES_MAX 16
+#define CLUSTER_SIM_EPOCHS_MAX 65536
+#define CLUSTER_SIM_WATCHED_MAX 16
+
+struct cluster_sim {
+    struct timeline *timeline;
+    struct net_sim *net;
+    struct rng rng;
+    struct sim_node nodes[CLUSTER_SIM_NODES_MAX];
+    unsigned node_count;
+    enum strategy strategy; // of keyspace `default`, at its beginning
+    uint8_t replication_factor;
+    enum primaries primaries;
+    uint64_t repair_delay_ms; // how long a node is down before others take its place
+    bool has_entrances;       // nodes take Redis clients that find each key's node themselves
+    struct delay sync;
+    int32_t rate_ppm_max;      // how far new clocks run fast or slow
+    bool steady;               // data stores are of durability `interval`
+    uint64_t *map_hashes;      // of each epoch; 0: not seen
+    struct cluster_map newest; // that any node ever learned
+    struct coverage coverage;
+    const char *violation; // NULL while all is well
+    char violation_text[256];
+    // slots of the first keyspace that the trace tells of
+    uint16_t watched[CLUSTER_SIM_WATCHED_MAX];
+    unsigned watched_count;
+    // For each: the nodes, one bit for each index, that have what clients were last told.
+    uint32_t holders[CLUSTER_SIM_WATCHED_MAX];
+    // Told after each step of a node, and at the end of a turn that leaves all that it has on its
+    // disk (`even`); NULL: nobody is.
+    void (*watch)(void *context, struct sim_node *node, bool even);
+    // Told when a dead node has less than it had reported: its stores are emptied, or older;
+    // `removed`: it ended because it had been removed from the cluster. NULL: nobody is.
+    void (*on_loss)(void *context, const struct sim_node *node, bool removed);
+    void *watch_context;
+    bool tracing;
+    uint64_t trace_hash; // of every line of the trace, printed or not
+};
+
+void cluster_sim_init(struct cluster_sim *cluster, uint64_t seed,
+                      const struct net_sim_faults *faults);
+void cluster_sim_release(struct cluster_sim *cluster);
+
+// Starts one more node: the first makes the cluster, the others join through it.
+struct sim_node *cluster_sim_add_node(struct cluster_sim *cluster);
+
+// Starts one more roaming peer, which joins through a member. To an unreachable one nobody can
+// connect.
+struct sim_node *cluster_sim_add_peer(struct cluster_sim *cluster, bool unreachable);
+
+// A node through which another one joins: a member that stays and runs, if there is one.
+struct sim_node *cluster_sim_other(struct cluster_sim *cluster, unsigned index);
+
+// A clock rate within the cluster's bound, drawn from its generator.
+int32_t cluster_sim_draw_rate(struct cluster_sim *cluster);
+
+// Looks at what map a node has: one map for each epoch, whoever learned it.
+void cluster_sim_look(struct sim_node *node);
+
+// A client was told something of a key of this watched slot: whoever is listed for it has that.
+void cluster_sim_told(struct cluster_sim *cluster, unsigned watched);
+
+// As sim_node_request.
+void cluster_sim_request(struct sim_node *node, const struct request *request, host_reply *reply,
+                         void *context);
+
+// The newest map that any node ever learned; NULL before there is one.
+const struct cluster_map *cluster_sim_map(const struct cluster_sim *cluster);
+
+// Notes the first violation of the run.
+void cluster_sim_violation(struct cluster_sim *cluster, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+// One line of the trace, with its time.
+void cluster_sim_trace(struct cluster_sim *cluster, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+#endif

@@ -1,0 +1,57 @@
+// A node loses its disk, starts on an empty one at its old address, loses that too, and so on. The
+// others must keep their majority.
+#include "sim/faults/fault_parts.h"
+
+enum { MILLISECOND_US = 1000, LOSSES_MAX = 10 };
+
+static void lose_next(struct disk_loop *loop, uint64_t us);
+
+// Starts it anew, unless the cluster would lose with it what nobody else has, or the majority:
+// votes may have come to it meanwhile.
+static void on_loss(void *context, void *argument)
+{
+    struct disk_loop *loop = context;
+    struct faults *faults = loop->faults;
+    struct sim_node *node = &faults->cluster->nodes[loop->node];
+    const struct cluster_map *map = cluster_sim_map(faults->cluster);
+    bool is_member = cluster_map_node_of_store(map, node->store_id) != NULL;
+    (void)argument;
+    loop->event = TIMELINE_NO_EVENT;
+    if (!is_member ||
+        (fault_is_had_elsewhere(faults, node) && fault_most_vote_without(faults, node))) {
+        if (node->state != SIM_NODE_DEAD)
+            sim_node_crash(node);
+        node->removed = true;
+        fault_start(faults, node);
+    }
+    if (--loop->left > 0)
+        lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
+}
+
+static void lose_next(struct disk_loop *loop, uint64_t us)
+{
+    struct timeline *timeline = loop->faults->cluster->timeline;
+    loop->event = timeline_add(timeline, timeline_now_us(timeline) + us, on_loss, loop, NULL);
+}
+
+// Of a node that joins just now, or of any when all are there.
+bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct rng *rng)
+{
+    static const uint64_t gaps_ms[] = {30, 300, 1500, 5000};
+    struct cluster_sim *cluster = faults->cluster;
+    struct disk_loop *loop = &faults->disk_loop;
+    if (faults_go_on(faults) || faults->away != 0)
+        return false;
+    const struct sim_node *node = cluster->node_count < faults->nodes_max
+                                      ? cluster_sim_add_node(cluster)
+                                      : fault_node(faults, fault, rng);
+    if (!fault_most_vote_without(faults, node))
+        return false;
+    *loop = (struct disk_loop){
+        .faults = faults, .node = node->index, .left = 1 + rng_below(rng, LOSSES_MAX)};
+    rng_init(&loop->rng, rng_u64(rng));
+    loop->gap_us_max = gaps_ms[rng_below(&loop->rng, 4)] * MILLISECOND_US;
+    faults->must_serve = true;
+    lose_next(loop, rng_below(&loop->rng, loop->gap_us_max));
+    return true;
+}

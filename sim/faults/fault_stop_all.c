@@ -1,0 +1,144 @@
+// All nodes are stopped in order, one after another, as by SIGTERM; then all but a minority come
+// back, in another order, and must serve all that clients were told.
+#include "sim/faults/fault_parts.h"
+
+#include "base/check.h"
+
+enum {
+    MILLISECOND_US = 1000,
+    LOOK_US = 5 * MILLISECOND_US,
+    LEAVE_US_MAX = 1000 * MILLISECOND_US // as the daemon, which then ends without being let go
+};
+
+static uint32_t bit_of(const struct sim_node *node)
+{
+    return UINT32_C(1) << node->index;
+}
+
+static void look_again(struct stop_all *stop, uint64_t us);
+
+static void mix_order(struct stop_all *stop)
+{
+    for (unsigned i = stop->count; i > 1; i--) {
+        unsigned other = (unsigned)rng_below(&stop->rng, i);
+        unsigned moved = stop->order[i - 1];
+        stop->order[i - 1] = stop->order[other];
+        stop->order[other] = moved;
+    }
+}
+
+// Whether the nodes that stay away could be done without: most voters are among the others, and so
+// is somebody who is listed for each key, and has what clients were told of it. A list may have
+// shrunk for a write that no client heard the end of.
+static bool may_stay_away(const struct faults *faults, uint32_t away)
+{
+    const struct cluster_sim *cluster = faults->cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    unsigned votes = 0;
+    uint32_t able = 0;
+    node_set able_ids = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct map_node *known = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
+        if ((away >> i & 1) != 0 || known == NULL || store_sim_is_suspect(cluster->nodes[i].data))
+            continue;
+        votes += node_set_has(map->voters, known->id);
+        if (known->state == NODE_FAILED)
+            continue;
+        able |= UINT32_C(1) << i;
+        able_ids |= node_bit(known->id);
+    }
+    for (unsigned i = 0; i < cluster->watched_count; i++)
+        if ((cluster->holders[i] != 0 && (cluster->holders[i] & able) == 0) ||
+            (map_keyspace_slot(&map->keyspaces[0], cluster->watched[i])->in_sync & able_ids) == 0)
+            return false;
+    return 2 * votes > node_set_count(map->voters);
+}
+
+// A minority, in half of all cases with the one that stopped last; or nobody.
+static uint32_t draw_away(struct stop_all *stop)
+{
+    uint32_t last = UINT32_C(1) << stop->order[stop->count - 1];
+    uint32_t away = 0;
+    uint64_t left = rng_below(&stop->rng, (stop->count + 1) / 2);
+    if (left > 0 && rng_one_in(&stop->rng, 2) && may_stay_away(stop->faults, last))
+        away = last;
+    for (; left > 0; left--) {
+        uint32_t more = away | UINT32_C(1) << stop->order[rng_below(&stop->rng, stop->count)];
+        if (may_stay_away(stop->faults, more))
+            away = more;
+    }
+    return away;
+}
+
+static void let_most_return(struct stop_all *stop)
+{
+    struct faults *faults = stop->faults;
+    faults->away = draw_away(stop);
+    faults->must_serve = true;
+    cluster_sim_trace(faults->cluster, "all have stopped; %x stay away", faults->away);
+    mix_order(stop);
+    uint64_t at_us = 0;
+    for (unsigned i = 0; i < stop->count; i++) {
+        const struct sim_node *node = &faults->cluster->nodes[stop->order[i]];
+        at_us += rng_below(&stop->rng, stop->gap_us_max);
+        if ((faults->away & bit_of(node)) == 0)
+            fault_start_later(faults, node, at_us);
+    }
+    look_again(stop, at_us);
+}
+
+// Asks the node to end, and ends it when it takes too long, or stands still.
+static void stop_node(struct stop_all *stop, struct sim_node *node)
+{
+    struct faults *faults = stop->faults;
+    uint64_t now_us = timeline_now_us(faults->cluster->timeline);
+    bool asked = (faults->away & bit_of(node)) != 0;
+    faults->away |= bit_of(node);
+    if (!asked && fault_runs(node)) {
+        stop->asked_us = now_us;
+        sim_node_shut_down(node);
+    } else if (node->state != SIM_NODE_DEAD &&
+               (!fault_runs(node) || now_us >= stop->asked_us + LEAVE_US_MAX)) {
+        sim_node_crash(node);
+    }
+}
+
+// Stops the next node, once the one before it has ended.
+static void on_look(void *context, void *argument)
+{
+    struct stop_all *stop = context;
+    (void)argument;
+    stop->event = TIMELINE_NO_EVENT;
+    if (stop->next == stop->count)
+        return;
+    struct sim_node *node = &stop->faults->cluster->nodes[stop->order[stop->next]];
+    stop_node(stop, node);
+    if (node->state != SIM_NODE_DEAD)
+        look_again(stop, LOOK_US);
+    else if (++stop->next < stop->count)
+        look_again(stop, rng_below(&stop->rng, stop->gap_us_max));
+    else
+        let_most_return(stop);
+}
+
+static void look_again(struct stop_all *stop, uint64_t us)
+{
+    struct timeline *timeline = stop->faults->cluster->timeline;
+    stop->event = timeline_add(timeline, timeline_now_us(timeline) + us, on_look, stop, NULL);
+}
+
+bool fault_stop_all(struct faults *faults, struct rng *rng)
+{
+    static const uint64_t gaps_ms[] = {10, 300, 3000, 20000};
+    struct stop_all *stop = &faults->stop_all;
+    if (faults_go_on(faults) || faults->away != 0)
+        return false;
+    *stop = (struct stop_all){.faults = faults, .count = faults->cluster->node_count};
+    rng_init(&stop->rng, rng_u64(rng));
+    stop->gap_us_max = gaps_ms[rng_below(&stop->rng, 4)] * MILLISECOND_US;
+    for (unsigned i = 0; i < stop->count; i++)
+        stop->order[i] = i;
+    mix_order(stop);
+    look_again(stop, 0);
+    return true;
+}

@@ -1,0 +1,379 @@
+// The simulator: whole clusters in virtual time, one seed each.
+
+#include "sim/runs/strong_pool.h"
+#include "sim/runs/strong_shrink.h"
+#include "sim/main/sim_check.h"
+#include "sim/main/sim_command.h"
+#include "sim/main/sim_epidemic.h"
+#include "sim/main/sim_sync.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { STEPS_MAX = 20000, NODES_LEAST = 3, NODES_MOST = 16, MEMBERS_MOST = 12 };
+
+struct options {
+    struct strong_run_setting setting;
+    uint64_t last;
+    unsigned jobs;
+    bool coverage;
+    bool all;
+    bool shrink;
+    bool plan;
+    bool verbose;
+};
+
+struct totals {
+    const struct options *options;
+    uint64_t seeds;
+    uint64_t virtual_us;
+    uint64_t operations;
+    uint64_t epochs;
+    uint64_t messages;
+    uint64_t events;
+    struct coverage coverage;
+    uint64_t failed;
+    uint64_t failed_seed; // the lowest
+    char violation[sizeof((struct strong_run_result *)0)->violation];
+};
+
+static bool parse_without(const char *text, struct strong_run_setting *out)
+{
+    while (*text != '\0') {
+        char part[32];
+        size_t length = strcspn(text, ",");
+        uint64_t first;
+        uint64_t last;
+        if (length >= sizeof part)
+            return false;
+        memcpy(part, text, length);
+        part[length] = '\0';
+        if (!sim_range_parse(part, "-", FAULTS_MAX, &first, &last))
+            return false;
+        for (uint64_t number = first; number <= last; number++)
+            out->without[number] = 1;
+        text += length + (text[length] == ',');
+    }
+    return true;
+}
+
+// Kinds of faults by their names, with hyphens for spaces.
+static bool parse_kinds(const char *text, uint64_t *out)
+{
+    while (*text != '\0') {
+        char name[32] = "";
+        size_t length = strcspn(text, ",");
+        unsigned kind = 0;
+        if (length >= sizeof name)
+            return false;
+        memcpy(name, text, length);
+        for (char *hyphen = name; (hyphen = strchr(hyphen, '-')) != NULL;)
+            *hyphen = ' ';
+        while (kind < FAULT_KIND_COUNT && strcmp(name, fault_name((enum fault_kind)kind)) != 0)
+            kind++;
+        if (kind == FAULT_KIND_COUNT)
+            return false;
+        *out |= FAULT_KIND_BIT(kind);
+        text += length + (text[length] == ',');
+    }
+    return *out != 0;
+}
+
+enum {
+    OPTION_SEEDS,
+    OPTION_JOBS,
+    OPTION_NODES,
+    OPTION_STEPS,
+    OPTION_ROUNDS,
+    OPTION_WITHOUT,
+    OPTION_ONLY,
+    OPTION_COVERAGE,
+    OPTION_ALL,
+    OPTION_SHRINK,
+    OPTION_PLAN,
+    OPTION_TRACE,
+    OPTION_VERBOSE,
+    OPTION_BREAK,
+    OPTION_COUNT
+};
+
+static const struct option_spec specs[OPTION_COUNT] = {
+    [OPTION_SEEDS] =
+        SPEC_TEXT("seeds", "A..B", "the seeds to run, both included (or one: --seeds A)"),
+    [OPTION_JOBS] =
+        SPEC_NUMBER("jobs", "J", 1, STRONG_POOL_JOBS_MAX, "so many seeds at once (default 1)"),
+    [OPTION_NODES] = SPEC_NUMBER("nodes", "N", NODES_LEAST, NODES_MOST,
+                                 "so many nodes, 3 to 16 (default: drawn, 3 to 7)"),
+    [OPTION_STEPS] =
+        SPEC_NUMBER("steps", "S", 1, STEPS_MAX, "operations of clients in each run (250)"),
+    [OPTION_ROUNDS] =
+        SPEC_NUMBER("rounds", "R", 1, FAULT_ROUNDS_MAX, "rounds of faults, 1 to 3 (default 3)"),
+    [OPTION_WITHOUT] =
+        SPEC_TEXT("without", "F", "leave out these faults of the plan, by number: 3,7-12"),
+    [OPTION_ONLY] = SPEC_TEXT("only", "K",
+                              "faults of these kinds and no others, over a calm\n"
+                              "network: stop-of-all, disk-lost-in-a-loop,\n"
+                              "old-copy, or any that a run prints\n"
+                              "(crash,power-loss)"),
+    [OPTION_COVERAGE] = SPEC_FLAG("coverage", "what was met, and how often; what no seed met\n"
+                                              "fails the run"),
+    [OPTION_ALL] = SPEC_FLAG("all", "go on after a seed that failed"),
+    [OPTION_SHRINK] = SPEC_FLAG("shrink", "look for the smallest run that fails as this seed\n"
+                                          "does"),
+    [OPTION_PLAN] = SPEC_FLAG("plan", "print the seed's faults"),
+    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event of a run; the same seed prints the\n"
+                                        "same"),
+    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "a line for every seed"),
+    [OPTION_BREAK] = SPEC_TEXT("break", "RULE",
+                               "break a protocol rule on purpose (in a build\n"
+                               "that can)"),
+};
+
+static bool take(void *context, unsigned option, const char *text)
+{
+    struct options *out = context;
+    switch (option) {
+    case OPTION_SEEDS:
+        return sim_range_parse(text, "..", UINT64_MAX, &out->setting.seed, &out->last);
+    case OPTION_WITHOUT:
+        return parse_without(text, &out->setting);
+    case OPTION_ONLY:
+        return parse_kinds(text, &out->setting.only);
+    default:
+        return sim_break_rule(text);
+    }
+}
+
+static const struct sim_command strong_command = {
+    .name = "strong",
+    .usage =
+        "Usage: brusio-sim strong --seeds A..B [--jobs J] [--coverage] [--verbose]\n"
+        "       brusio-sim strong --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "       brusio-sim optimistic    (see brusio-sim optimistic --help)\n"
+        "       brusio-sim check FILE    (see brusio-sim check --help)\n"
+        "       brusio-sim sync          (see brusio-sim sync --help)\n"
+        "       brusio-sim epidemic      (see brusio-sim epidemic --help)\n"
+        "\n"
+        "Runs clusters of strong keyspaces in virtual time: the daemon's own host and cores over\n"
+        "a simulated network, store and clock. Clients read, write, delete and compare-and-set\n"
+        "while processes crash, stop and start again, power is lost, the network splits, loses,\n"
+        "repeats, reorders and delays, disks are slow, full and broken, clocks drift, nodes join,\n"
+        "drills fail and recover nodes, and the strategy and the factor change. Each seed draws\n"
+        "its own mix of these. Then faults stop, and the cluster must become whole. Each key's\n"
+        "history must be linearizable.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 one failed (it is named, and how to run it\n"
+             "again), or something was never met; 2 usage.\n",
+    .options = specs,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command optimistic_command = {
+    .name = "optimistic",
+    .usage =
+        "Usage: brusio-sim optimistic --seeds A..B [--jobs J] [--verbose]\n"
+        "       brusio-sim optimistic --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "\n"
+        "Runs clusters as `brusio-sim strong` does, whose clients use an optimistic keyspace, or\n"
+        "a channel of one. One to four roaming peers keep it beside the members (3 to 12 with\n"
+        "--nodes, else 3 to 5), leave it and take it up again, and start at other addresses.\n"
+        "Users carry bundles between nodes. Faults are the same: members are removed and join\n"
+        "anew, and disks are lost or put back to what they were. In the end all nodes must show\n"
+        "the same and find it stable; nothing that was acknowledged may be lost unless its disk\n"
+        "was, and nothing that was replaced or deleted come back.\n"
+        "`brusio-sim epidemic run` has thousands of peers, cloned disks and wrong clocks, and\n"
+        "runs the gossip core alone.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 one failed (it is named, and how to run it\n"
+             "again); 2 usage.\n",
+    .options = specs,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+// --- what is printed
+
+// The faults that are left out, as ranges.
+static void print_without(const struct strong_run_setting *setting)
+{
+    const char *before = " --without ";
+    for (unsigned first = 1; first <= FAULTS_MAX; first++) {
+        unsigned last = first;
+        if (setting->without[first] == 0)
+            continue;
+        while (last < FAULTS_MAX && setting->without[last + 1] != 0)
+            last++;
+        if (first == last)
+            printf("%s%u", before, first);
+        else
+            printf("%s%u-%u", before, first, last);
+        before = ",";
+        first = last;
+    }
+}
+
+static void print_only(uint64_t kinds)
+{
+    const char *before = " --only ";
+    for (unsigned kind = 0; kind < FAULT_KIND_COUNT; kind++) {
+        if ((kinds & FAULT_KIND_BIT(kind)) == 0)
+            continue;
+        printf("%s", before);
+        for (const char *letter = fault_name((enum fault_kind)kind); *letter != '\0'; letter++)
+            putchar(*letter == ' ' ? '-' : *letter);
+        before = ",";
+    }
+}
+
+static void print_command(const struct strong_run_setting *setting, uint64_t seed)
+{
+    printf("brusio-sim %s --seeds %" PRIu64, setting->optimistic ? "optimistic" : "strong", seed);
+    if (setting->nodes > 0)
+        printf(" --nodes %u", setting->nodes);
+    if (setting->steps != STRONG_RUN_STEPS_DEFAULT)
+        printf(" --steps %u", setting->steps);
+    if (setting->rounds != FAULT_ROUNDS_MAX)
+        printf(" --rounds %u", setting->rounds);
+    print_only(setting->only);
+    print_without(setting);
+    sim_print_broken_rule();
+}
+
+static void print_totals(const struct totals *totals)
+{
+    printf("%" PRIu64 " seeds passed: %.2f simulated cluster-hours, %" PRIu64
+           " operations checked, %" PRIu64 " maps, %" PRIu64 " messages, %" PRIu64 " events\n",
+           totals->seeds, (double)totals->virtual_us / 3.6e9, totals->operations, totals->epochs,
+           totals->messages, totals->events);
+    const char *before = "faults: ";
+    for (unsigned i = 0; i < FAULT_KIND_COUNT; i++) {
+        printf("%s%" PRIu64 " %s", before, totals->coverage.faults[i],
+               fault_name((enum fault_kind)i));
+        before = ", ";
+    }
+    printf("\noutcomes: %" PRIu64 " done, %" PRIu64 " mismatched, %" PRIu64 " refused, %" PRIu64
+           " unknown\n",
+           totals->coverage.kinds[COVERAGE_OUTCOME_DONE],
+           totals->coverage.kinds[COVERAGE_OUTCOME_MISMATCH],
+           totals->coverage.kinds[COVERAGE_OUTCOME_REFUSED],
+           totals->coverage.kinds[COVERAGE_OUTCOME_UNKNOWN]);
+}
+
+// --- runs
+
+static bool take_result(void *context, uint64_t seed, const struct strong_run_result *result)
+{
+    struct totals *totals = context;
+    totals->seeds++;
+    totals->virtual_us += result->virtual_us;
+    totals->operations += result->operations;
+    totals->epochs += result->epochs;
+    totals->messages += result->messages;
+    totals->events += result->events;
+    coverage_add(&totals->coverage, &result->coverage);
+    if (totals->options->verbose)
+        printf("seed %" PRIu64 ": %s trace %016" PRIx64 ", %" PRIu64 " s, %" PRIu64
+               " operations, %" PRIu64 " maps, %" PRIu64 " events%s%s\n",
+               seed, result->passed ? "passed" : "failed", result->trace_hash,
+               result->virtual_us / 1000000, result->operations, result->epochs, result->events,
+               result->passed ? "" : ": ", result->violation);
+    if (!result->passed && totals->options->all)
+        printf("seed %" PRIu64 " failed: %s\n", seed, result->violation);
+    if (!result->passed && (totals->failed++ == 0 || seed < totals->failed_seed)) {
+        totals->failed_seed = seed;
+        memcpy(totals->violation, result->violation, sizeof totals->violation);
+    }
+    return totals->failed == 0 || totals->options->all;
+}
+
+static int run_seeds(const struct options *options)
+{
+    struct totals totals = {.options = options};
+    strong_pool_run(&options->setting, options->last, options->jobs, take_result, &totals);
+    if (totals.failed > 0) {
+        if (options->all)
+            printf("%" PRIu64 " of %" PRIu64 " seeds failed\n", totals.failed, totals.seeds);
+        printf("seed %" PRIu64 " failed: %s\nrun it again: ", totals.failed_seed, totals.violation);
+        print_command(&options->setting, totals.failed_seed);
+        printf(" --trace, or make it smaller: --shrink\n");
+        return EXIT_FAILURE;
+    }
+    print_totals(&totals);
+    return options->coverage && coverage_print(&totals.coverage, stdout) > 0 ? EXIT_FAILURE
+                                                                             : EXIT_SUCCESS;
+}
+
+static int shrink(const struct options *options)
+{
+    struct strong_run_setting smallest = options->setting;
+    struct strong_run_result result;
+    if (!strong_shrink(&smallest, &result)) {
+        printf("seed %" PRIu64 " passed: there is nothing to make smaller\n", smallest.seed);
+        return EXIT_SUCCESS;
+    }
+    printf("seed %" PRIu64 " failed: %s\nthe smallest run that fails alike: ", smallest.seed,
+           result.violation);
+    print_command(&smallest, smallest.seed);
+    printf("\n");
+    strong_run_print_plan(&smallest);
+    return EXIT_FAILURE;
+}
+
+// The default seeds are none: the first one is above the last one.
+static enum sim_reading read_options(int count, char **arguments, struct options *out)
+{
+    uint64_t numbers[OPTION_COUNT] = {[OPTION_JOBS] = 1,
+                                      [OPTION_STEPS] = STRONG_RUN_STEPS_DEFAULT,
+                                      [OPTION_ROUNDS] = FAULT_ROUNDS_MAX};
+    bool optimistic = strcmp(arguments[0], optimistic_command.name) == 0;
+    const struct sim_command *command = optimistic ? &optimistic_command : &strong_command;
+    *out = (struct options){.setting = {.seed = 1, .optimistic = optimistic}};
+    enum sim_reading reading = sim_command_read(command, count, arguments, numbers, out);
+    if (reading != SIM_READ)
+        return reading;
+    out->setting.nodes = (unsigned)numbers[OPTION_NODES];
+    out->setting.steps = (unsigned)numbers[OPTION_STEPS];
+    out->setting.rounds = (unsigned)numbers[OPTION_ROUNDS];
+    out->setting.trace = numbers[OPTION_TRACE] != 0;
+    out->jobs = (unsigned)numbers[OPTION_JOBS];
+    out->coverage = numbers[OPTION_COVERAGE] != 0;
+    out->all = numbers[OPTION_ALL] != 0;
+    out->shrink = numbers[OPTION_SHRINK] != 0;
+    out->plan = numbers[OPTION_PLAN] != 0;
+    out->verbose = numbers[OPTION_VERBOSE] != 0;
+    if (out->setting.seed > out->last)
+        return sim_command_refuse(command, "--seeds is missing");
+    if (out->setting.seed != out->last && (out->shrink || out->plan || out->setting.trace))
+        return sim_command_refuse(command, "--shrink, --plan and --trace are for one seed");
+    if (optimistic && (out->coverage || out->setting.nodes > MEMBERS_MOST))
+        return sim_command_refuse(command, "there are 12 members at most, and no --coverage");
+    return SIM_READ;
+}
+
+static int run_cluster(int count, char **arguments)
+{
+    struct options options;
+    enum sim_reading reading = read_options(count, arguments, &options);
+    if (reading != SIM_READ)
+        return sim_command_status(reading);
+    if (options.plan) {
+        strong_run_print_plan(&options.setting);
+        return EXIT_SUCCESS;
+    }
+    return options.shrink ? shrink(&options) : run_seeds(&options);
+}
+
+int main(int count, char **arguments)
+{
+    static const struct {
+        const char *name;
+        int (*run)(int count, char **arguments); // the name is the first argument
+    } commands[] = {{"strong", run_cluster}, {"optimistic", run_cluster},
+                    {"--help", run_cluster}, {"check", sim_check},
+                    {"sync", sim_sync},      {"epidemic", sim_epidemic}};
+    for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
+        if (strcmp(arguments[1], commands[i].name) == 0)
+            return commands[i].run(count - 1, arguments + 1);
+    return sim_command_status(sim_command_refuse(&strong_command, "a command is missing"));
+}

@@ -1,0 +1,56 @@
+#include "sim/main/sim_sync.h"
+
+#include "sim/runs/sync_run.h"
+#include "sim/main/sim_command.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { OPTION_RECORDS, OPTION_CHANGED, OPTION_SEED, OPTION_COUNT };
+
+static const struct option_spec options[OPTION_COUNT] = {
+    [OPTION_RECORDS] = SPEC_NUMBER("records", "N", 1, SYNC_RUN_RECORDS_MAX,
+                                   "that both nodes hold (default 1000000)"),
+    [OPTION_CHANGED] = SPEC_NUMBER("changed", "D", 1, SYNC_RUN_RECORDS_MAX,
+                                   "of them, while one node is away (default 1000)"),
+    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, SYNC_RUN_RECORDS_MAX, "what all follows from (1)"),
+};
+
+static const struct sim_command command = {
+    .name = "sync",
+    .usage =
+        "Usage: brusio-sim sync [--records N] [--changed D] [--seed S]\n"
+        "\n"
+        "Two nodes hold N records of 100 bytes; one is away while D of them change, and is\n"
+        "brought in sync again. Prints what that cost, one line of JSON: bytes of control for\n"
+        "each record that changed (all but the records themselves), and round trips for each\n"
+        "batch of slots.\n",
+    .notes = "Exit status: 0 it is in sync, 1 it is not, 2 usage.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+};
+
+int sim_sync(int count, char **arguments)
+{
+    uint64_t numbers[OPTION_COUNT] = {1000000, 1000, 1};
+    enum sim_reading reading = sim_command_read(&command, count, arguments, numbers, NULL);
+    if (reading == SIM_READ && numbers[OPTION_CHANGED] > numbers[OPTION_RECORDS])
+        reading = sim_command_refuse(&command, "no more records change than there are");
+    if (reading != SIM_READ)
+        return sim_command_status(reading);
+    struct sync_run_setting setting = {.seed = numbers[OPTION_SEED],
+                                       .records = (uint32_t)numbers[OPTION_RECORDS],
+                                       .changed = (uint32_t)numbers[OPTION_CHANGED]};
+    struct sync_run_result result;
+    sync_run(&setting, &result);
+    double changed = setting.changed;
+    double sessions = result.sessions > 0 ? (double)result.sessions : 1;
+    printf("{\"whole\":%s,\"records\":%" PRIu32 ",\"changed\":%" PRIu32 ",\"sent\":%" PRIu64
+           ",\"control_bytes\":%" PRIu64 ",\"record_bytes\":%" PRIu64
+           ",\"control_bytes_per_change\":%.1f,\"batches\":%" PRIu64
+           ",\"round_trips_per_batch\":%.2f}\n",
+           result.whole ? "true" : "false", setting.records, setting.changed, result.records_sent,
+           result.control_bytes, result.record_bytes, (double)result.control_bytes / changed,
+           result.sessions, (double)result.round_trips / sessions);
+    return result.whole ? 0 : 1;
+}

@@ -1,0 +1,421 @@
+#include "sim/runs/optimistic_load.h"
+
+#include "base/check.h"
+#include "core/gossip/replica.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    KEYS_MOST = 8,
+    VALUE_BYTES = 24,
+    VALUE_BYTES_LARGE = 700 << 10, // more than a line takes at once
+    LARGE_ONE_IN = 4,
+    CHANGES_MIND_IN = 8,
+    CARRIES_IN = 10,
+    BUNDLE_BYTES = 256 << 10, // what is larger is not carried
+    DELETES_IN_TEN = 3
+};
+
+// A put or delete that was not answered.
+struct waiting_write {
+    struct optimistic_load *load;
+    uint32_t node;
+    uint32_t key;
+    bool must_succeed;
+};
+
+// --- what nodes have
+
+// Also while it is being left.
+static struct replica *any_replica_of(const struct optimistic_load *load,
+                                      const struct sim_node *node)
+{
+    const struct gossip *gossip = node->host != NULL ? host_gossip(node->host) : NULL;
+    if (gossip == NULL || load->id == 0)
+        return NULL;
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        struct replica *replica = LIST_ITEM(at, struct replica, link);
+        if (replica->keyspace == load->id)
+            return replica;
+    }
+    return NULL;
+}
+
+static struct replica *replica_of(const struct optimistic_load *load, const struct sim_node *node)
+{
+    struct replica *replica = any_replica_of(load, node);
+    return replica != NULL && !replica->leaving ? replica : NULL;
+}
+
+static const struct space *space_of(const struct optimistic_load *load, uint32_t node)
+{
+    const struct replica *replica = replica_of(load, &load->cluster->nodes[node]);
+    return replica != NULL ? &replica->space : NULL;
+}
+
+static void learn_id(struct optimistic_load *load)
+{
+    const struct cluster_map *map = cluster_sim_map(load->cluster);
+    if (load->id == 0 && map != NULL && map->optimistic_count > 0)
+        load->id = map->optimistic[0].id;
+}
+
+static void look(struct optimistic_load *load, const struct sim_node *node, struct space *space,
+                 bool even)
+{
+    struct epidemic_witness *witness = &load->witnesses[node->index];
+    if (load->starts[node->index] != node->starts) {
+        load->starts[node->index] = node->starts;
+        epidemic_witness_on_start(&load->court, witness, node->index, space);
+        witness->written = (struct dot){0};
+    }
+    epidemic_witness_after_step(&load->court, witness, node->index, space);
+    if (even)
+        epidemic_witness_on_durable(witness, space);
+}
+
+// The node has nothing more of the keyspace. While no disk was lost a member has what was written
+// there, and must not lose it.
+static void forget(struct optimistic_load *load, uint32_t node)
+{
+    if (load->disks_lost > 0 && load->starts[node] != 0)
+        epidemic_witness_on_loss(&load->court, node);
+    else
+        epidemic_witness_forget(&load->witnesses[node]);
+    load->starts[node] = 0;
+}
+
+static void on_loss(void *context, const struct sim_node *node, bool removed)
+{
+    struct optimistic_load *load = context;
+    load->disks_lost += !removed;
+    forget(load, node->index);
+}
+
+static void watch(void *context, struct sim_node *node, bool even)
+{
+    struct optimistic_load *load = context;
+    learn_id(load);
+    struct replica *replica = any_replica_of(load, node);
+    if (replica == NULL || load->cluster->violation != NULL)
+        return;
+    if (replica->leaving) {
+        forget(load, node->index);
+        return;
+    }
+    // A disk that the node cannot read is read by its witness.
+    enum err reads_fail = store_sim_fail_reads(node->data, ERR_OK);
+    store_sim_hide_damage(node->data, true);
+    look(load, node, &replica->space, even);
+    store_sim_hide_damage(node->data, false);
+    store_sim_fail_reads(node->data, reads_fail);
+}
+
+static void on_written(void *context, uint32_t peer, const struct space *space,
+                       const struct oracle_operation *operation)
+{
+    const struct optimistic_load *load = context;
+    (void)space;
+    cluster_sim_trace(load->cluster,
+                      "node %" PRIu32 ": operation %" PRIu32 " is %s of key %" PRIu32
+                      ", %016" PRIx64 ".%" PRIu64,
+                      peer + 1, operation->number, operation->dead ? "a delete" : "a put",
+                      operation->key, operation->dot.origin, operation->dot.sequence);
+}
+
+static void on_wrong(void *context, const char *text)
+{
+    const struct optimistic_load *load = context;
+    cluster_sim_violation(load->cluster, "%s", text);
+}
+
+static struct epidemic_witness *witness_of(void *context, uint32_t node)
+{
+    struct optimistic_load *load = context;
+    return &load->witnesses[node];
+}
+
+static bool is_over(const void *context)
+{
+    const struct optimistic_load *load = context;
+    return load->cluster->violation != NULL;
+}
+
+// --- beginning and end
+
+// As fast as a run is short.
+static void draw_keyspace(struct optimistic_load *load)
+{
+    static const uint64_t sessions_ms[] = {500, 1000, 2000, 5000};
+    static const uint64_t rumors_ms[] = {200, 500, 1000};
+    static const uint64_t audits_ms[] = {2000, 5000, 20000, 60000};
+    static const uint64_t retentions_ms[] = {2000, 5000, 15000, 24 * 3600 * 1000};
+    struct optimistic_keyspace *keyspace = &load->keyspace;
+    *keyspace = optimistic_keyspace_default();
+    snprintf(keyspace->name, sizeof keyspace->name, "notes");
+    keyspace->secret = rng_u64(&load->rng);
+    keyspace->is_family = rng_one_in(&load->rng, 2);
+    keyspace->rumor_k = (uint32_t)(1 + rng_below(&load->rng, 4));
+    keyspace->rumor_ms = rumors_ms[rng_below(&load->rng, 3)];
+    keyspace->anti_entropy_ms = sessions_ms[rng_below(&load->rng, 4)];
+    keyspace->audit_ms = audits_ms[rng_below(&load->rng, 4)];
+    keyspace->retention_ms = retentions_ms[rng_below(&load->rng, 4)];
+    keyspace->stability_ms = rng_one_in(&load->rng, 2) ? 1000 : 3000;
+    load->channel = slice_of_text(keyspace->is_family ? "linux" : "");
+}
+
+void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed)
+{
+    memset(load, 0, sizeof *load);
+    load->cluster = cluster;
+    rng_init(&load->rng, seed);
+    rng_init(&load->look_rng, rng_u64(&load->rng));
+    draw_keyspace(load);
+    load->has_large = rng_one_in(&load->rng, 3);
+    load->carries = rng_one_in(&load->rng, 3);
+    for (unsigned i = 0; i < OPTIMISTIC_LOAD_BUNDLES_MAX; i++)
+        buf_init(&load->bundles[i], BUNDLE_BYTES);
+    epidemic_oracle_init(&load->oracle, (uint32_t)(1 + rng_below(&load->rng, KEYS_MOST)));
+    load->court = (struct epidemic_court){.oracle = &load->oracle,
+                                          .peers = CLUSTER_SIM_NODES_MAX,
+                                          .witness_of = witness_of,
+                                          .sight = &load->sight,
+                                          .rng = &load->look_rng,
+                                          .on_written = on_written,
+                                          .on_wrong = on_wrong,
+                                          .is_over = is_over,
+                                          .context = load};
+    cluster->watch = watch;
+    cluster->on_loss = on_loss;
+    cluster->watch_context = load;
+}
+
+void optimistic_load_release(struct optimistic_load *load)
+{
+    for (unsigned i = 0; i < CLUSTER_SIM_NODES_MAX; i++)
+        epidemic_witness_release(&load->witnesses[i]);
+    for (unsigned i = 0; i < OPTIMISTIC_LOAD_BUNDLES_MAX; i++)
+        buf_release(&load->bundles[i]);
+    epidemic_oracle_release(&load->oracle);
+}
+
+// --- requests
+
+// Of what may be refused.
+static void on_done(void *context, const struct reply *reply)
+{
+    struct optimistic_load *load = context;
+    (void)reply;
+    load->waiting--;
+}
+
+static void ask_to_keep(struct optimistic_load *load, struct sim_node *node, bool keep)
+{
+    const struct request request = {.kind = keep ? REQUEST_SUBSCRIBE : REQUEST_UNSUBSCRIBE,
+                                    .keyspace = load->id,
+                                    .channel = load->channel};
+    cluster_sim_trace(load->cluster, "node %u is asked to %s the keyspace", node->index + 1,
+                      keep ? "keep" : "leave");
+    load->waiting++;
+    cluster_sim_request(node, &request, on_done, load);
+}
+
+static void on_exported(void *context, const struct reply *reply)
+{
+    struct optimistic_load *load = context;
+    load->waiting--;
+    if (reply->error != ERR_OK || reply->value.length > BUNDLE_BYTES)
+        return;
+    uint32_t place = load->bundle_count < OPTIMISTIC_LOAD_BUNDLES_MAX
+                         ? load->bundle_count++
+                         : (uint32_t)rng_below(&load->rng, OPTIMISTIC_LOAD_BUNDLES_MAX);
+    buf_clear(&load->bundles[place]);
+    buf_append_slice(&load->bundles[place], reply->value);
+}
+
+// A bundle is made, for one node or for all; or any that was ever made is brought.
+static void carry_bundle(struct optimistic_load *load, struct sim_node *node)
+{
+    struct cluster_sim *cluster = load->cluster;
+    struct request request = {
+        .kind = REQUEST_EXPORT, .keyspace = load->id, .channel = load->channel};
+    load->waiting++;
+    if (load->bundle_count > 0 && rng_one_in(&load->rng, 2)) {
+        request.kind = REQUEST_IMPORT;
+        request.value = buf_slice(&load->bundles[rng_below(&load->rng, load->bundle_count)]);
+        cluster_sim_trace(cluster, "node %u: a bundle is imported", node->index + 1);
+        cluster_sim_request(node, &request, on_done, load);
+        return;
+    }
+    if (!rng_one_in(&load->rng, 4))
+        request.since = cluster->nodes[rng_below(&load->rng, cluster->node_count)].store_id;
+    cluster_sim_trace(cluster, "node %u: a bundle is exported", node->index + 1);
+    cluster_sim_request(node, &request, on_exported, load);
+}
+
+bool optimistic_load_is_kept(struct optimistic_load *load)
+{
+    bool all = true;
+    learn_id(load);
+    for (unsigned i = 0; i < load->cluster->node_count; i++) {
+        struct sim_node *node = &load->cluster->nodes[i];
+        if (space_of(load, i) != NULL)
+            continue;
+        all = false;
+        if (load->id != 0)
+            ask_to_keep(load, node, true);
+    }
+    return all;
+}
+
+static struct oracle_operation *find_stamped(const struct optimistic_load *load, uint32_t key,
+                                             struct stamp stamp)
+{
+    const struct oracle_numbers *of_key = &load->oracle.of_key[key];
+    for (uint32_t i = of_key->count; i > 0; i--) {
+        struct oracle_operation *operation = load->oracle.list[of_key->list[i - 1]];
+        if (stamp_compare(operation->stamp, stamp) == 0)
+            return operation;
+    }
+    return NULL;
+}
+
+static enum coverage_kind outcome_of(enum err error)
+{
+    return error == ERR_OK                                   ? COVERAGE_OUTCOME_DONE
+           : error == ERR_UNKNOWN                            ? COVERAGE_OUTCOME_UNKNOWN
+           : error == ERR_NOT_FOUND || error == ERR_MISMATCH ? COVERAGE_OUTCOME_MISMATCH
+                                                             : COVERAGE_OUTCOME_REFUSED;
+}
+
+static void on_answer(void *context, const struct reply *reply)
+{
+    struct waiting_write *waiting = context;
+    struct optimistic_load *load = waiting->load;
+    load->waiting--;
+    coverage_met(&load->cluster->coverage, outcome_of(reply->error));
+    if (reply->error != ERR_OK) {
+        if (waiting->must_succeed)
+            cluster_sim_violation(load->cluster, "node %" PRIu32 " does not take a write: %s",
+                                  waiting->node + 1, err_name(reply->error));
+        free(waiting);
+        return;
+    }
+    struct oracle_operation *operation = find_stamped(load, waiting->key, reply->stamp);
+    if (operation == NULL) {
+        cluster_sim_violation(load->cluster, "node %" PRIu32 " answers for what it did not write",
+                              waiting->node + 1);
+    } else {
+        operation->acknowledged = true;
+        cluster_sim_trace(load->cluster, "operation %" PRIu32 " is acknowledged",
+                          operation->number);
+    }
+    free(waiting);
+}
+
+static void write_key(struct optimistic_load *load, uint32_t node, uint32_t key, bool dead,
+                      bool must_succeed)
+{
+    char name[EPIDEMIC_KEY_BYTES];
+    bool large = load->has_large && rng_one_in(&load->rng, LARGE_ONE_IN);
+    size_t length = 1 + rng_below(&load->rng, large ? VALUE_BYTES_LARGE : VALUE_BYTES);
+    uint8_t *value = memory_zeroed(1, length + sizeof load->next_value);
+    memcpy(value, &load->next_value, sizeof load->next_value);
+    load->next_value++;
+    struct request request = {.kind = dead ? REQUEST_DELETE : REQUEST_PUT,
+                              .keyspace = load->id,
+                              .channel = load->channel,
+                              .key = epidemic_oracle_key(key, name)};
+    if (!dead)
+        request.value = slice_of(value, length + sizeof load->next_value);
+    struct waiting_write *waiting = memory_zeroed(1, sizeof *waiting);
+    *waiting = (struct waiting_write){
+        .load = load, .node = node, .key = key, .must_succeed = must_succeed};
+    load->waiting++;
+    cluster_sim_request(&load->cluster->nodes[node], &request, on_answer, waiting);
+    free(value);
+}
+
+void optimistic_load_act(struct optimistic_load *load)
+{
+    uint32_t node = (uint32_t)rng_below(&load->rng, load->cluster->node_count);
+    uint32_t key = (uint32_t)rng_below(&load->rng, load->oracle.keys);
+    if (load->cluster->nodes[node].roams && rng_one_in(&load->rng, CHANGES_MIND_IN)) {
+        ask_to_keep(load, &load->cluster->nodes[node], rng_one_in(&load->rng, 2));
+        return;
+    }
+    if (load->carries && rng_one_in(&load->rng, CARRIES_IN)) {
+        carry_bundle(load, &load->cluster->nodes[node]);
+        return;
+    }
+    write_key(load, node, key, rng_below(&load->rng, 10) < DELETES_IN_TEN, false);
+}
+
+void optimistic_load_put_everywhere(struct optimistic_load *load)
+{
+    for (uint32_t i = 0; i < load->cluster->node_count; i++)
+        write_key(load, i, i % load->oracle.keys, false, true);
+}
+
+// --- when all rests
+
+static bool is_alike(const struct space *one, const struct space *other)
+{
+    return knowledge_equal(&one->known, &other->known) &&
+           digest_equal(&one->digests.total, &other->digests.total);
+}
+
+bool optimistic_load_is_settled(const struct optimistic_load *load)
+{
+    const struct space *first = space_of(load, 0);
+    for (uint32_t i = 0; i < load->cluster->node_count; i++) {
+        const struct space *space = space_of(load, i);
+        if (space == NULL || !is_alike(space, first) ||
+            !knowledge_contains(&space->stable, &space->known))
+            return false;
+    }
+    return load->waiting == 0;
+}
+
+// What the first node that is not as it should be lacks.
+static void explain(const struct optimistic_load *load)
+{
+    const struct space *first = space_of(load, 0);
+    for (uint32_t i = 0; i < load->cluster->node_count && load->cluster->violation == NULL; i++) {
+        const struct space *space = space_of(load, i);
+        if (space == NULL)
+            cluster_sim_violation(load->cluster, "node %" PRIu32 " does not keep the keyspace",
+                                  i + 1);
+        else if (!is_alike(space, first))
+            cluster_sim_violation(load->cluster,
+                                  "nodes do not come to be alike: 1 knows %" PRIu64
+                                  " and shows %" PRIu64 ", %" PRIu32 " knows %" PRIu64
+                                  " and shows %" PRIu64,
+                                  knowledge_dots(&first->known), first->digests.total.count, i + 1,
+                                  knowledge_dots(&space->known), space->digests.total.count);
+        else if (!knowledge_contains(&space->stable, &space->known))
+            cluster_sim_violation(load->cluster,
+                                  "what is known does not become stable at node %" PRIu32, i + 1);
+    }
+    cluster_sim_violation(load->cluster, "%" PRIu64 " requests are never answered", load->waiting);
+}
+
+void optimistic_load_check(struct optimistic_load *load)
+{
+    if (load->cluster->violation == NULL && !optimistic_load_is_settled(load))
+        explain(load);
+    for (uint32_t i = 0; i < load->cluster->node_count && load->cluster->violation == NULL; i++)
+        epidemic_witness_look_at_all(&load->court, &load->witnesses[i], i,
+                                     &replica_of(load, &load->cluster->nodes[i])->space);
+    for (uint32_t i = 0; i < load->oracle.count && load->cluster->violation == NULL; i++) {
+        const struct oracle_operation *operation = load->oracle.list[i];
+        if (operation->acknowledged && !operation->may_be_lost &&
+            !knowledge_has(&space_of(load, 0)->known, operation->dot))
+            cluster_sim_violation(load->cluster,
+                                  "operation %" PRIu32 " of node %" PRIu32
+                                  " was acknowledged and is lost",
+                                  operation->number, operation->writer + 1);
+    }
+}

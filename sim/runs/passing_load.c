@@ -1,0 +1,123 @@
+#include "sim/runs/passing_load.h"
+
+#include "base/check.h"
+
+#include <stdio.h>
+
+enum { KEYS = 24, WRITES_AT_ONCE = 8, DELETES_IN = 5, LOOK_US = 20000, LOOKS_MAX = 1500 };
+
+static const char passing_name[] = "passing";
+
+void passing_load_init(struct passing_load *load, struct faults *faults, uint64_t seed)
+{
+    *load = (struct passing_load){.faults = faults};
+    rng_init(&load->rng, seed);
+}
+
+static const struct keyspace *find(const struct passing_load *load)
+{
+    const struct cluster_map *map = cluster_sim_map(load->faults->cluster);
+    const struct map_keyspace *keyspace =
+        map == NULL ? NULL : cluster_map_keyspace_named(map, slice_of_text(passing_name));
+    return keyspace == NULL ? NULL : &keyspace->keyspace;
+}
+
+static struct change making(struct passing_load *load)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
+                            .strategy = (enum strategy)rng_below(&load->rng, STRATEGY_COUNT),
+                            .replication_factor = 2,
+                            .min_in_sync = 1};
+    memcpy(change.name, passing_name, sizeof passing_name);
+    return change;
+}
+
+static void on_written(void *context, const struct reply *reply)
+{
+    struct passing_load *load = context;
+    (void)reply;
+    load->waiting--;
+}
+
+static void ask(struct passing_load *load, struct sim_node *node, enum request_kind kind,
+                uint32_t keyspace, unsigned key, host_reply *reply)
+{
+    char name[16];
+    snprintf(name, sizeof name, "p%u", key);
+    struct request request = {.kind = kind,
+                              .keyspace = keyspace,
+                              .key = slice_of_text(name),
+                              .value = slice_of_text(kind == REQUEST_PUT ? name : "")};
+    load->waiting++;
+    cluster_sim_request(node, &request, reply, load);
+}
+
+void passing_load_act(struct passing_load *load)
+{
+    struct cluster_sim *cluster = load->faults->cluster;
+    const struct keyspace *keyspace = find(load);
+    if (keyspace == NULL) {
+        struct change change = making(load);
+        faults_change(load->faults, &load->rng, &change);
+    } else if (rng_one_in(&load->rng, DELETES_IN)) {
+        faults_change(load->faults, &load->rng,
+                      &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = keyspace->id});
+    } else {
+        for (unsigned i = 0; i < WRITES_AT_ONCE; i++)
+            ask(load, &cluster->nodes[rng_below(&load->rng, cluster->node_count)], REQUEST_PUT,
+                keyspace->id, (unsigned)rng_below(&load->rng, KEYS), on_written);
+    }
+}
+
+// --- in the end
+
+static void look_on(const struct passing_load *load)
+{
+    struct timeline *timeline = load->faults->cluster->timeline;
+    timeline_run_until(timeline, timeline_now_us(timeline) + LOOK_US);
+}
+
+// Until the newest map has the keyspace, or has none.
+static const struct keyspace *await(struct passing_load *load, const struct change *change,
+                                    bool is_there)
+{
+    faults_change_surely(load->faults, &load->rng, change);
+    for (unsigned looks = 0; looks < LOOKS_MAX && (find(load) != NULL) != is_there; looks++)
+        look_on(load);
+    if ((find(load) != NULL) != is_there)
+        cluster_sim_violation(load->faults->cluster, "the keyspace \"%s\" %s", passing_name,
+                              is_there ? "is not made" : "is not deleted");
+    return find(load);
+}
+
+static void delete_it(struct passing_load *load)
+{
+    const struct keyspace *keyspace = find(load);
+    if (keyspace != NULL)
+        await(load, &(struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = keyspace->id},
+              false);
+}
+
+static void on_read(void *context, const struct reply *reply)
+{
+    struct passing_load *load = context;
+    load->waiting--;
+    load->found |= reply->error == ERR_OK;
+}
+
+void passing_load_check(struct passing_load *load)
+{
+    struct cluster_sim *cluster = load->faults->cluster;
+    delete_it(load);
+    struct change change = making(load);
+    const struct keyspace *made = cluster->violation == NULL ? await(load, &change, true) : NULL;
+    for (unsigned i = 0; made != NULL && i < cluster->node_count; i++)
+        for (unsigned key = 0; key < KEYS; key++)
+            ask(load, &cluster->nodes[i], REQUEST_READ, made->id, key, on_read);
+    for (unsigned looks = 0; looks < LOOKS_MAX && load->waiting > 0; looks++)
+        look_on(load);
+    if (load->found)
+        cluster_sim_violation(cluster, "a new keyspace \"%s\" has keys", passing_name);
+    if (made != NULL)
+        delete_it(load);
+}

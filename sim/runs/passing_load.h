@@ -1,0 +1,27 @@
+// A strong keyspace of a simulated cluster that comes and goes: it is made, written to, and deleted
+// amid faults.
+//
+// A new keyspace under its name must be empty at every node; that nothing is left of either in any
+// store is judged with the rest (end_checks.h).
+#ifndef BRUSIO_SIM_RUNS_PASSING_LOAD_H
+#define BRUSIO_SIM_RUNS_PASSING_LOAD_H
+
+#include "sim/faults/faults.h"
+
+struct passing_load {
+    struct faults *faults; // through which operators ask
+    struct rng rng;
+    unsigned waiting; // requests without an answer
+    bool found;       // a new keyspace was not empty
+};
+
+void passing_load_init(struct passing_load *load, struct faults *faults, uint64_t seed);
+
+// Amid faults: makes the keyspace, writes to it, or asks for its end.
+void passing_load_act(struct passing_load *load);
+
+// Once all is at rest: deletes what is there, looks at a new keyspace of the same name, and deletes
+// that.
+void passing_load_check(struct passing_load *load);
+
+#endif

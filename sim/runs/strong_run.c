@@ -1,0 +1,594 @@
+#include "sim/runs/strong_run.h"
+
+#include "base/check.h"
+#include "sim/runs/end_checks.h"
+#include "sim/faults/faults.h"
+#include "sim/runs/group_load.h"
+#include "sim/runs/optimistic_load.h"
+#include "sim/runs/passing_load.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    SECOND_US = 1000000,
+    FORMING_US_MAX = 60 * SECOND_US,
+    ANSWERS_US_MAX = 120 * SECOND_US,
+    HEALING_US_MAX = 30 * SECOND_US,
+    HEALING_TIMES_MAX = 8,
+    CALM_US_MAX = 60 * SECOND_US,
+    LOOK_US = 20000,
+    THINK_US_LEAST = 4000,
+    NODES_LEAST = 3,
+    HOT_KEYS_MOST = 2,
+    WRITERS_LEAST = 2,
+    WRITERS_MOST = 6,
+    READERS_MAX = WORKLOAD_CLIENTS_MAX - WRITERS_MOST,
+    SERVING_US_MAX = 30 * SECOND_US,
+    REPAIR_DELAY_LONG_MS = 600000,
+    PEERS_MOST = 4,
+    KINDS_MOST = 6,
+    MEMBERS_MOST = 5,
+    PASSING_ACTS = 25, // about as many things happen to it in a round
+    ABSENCE_US_MAX = 30 * SECOND_US,
+    SPREADING_US_MAX = 200 * SECOND_US,
+    SESSIONS_TO_SPREAD = 60
+};
+
+struct run {
+    struct cluster_sim cluster;
+    struct workload_sim workload;       // of a strong keyspace,
+    struct group_load *groups;          // beside it, in some runs; owned
+    struct passing_load passing;        // and a keyspace that comes and goes, in others
+    struct optimistic_load *optimistic; // or of an optimistic one; owned
+    struct scene scene;
+    struct fault_plan plan;
+    struct faults faults;
+    struct rng rng;
+    uint64_t only; // kinds of faults; 0: all
+    unsigned node_count;
+    unsigned steps;
+};
+
+static uint64_t now_us(const struct run *run)
+{
+    return timeline_now_us(run->cluster.timeline);
+}
+
+static void run_for(struct run *run, uint64_t us)
+{
+    timeline_run_until(run->cluster.timeline, now_us(run) + us);
+}
+
+static bool is_well(const struct run *run)
+{
+    return run->cluster.violation == NULL;
+}
+
+// --- drawing the run
+
+// Each seed draws its own mix.
+static struct net_sim_faults draw_net_faults(struct rng *rng, bool calm)
+{
+    static const uint64_t chances[] = {0, 0, 100, 20, 6};
+    struct net_sim_faults faults = {.delay = {.us_min = 50,
+                                              .us_max = 200 + rng_below(rng, 5000),
+                                              .tail_one_in = 5 + rng_below(rng, 50),
+                                              .tail_us_max = 80000},
+                                    .lose_one_in = chances[rng_below(rng, 5)],
+                                    .duplicate_one_in = chances[rng_below(rng, 5)],
+                                    .reorder = rng_one_in(rng, 2)};
+    if (calm)
+        faults = (struct net_sim_faults){.delay = {.us_min = 50, .us_max = 300}};
+    return faults;
+}
+
+static uint64_t draw_between(struct rng *rng, uint64_t least, uint64_t most)
+{
+    return least + rng_below(rng, most - least + 1);
+}
+
+static void draw_workload(struct run *run)
+{
+    static const unsigned reads[] = {2, 4, 4, 6};
+    static const unsigned deletes[] = {1, 2, 2, 4};
+    const struct scene *scene = &run->scene;
+    unsigned most = run->plan.hot ? HOT_KEYS_MOST : scene->keys_most;
+    unsigned keys = (unsigned)draw_between(&run->rng, scene->keys_least, most);
+    unsigned readers = !scene->readers                 ? 0
+                       : run->node_count < READERS_MAX ? run->node_count
+                                                       : READERS_MAX;
+    unsigned clients = readers + (unsigned)draw_between(&run->rng, WRITERS_LEAST, WRITERS_MOST);
+    workload_init(&run->workload, &run->cluster, rng_u64(&run->rng), keys, clients, 0);
+    run->workload.reads_in_ten = reads[rng_below(&run->rng, 4)];
+    run->workload.deletes_in_ten = deletes[rng_below(&run->rng, 4)];
+    if (scene->deletes_in_ten > 0) {
+        run->workload.reads_in_ten = 1;
+        run->workload.deletes_in_ten = scene->deletes_in_ten;
+    }
+    run->workload.reader_count = readers;
+    run->workload.reader_think_us_max = scene->reader_think_us_max;
+}
+
+// Few in a long run, whose cost is that of the quiet hours: messages grow with the square of nodes.
+static unsigned draw_nodes(const struct strong_run_setting *setting, const struct scene *scene,
+                           struct rng *rng)
+{
+    bool is_long = scene->kind == SCENE_MIXED && scene->pace == SCENE_PACE_LONG;
+    bool few = is_long && !rng_one_in(rng, 4);
+    unsigned drawn =
+        (unsigned)draw_between(rng, NODES_LEAST, is_long ? NODES_LEAST + 1 : scene->nodes_most);
+    return setting->nodes > 0 ? setting->nodes : few ? NODES_LEAST : drawn;
+}
+
+// How many make the cluster before faults begin; the others join amid them.
+static unsigned first_nodes(const struct run *run)
+{
+    if (run->only != 0)
+        return run->node_count - ((run->only & FAULT_KIND_BIT(FAULT_DISK_LOOP)) != 0) -
+               ((run->only & FAULT_KIND_BIT(FAULT_JOIN)) != 0);
+    return run->scene.kind == SCENE_MIXED ? 1 + run->node_count / 2 : run->node_count;
+}
+
+// One run in four has stores of durability `interval`.
+static bool is_steady(const struct strong_run_setting *setting)
+{
+    return setting->seed % 4 == 3;
+}
+
+// In one run in four one node orders all, and clients change several keys at once.
+static bool has_groups(const struct strong_run_setting *setting)
+{
+    return setting->seed % 4 == 2 && !setting->optimistic;
+}
+
+// In one run in eight a second keyspace comes and goes.
+static bool has_passing(const struct run *run)
+{
+    return run->passing.faults != NULL;
+}
+
+// In one run in eight pages of stores are damaged.
+static bool has_damage(const struct strong_run_setting *setting)
+{
+    return setting->seed % 8 == 1;
+}
+
+static void add_power_losses(struct run *run)
+{
+    fault_plan_add(&run->plan, &run->rng, FAULT_POWER_OF_ONE);
+    fault_plan_add(&run->plan, &run->rng, FAULT_POWER_LOSS);
+}
+
+// To every second mixed run, so to one in four of all, comes an event of ordinary operation.
+static void add_ordinary(const struct strong_run_setting *setting, struct run *run)
+{
+    static const enum fault_kind kinds[] = {FAULT_STOP_ALL, FAULT_DISK_LOOP, FAULT_OLD_COPY};
+    if (run->scene.kind == SCENE_MIXED && setting->seed / 8 % 2 == 1)
+        fault_plan_add(&run->plan, &run->rng, kinds[rng_below(&run->rng, 3)]);
+}
+
+// Of optimistic keyspaces: a few kinds.
+static uint64_t draw_kinds(struct rng *rng)
+{
+    uint64_t drawn = 0;
+    for (uint64_t left = 1 + rng_below(rng, KINDS_MOST); left > 0; left--)
+        drawn |= FAULT_KIND_BIT(rng_below(rng, FAULT_KIND_COUNT));
+    return drawn;
+}
+
+static void draw_optimistic_plan(const struct strong_run_setting *setting, struct run *run)
+{
+    rng_init(&run->rng, setting->seed);
+    scene_draw_mixed(&run->scene, &run->rng);
+    run->node_count = setting->nodes > 0
+                          ? setting->nodes
+                          : (unsigned)draw_between(&run->rng, NODES_LEAST, MEMBERS_MOST);
+    uint64_t drawn = draw_kinds(&run->rng);
+    run->only = setting->only != 0 ? setting->only : drawn;
+    fault_plan_draw_only(&run->plan, &run->rng, &run->scene, run->only);
+    run->plan.optimistic = true;
+    // Some last until rumors have grown cold.
+    for (unsigned i = 0; i < run->plan.count; i++)
+        if (rng_one_in(&run->rng, 4))
+            run->plan.faults[i].lasts_us += rng_below(&run->rng, ABSENCE_US_MAX);
+}
+
+static void draw_strong_plan(const struct strong_run_setting *setting, struct run *run)
+{
+    run->only = setting->only;
+    rng_init(&run->rng, setting->seed);
+    scene_draw(&run->scene, &run->rng);
+    if (run->only != 0)
+        scene_draw_mixed(&run->scene, &run->rng);
+    run->node_count = draw_nodes(setting, &run->scene, &run->rng);
+    if (run->only != 0)
+        fault_plan_draw_only(&run->plan, &run->rng, &run->scene, run->only);
+    else
+        fault_plan_draw(&run->plan, &run->rng, &run->scene, run->node_count - first_nodes(run));
+    if (is_steady(setting) && run->only == 0)
+        add_power_losses(run);
+    if (has_damage(setting) && run->only == 0)
+        fault_plan_add(&run->plan, &run->rng, FAULT_PAGE_DAMAGED);
+    if (run->only == 0)
+        add_ordinary(setting, run);
+}
+
+static void draw_plan(const struct strong_run_setting *setting, struct run *run)
+{
+    if (setting->optimistic)
+        draw_optimistic_plan(setting, run);
+    else
+        draw_strong_plan(setting, run);
+    run->plan.rounds = setting->rounds;
+    for (unsigned number = 1; number <= FAULTS_MAX; number++)
+        if (setting->without[number] != 0)
+            fault_plan_leave_out(&run->plan, number);
+}
+
+// Outside of a mix, mostly many replicas: with one there is nothing to be seen.
+static void draw_strategy(struct run *run)
+{
+    bool full = run->scene.kind != SCENE_MIXED && !rng_one_in(&run->rng, 4);
+    run->cluster.strategy =
+        full ? STRATEGY_FULL : (enum strategy)rng_below(&run->rng, STRATEGY_COUNT);
+    run->cluster.replication_factor = (uint8_t)(1 + rng_below(&run->rng, 3));
+    if (run->cluster.steady && run->cluster.replication_factor < 2)
+        run->cluster.replication_factor = 2;
+}
+
+static void begin(const struct strong_run_setting *setting, struct run *run)
+{
+    draw_plan(setting, run);
+    run->steps = setting->steps;
+    bool calm = setting->optimistic ? !rng_one_in(&run->rng, 4) : run->only != 0;
+    struct net_sim_faults net = draw_net_faults(&run->rng, calm);
+    cluster_sim_init(&run->cluster, rng_u64(&run->rng), &net);
+    run->cluster.tracing = setting->trace;
+    run->cluster.steady = is_steady(setting);
+    draw_strategy(run);
+    // Soon in some runs, in others not before they end.
+    run->cluster.repair_delay_ms =
+        rng_one_in(&run->rng, 3) ? 100 + rng_below(&run->rng, 5000) : REPAIR_DELAY_LONG_MS;
+    run->cluster.has_entrances = setting->seed % 32 == 0 && !setting->optimistic;
+    run->cluster.rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
+    if (setting->optimistic) {
+        run->optimistic = memory_new(sizeof *run->optimistic);
+        optimistic_load_init(run->optimistic, &run->cluster, rng_u64(&run->rng));
+    } else {
+        draw_workload(run);
+    }
+    if (has_groups(setting)) {
+        run->cluster.strategy = STRATEGY_FULL;
+        run->cluster.primaries = PRIMARIES_ONE;
+        run->groups = memory_new(sizeof *run->groups);
+        group_load_init(run->groups, &run->cluster, setting->seed);
+    }
+    faults_init(&run->faults, &run->cluster, &run->plan, &net, run->node_count);
+    if (setting->seed % 8 == 5 && !setting->optimistic)
+        passing_load_init(&run->passing, &run->faults, setting->seed);
+}
+
+// --- its course
+
+static bool wait_until_whole(struct run *run, uint64_t us_max, unsigned nodes)
+{
+    uint64_t end_us = now_us(run) + us_max;
+    while (now_us(run) < end_us && is_well(run)) {
+        if (end_checks_is_whole(cluster_sim_map(&run->cluster), nodes) &&
+            end_checks_at_rest(&run->cluster))
+            return true;
+        faults_restart(&run->faults);
+        run_for(run, LOOK_US);
+    }
+    return false;
+}
+
+// Clients go on for about as long as the faults do; those that think for so long at most, until
+// the faults end.
+static void start_clients(struct run *run, unsigned round)
+{
+    unsigned share = run->steps / run->plan.rounds;
+    unsigned usual = STRONG_RUN_STEPS_DEFAULT / FAULT_ROUNDS_MAX;
+    uint64_t spread = 2 * run->plan.round_us[round] * run->workload.client_count;
+    run->workload.think_us_max = THINK_US_LEAST + spread / (share > usual ? share : usual);
+    if (run->scene.writer_think_us_max > 0)
+        run->workload.think_us_max = run->scene.writer_think_us_max;
+    run->workload.operations_left = share * run->scene.operations_times;
+    workload_start(&run->workload);
+    if (run->groups != NULL)
+        group_load_start(run->groups, share / 2 + 1, run->workload.think_us_max);
+}
+
+static bool clients_ended(const struct run *run)
+{
+    return workload_ended(&run->workload) && (run->groups == NULL || group_load_ended(run->groups));
+}
+
+static void await_answers(struct run *run)
+{
+    uint64_t left = run->workload.operations_left + 1;
+    uint64_t end_us = now_us(run) + ANSWERS_US_MAX + left * run->workload.think_us_max;
+    while (!clients_ended(run) && now_us(run) < end_us && is_well(run)) {
+        run_for(run, LOOK_US);
+        faults_restart(&run->faults);
+    }
+    if (!clients_ended(run))
+        cluster_sim_violation(&run->cluster, "an operation was never answered");
+}
+
+static bool is_there(const struct cluster_sim *cluster, uint64_t store_id)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (cluster->nodes[i].store_id == store_id)
+            return true;
+    return false;
+}
+
+// Operators end their drills, and remove members whose stores are gone.
+static void recover_all(struct run *run)
+{
+    struct cluster_map map;
+    cluster_map_init(&map);
+    cluster_map_copy(&map, cluster_sim_map(&run->cluster));
+    for (unsigned i = 0; i < map.node_count; i++) {
+        struct change change = {.kind = CHANGE_RECOVER, .node = map.nodes[i].id};
+        if (!is_there(&run->cluster, map.nodes[i].store_id))
+            change.kind = CHANGE_REMOVE;
+        else if (map.nodes[i].state != NODE_FAILED)
+            continue;
+        faults_change_surely(&run->faults, &run->rng, &change);
+    }
+    cluster_map_release(&map);
+}
+
+// Whether what counts may be at a node that an operator has failed: all others wait for it.
+static bool waits_for_operator(const struct run *run)
+{
+    const struct cluster_sim *cluster = &run->cluster;
+    bool any_suspect = false;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        any_suspect |= store_sim_is_suspect(cluster->nodes[i].data);
+    return any_suspect && cluster_map_in_state(cluster_sim_map(cluster), NODE_FAILED) != 0;
+}
+
+static bool comes_to_rest(struct run *run)
+{
+    uint64_t end_us = now_us(run) + CALM_US_MAX;
+    while (!end_checks_live_at_rest(&run->cluster) && now_us(run) < end_us && is_well(run)) {
+        run_for(run, LOOK_US);
+        faults_restart(&run->faults);
+    }
+    return end_checks_live_at_rest(&run->cluster);
+}
+
+// Whether no operator has a say in what is served: a `fail` may come true late.
+static bool needs_no_operator(const struct cluster_sim *cluster)
+{
+    bool is_sure = cluster_map_in_state(cluster_sim_map(cluster), NODE_FAILED) == 0;
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        is_sure &= !store_sim_is_suspect(cluster->nodes[i].data);
+    return is_sure;
+}
+
+// Those that run are enough: they must serve what clients were told, without an operator.
+static void check_service(struct run *run)
+{
+    const struct cluster_sim *cluster = &run->cluster;
+    if (run->faults.must_serve && needs_no_operator(cluster) && is_well(run) &&
+        !end_checks_serves(&run->workload, SERVING_US_MAX) && needs_no_operator(cluster))
+        cluster_sim_violation(&run->cluster, "the cluster does not serve (nodes %x are away)",
+                              run->faults.away);
+    faults_end_absence(&run->faults);
+}
+
+// Clients act under faults; then faults pause, and what was begun must end.
+static void run_round(struct run *run, unsigned round)
+{
+    faults_begin(&run->faults, round);
+    if (run->scene.homed)
+        run->workload.home = &run->cluster.nodes[run->plan.victim % run->cluster.node_count];
+    start_clients(run, round);
+    uint64_t end_us = now_us(run) + run->plan.round_us[round];
+    while ((now_us(run) < end_us || faults_go_on(&run->faults)) && is_well(run)) {
+        run_for(run, LOOK_US);
+        if (has_passing(run) && rng_below(&run->passing.rng, run->plan.round_us[round]) <
+                                    (uint64_t)PASSING_ACTS * LOOK_US)
+            passing_load_act(&run->passing);
+    }
+    if (run->scene.operations_times > 1)
+        workload_stop(&run->workload);
+    faults_stop(&run->faults);
+    if (run->groups != NULL)
+        group_load_stop(run->groups);
+    await_answers(run);
+    check_service(run);
+    bool rests = comes_to_rest(run);
+    if (!rests && waits_for_operator(run)) {
+        recover_all(run);
+        rests = comes_to_rest(run);
+    }
+    if (!rests)
+        cluster_sim_violation(&run->cluster, "records stay in flight");
+}
+
+// Operators ask again: nobody may have had a lease yet, and an earlier `fail` may come true late.
+static void heal(struct run *run)
+{
+    while (run->cluster.node_count < run->faults.nodes_max)
+        cluster_sim_add_node(&run->cluster);
+    for (unsigned asked = 0; asked < HEALING_TIMES_MAX; asked++) {
+        recover_all(run);
+        if (wait_until_whole(run, HEALING_US_MAX, run->node_count) || !is_well(run))
+            return;
+    }
+    cluster_sim_violation(&run->cluster, "the cluster does not become whole");
+}
+
+// --- the same of an optimistic keyspace
+
+// The keyspace is made, and everybody keeps it.
+static void form_optimistic(struct run *run)
+{
+    uint64_t end_us = now_us(run) + FORMING_US_MAX;
+    const struct change change = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                                  .optimistic = run->optimistic->keyspace};
+    faults_change_surely(&run->faults, &run->rng, &change);
+    for (uint64_t left = draw_between(&run->rng, 1, PEERS_MOST); left > 0; left--) {
+        cluster_sim_add_peer(&run->cluster, rng_one_in(&run->rng, 2));
+        run->faults.nodes_max++;
+    }
+    while (!optimistic_load_is_kept(run->optimistic) && now_us(run) < end_us && is_well(run))
+        run_for(run, SECOND_US);
+    if (!optimistic_load_is_kept(run->optimistic))
+        cluster_sim_violation(&run->cluster, "not everybody keeps the keyspace");
+}
+
+// Users act under faults, and a little longer.
+static void run_optimistic_round(struct run *run, unsigned round)
+{
+    unsigned steps = run->steps / run->plan.rounds;
+    uint64_t lasts_us = run->plan.round_us[round] + rng_below(&run->rng, ABSENCE_US_MAX);
+    faults_begin(&run->faults, round);
+    for (unsigned i = 0; (i < steps || faults_go_on(&run->faults)) && is_well(run); i++) {
+        run_for(run, 1 + rng_below(&run->rng, 2 * lasts_us / steps + 1));
+        optimistic_load_act(run->optimistic);
+    }
+    faults_stop(&run->faults);
+    faults_end_absence(&run->faults);
+}
+
+static void spread(struct run *run)
+{
+    uint64_t sessions_us = SESSIONS_TO_SPREAD * run->optimistic->keyspace.anti_entropy_ms * 1000;
+    uint64_t end_us = now_us(run) + SPREADING_US_MAX + sessions_us;
+    while ((!optimistic_load_is_kept(run->optimistic) ||
+            !optimistic_load_is_settled(run->optimistic)) &&
+           now_us(run) < end_us && is_well(run))
+        run_for(run, SECOND_US);
+    optimistic_load_check(run->optimistic);
+}
+
+// The keyspace is deleted while some node is away: nothing of it stays anywhere.
+static void delete_optimistic(struct run *run)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_DELETE, .keyspace = run->optimistic->id};
+    uint64_t end_us = now_us(run) + CALM_US_MAX;
+    struct sim_node *away = &run->cluster.nodes[rng_below(&run->rng, run->cluster.node_count)];
+    sim_node_crash(away);
+    faults_change_surely(&run->faults, &run->rng, &change);
+    while (cluster_sim_map(&run->cluster)->optimistic_count > 0 && now_us(run) < end_us)
+        run_for(run, LOOK_US);
+    faults_restart(&run->faults);
+    while (end_checks_optimistic_pairs(&run->cluster) > 0 && now_us(run) < end_us && is_well(run))
+        run_for(run, LOOK_US);
+    if (end_checks_optimistic_pairs(&run->cluster) > 0)
+        cluster_sim_violation(&run->cluster,
+                              "%zu pairs of a deleted keyspace stay (node %u was away)",
+                              end_checks_optimistic_pairs(&run->cluster), away->index + 1);
+}
+
+static void run_optimistic_phases(struct run *run)
+{
+    form_optimistic(run);
+    for (unsigned round = 0; round < run->plan.rounds && is_well(run); round++)
+        run_optimistic_round(run, round);
+    if (is_well(run))
+        heal(run);
+    if (is_well(run))
+        spread(run);
+    if (is_well(run)) {
+        optimistic_load_put_everywhere(run->optimistic);
+        spread(run);
+    }
+    if (is_well(run))
+        delete_optimistic(run);
+}
+
+// --- all of it
+
+static void run_strong_phases(struct run *run)
+{
+    for (unsigned round = 0; round < run->plan.rounds && is_well(run); round++)
+        run_round(run, round);
+    if (is_well(run))
+        heal(run);
+    if (run->groups != NULL && is_well(run))
+        group_load_check(run->groups);
+    if (has_passing(run) && is_well(run))
+        passing_load_check(&run->passing);
+    end_checks(&run->workload);
+    workload_check(&run->workload, run->cluster.tracing ? stdout : NULL);
+}
+
+static void run_phases(struct run *run)
+{
+    while (run->cluster.node_count < first_nodes(run))
+        cluster_sim_add_node(&run->cluster);
+    if (!wait_until_whole(run, FORMING_US_MAX, run->cluster.node_count))
+        cluster_sim_violation(&run->cluster, "the cluster does not form");
+    else if (run->optimistic != NULL)
+        run_optimistic_phases(run);
+    else
+        run_strong_phases(run);
+}
+
+static void report(const struct run *run, struct strong_run_result *out)
+{
+    out->passed = is_well(run);
+    if (!out->passed)
+        memcpy(out->violation, run->cluster.violation_text, sizeof out->violation);
+    out->virtual_us = now_us(run);
+    out->operations = run->optimistic != NULL
+                          ? run->optimistic->oracle.count
+                          : run->workload.done + run->workload.unsure + run->workload.refused;
+    out->epochs = run->cluster.newest.epoch;
+    out->messages = net_sim_count(run->cluster.net, NET_SIM_DELIVERED);
+    out->events = timeline_steps(run->cluster.timeline);
+    out->trace_hash = run->cluster.trace_hash;
+    out->coverage = run->cluster.coverage;
+}
+
+void strong_run(const struct strong_run_setting *setting, struct strong_run_result *out)
+{
+    struct run run = {.steps = 0};
+    *out = (struct strong_run_result){0};
+    begin(setting, &run);
+    run_phases(&run);
+    report(&run, out);
+    // Requests that still wait are answered as their nodes go.
+    cluster_sim_release(&run.cluster);
+    if (run.optimistic != NULL)
+        optimistic_load_release(run.optimistic);
+    else
+        workload_release(&run.workload);
+    free(run.optimistic);
+    if (run.groups != NULL)
+        group_load_release(run.groups);
+    free(run.groups);
+}
+
+unsigned strong_run_faults(const struct strong_run_setting *setting)
+{
+    struct run run = {.steps = 0};
+    draw_plan(setting, &run);
+    return run.plan.count;
+}
+
+void strong_run_print_plan(const struct strong_run_setting *setting)
+{
+    struct run run = {.steps = 0};
+    draw_plan(setting, &run);
+    printf("seed %" PRIu64 ": %s, %u nodes\n", setting->seed, scene_name(run.scene.kind),
+           run.node_count);
+    for (unsigned i = 0; i < run.plan.count; i++) {
+        const struct fault *fault = &run.plan.faults[i];
+        if (fault->round >= run.plan.rounds)
+            continue;
+        printf("  %3u: round %u, after %" PRIu64 " ms: %s for %" PRIu64 " ms%s\n", fault->number,
+               fault->round + 1, fault->at_us / 1000, fault_name(fault->kind),
+               fault->lasts_us / 1000, fault->left_out ? " (left out)" : "");
+    }
+}

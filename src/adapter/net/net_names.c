@@ -1,0 +1,189 @@
+#include "adapter/net/net_names.h"
+
+#include "base/check.h"
+
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+// What threads and the event loop share.
+struct net_names_mail {
+    pthread_mutex_t lock;
+    uv_async_t *bell; // NULL once nobody waits for answers any more
+    struct list answered;
+    unsigned holders; // threads, and the maker while there is a bell
+};
+
+// While it is looked up its thread reads `host` and writes `status` and `addresses`; all else
+// belongs to the event loop.
+struct name {
+    struct list in_names; // `asked`
+    struct list in_mail;
+    struct list lookups;
+    struct net_names_mail *mail;
+    struct addrinfo *addresses;
+    int status;
+    char host[];
+};
+
+static void name_free(struct name *name)
+{
+    if (name->addresses != NULL)
+        freeaddrinfo(name->addresses);
+    free(name);
+}
+
+static void let_go(struct net_names_mail *mail)
+{
+    unsigned holders = --mail->holders;
+    CHECK(pthread_mutex_unlock(&mail->lock) == 0);
+    if (holders > 0)
+        return;
+    CHECK(pthread_mutex_destroy(&mail->lock) == 0);
+    free(mail);
+}
+
+static void *run(void *context)
+{
+    struct name *name = context;
+    struct net_names_mail *mail = name->mail;
+    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
+    name->status = getaddrinfo(name->host, NULL, &hints, &name->addresses);
+    if (name->status == 0 && name->addresses == NULL)
+        name->status = EAI_NONAME;
+    CHECK(pthread_mutex_lock(&mail->lock) == 0);
+    if (mail->bell != NULL) {
+        list_append(&mail->answered, &name->in_mail);
+        uv_async_send(mail->bell);
+    } else {
+        name_free(name);
+    }
+    let_go(mail);
+    return NULL;
+}
+
+static void on_bell(uv_async_t *bell)
+{
+    struct net_names *names = LIST_ITEM(bell, struct net_names, bell);
+    struct list answered;
+    struct list *node;
+    list_init(&answered);
+    CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
+    list_move_all(&answered, &names->mail->answered);
+    CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
+    // Whoever is told may ask again, cancel other lookups, or close all of this.
+    while ((node = list_take_first(&answered)) != NULL) {
+        struct name *name = LIST_ITEM(node, struct name, in_mail);
+        list_remove(&name->in_names);
+        names->asked_count--;
+        while ((node = list_take_first(&name->lookups)) != NULL) {
+            struct net_lookup *lookup = LIST_ITEM(node, struct net_lookup, in_name);
+            lookup->found(lookup->owner, name->status, name->addresses);
+        }
+        name_free(name);
+    }
+}
+
+void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data)
+{
+    struct net_names_mail *mail = memory_zeroed(1, sizeof *mail);
+    CHECK(pthread_mutex_init(&mail->lock, NULL) == 0);
+    list_init(&mail->answered);
+    mail->bell = &names->bell;
+    mail->holders = 1;
+    list_init(&names->asked);
+    names->asked_count = 0;
+    names->mail = mail;
+    CHECK(uv_async_init(loop, &names->bell, on_bell) == 0);
+    names->bell.data = bell_data;
+}
+
+// Signals are for the event loop's thread.
+static int start_thread(struct name *name)
+{
+    pthread_attr_t attributes;
+    pthread_t thread;
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    CHECK(pthread_attr_init(&attributes) == 0);
+    CHECK(pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED) == 0);
+    CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
+    int status = pthread_create(&thread, &attributes, run, name);
+    CHECK(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
+    CHECK(pthread_attr_destroy(&attributes) == 0);
+    return status;
+}
+
+static struct name *name_new(struct net_names *names, const char *host)
+{
+    size_t host_bytes = strlen(host) + 1;
+    struct name *name = memory_zeroed(1, sizeof *name + host_bytes);
+    memcpy(name->host, host, host_bytes);
+    list_init(&name->in_mail);
+    list_init(&name->lookups);
+    name->mail = names->mail;
+    CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
+    names->mail->holders++;
+    CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
+    if (start_thread(name) != 0) {
+        CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
+        let_go(names->mail);
+        name_free(name);
+        return NULL;
+    }
+    list_append(&names->asked, &name->in_names);
+    names->asked_count++;
+    return name;
+}
+
+static struct name *find_asked(const struct net_names *names, const char *host)
+{
+    for (struct list *at = names->asked.next; at != &names->asked; at = at->next) {
+        struct name *name = LIST_ITEM(at, struct name, in_names);
+        if (strcmp(name->host, host) == 0)
+            return name;
+    }
+    return NULL;
+}
+
+enum err net_names_find(struct net_names *names, const char *host, struct net_lookup *lookup,
+                        net_names_found *found, void *owner)
+{
+    struct name *name = find_asked(names, host);
+    net_lookup_init(lookup);
+    if (name == NULL && names->asked_count < NET_NAMES_MAX)
+        name = name_new(names, host);
+    if (name == NULL)
+        return ERR_BUSY;
+    lookup->found = found;
+    lookup->owner = owner;
+    list_append(&name->lookups, &lookup->in_name);
+    return ERR_OK;
+}
+
+void net_lookup_init(struct net_lookup *lookup)
+{
+    list_init(&lookup->in_name);
+}
+
+void net_lookup_cancel(struct net_lookup *lookup)
+{
+    list_remove(&lookup->in_name);
+}
+
+void net_names_close(struct net_names *names, uv_close_cb closed)
+{
+    struct list *node;
+    struct net_names_mail *mail = names->mail;
+    // From here on a name belongs to its thread.
+    while ((node = list_take_first(&names->asked)) != NULL)
+        CHECK(list_empty(&LIST_ITEM(node, struct name, in_names)->lookups));
+    CHECK(pthread_mutex_lock(&mail->lock) == 0);
+    mail->bell = NULL;
+    while ((node = list_take_first(&mail->answered)) != NULL)
+        name_free(LIST_ITEM(node, struct name, in_mail));
+    let_go(mail);
+    uv_close((uv_handle_t *)&names->bell, closed);
+}

@@ -1,0 +1,199 @@
+#include "adapter/net/net_tls.h"
+
+#include "base/check.h"
+
+#include <errno.h>
+#include <gnutls/gnutls.h>
+#include <stdlib.h>
+
+// One read, and what was left of a record before it.
+enum { CAME_BYTES_MAX = 1 << 20, OWED_BYTES_MAX = 1 << 16 };
+
+static const char priorities[] =
+    "NONE:+VERS-TLS1.3:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:+AEAD:+ECDHE-PSK:+DHE-PSK:"
+    "+GROUP-X25519:+GROUP-SECP256R1:+SIGN-ALL";
+
+struct net_tls {
+    gnutls_session_t session;
+    gnutls_psk_client_credentials_t initiator;
+    gnutls_psk_server_credentials_t acceptor;
+    uint8_t secret[NET_PROOF_BYTES];
+    struct buf came;
+    size_t opened;   // of what came
+    struct buf *out; // NULL: to be owed
+    struct buf owed; // what the library had to say while it was only to read
+};
+
+// --- what the library asks for
+
+static ssize_t pull(gnutls_transport_ptr_t pointer, void *into, size_t room)
+{
+    struct net_tls *tls = pointer;
+    size_t left = tls->came.length - tls->opened;
+    size_t length = left < room ? left : room;
+    if (length == 0) {
+        gnutls_transport_set_errno(tls->session, EAGAIN);
+        return -1;
+    }
+    memcpy(into, tls->came.bytes + tls->opened, length);
+    tls->opened += length;
+    return (ssize_t)length;
+}
+
+static int pull_waits(gnutls_transport_ptr_t pointer, unsigned ms)
+{
+    const struct net_tls *tls = pointer;
+    (void)ms;
+    return tls->came.length > tls->opened;
+}
+
+static ssize_t push(gnutls_transport_ptr_t pointer, const giovec_t *pieces, int count)
+{
+    struct net_tls *tls = pointer;
+    struct buf *out = tls->out != NULL ? tls->out : &tls->owed;
+    ssize_t length = 0;
+    for (int i = 0; i < count; i++) {
+        buf_append(out, pieces[i].iov_base, pieces[i].iov_len);
+        length += (ssize_t)pieces[i].iov_len;
+    }
+    return length;
+}
+
+static int tell_secret(gnutls_session_t session, const char *name, gnutls_datum_t *out)
+{
+    const struct net_tls *tls = gnutls_session_get_ptr(session);
+    (void)name;
+    out->data = gnutls_malloc(sizeof tls->secret); // the library frees it
+    if (out->data == NULL)
+        return -1;
+    memcpy(out->data, tls->secret, sizeof tls->secret);
+    out->size = sizeof tls->secret;
+    return 0;
+}
+
+// --- beginning and end
+
+static int set_credentials(struct net_tls *tls, enum net_role role)
+{
+    const gnutls_datum_t secret = {.data = tls->secret, .size = sizeof tls->secret};
+    int failed;
+    if (role == NET_INITIATOR) {
+        failed = gnutls_psk_allocate_client_credentials(&tls->initiator);
+        if (failed == 0)
+            failed = gnutls_psk_set_client_credentials(tls->initiator, "node", &secret,
+                                                       GNUTLS_PSK_KEY_RAW);
+        return failed == 0 ? gnutls_credentials_set(tls->session, GNUTLS_CRD_PSK, tls->initiator)
+                           : failed;
+    }
+    failed = gnutls_psk_allocate_server_credentials(&tls->acceptor);
+    if (failed != 0)
+        return failed;
+    gnutls_psk_set_server_credentials_function(tls->acceptor, tell_secret);
+    return gnutls_credentials_set(tls->session, GNUTLS_CRD_PSK, tls->acceptor);
+}
+
+enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out)
+{
+    unsigned side = handshake->role == NET_INITIATOR ? GNUTLS_CLIENT : GNUTLS_SERVER;
+    struct net_tls *tls = memory_zeroed(1, sizeof *tls);
+    buf_init(&tls->came, CAME_BYTES_MAX);
+    buf_init(&tls->owed, OWED_BYTES_MAX);
+    enum err error = net_handshake_secret(handshake, tls->secret);
+    if (error == ERR_OK && (gnutls_init(&tls->session, side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL |
+                                                           GNUTLS_NO_TICKETS) != 0 ||
+                            gnutls_priority_set_direct(tls->session, priorities, NULL) != 0 ||
+                            set_credentials(tls, handshake->role) != 0))
+        error = ERR_IO;
+    if (error != ERR_OK) {
+        net_tls_free(tls);
+        return error;
+    }
+    gnutls_session_set_ptr(tls->session, tls);
+    gnutls_transport_set_ptr(tls->session, tls);
+    gnutls_transport_set_pull_function(tls->session, pull);
+    gnutls_transport_set_pull_timeout_function(tls->session, pull_waits);
+    gnutls_transport_set_vec_push_function(tls->session, push);
+    gnutls_handshake_set_timeout(tls->session, GNUTLS_INDEFINITE_TIMEOUT);
+    *out = tls;
+    return ERR_OK;
+}
+
+void net_tls_free(struct net_tls *tls)
+{
+    if (tls == NULL)
+        return;
+    if (tls->session != NULL)
+        gnutls_deinit(tls->session);
+    if (tls->initiator != NULL)
+        gnutls_psk_free_client_credentials(tls->initiator);
+    if (tls->acceptor != NULL)
+        gnutls_psk_free_server_credentials(tls->acceptor);
+    buf_release(&tls->came);
+    buf_release(&tls->owed);
+    gnutls_memset(tls->secret, 0, sizeof tls->secret);
+    free(tls);
+}
+
+// --- bytes
+
+uint8_t *net_tls_room(struct net_tls *tls, size_t length)
+{
+    buf_consume(&tls->came, tls->opened);
+    tls->opened = 0;
+    size_t before = tls->came.length;
+    uint8_t *room = buf_extend(&tls->came, length);
+    CHECK(room != NULL);
+    tls->came.length = before; // until net_tls_came
+    return room;
+}
+
+void net_tls_came(struct net_tls *tls, size_t length)
+{
+    CHECK(length <= tls->came.capacity - tls->came.length);
+    tls->came.length += length;
+}
+
+enum err net_tls_shake(struct net_tls *tls, struct buf *out)
+{
+    tls->out = out;
+    int result;
+    do
+        result = gnutls_handshake(tls->session);
+    while (result < 0 && result != GNUTLS_E_AGAIN && gnutls_error_is_fatal(result) == 0);
+    tls->out = NULL;
+    if (result == GNUTLS_E_AGAIN)
+        return ERR_RETRY;
+    return result == 0 ? ERR_OK : ERR_DENIED;
+}
+
+enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *length)
+{
+    ssize_t result;
+    // To find that out the library takes as long as to open a small record.
+    if (tls->opened == tls->came.length && gnutls_record_check_pending(tls->session) == 0)
+        return ERR_RETRY;
+    do
+        result = gnutls_record_recv(tls->session, into, room);
+    while (result == GNUTLS_E_INTERRUPTED);
+    if (result == GNUTLS_E_AGAIN)
+        return ERR_RETRY;
+    if (result <= 0)
+        return ERR_INVALID;
+    *length = (size_t)result;
+    return ERR_OK;
+}
+
+enum err net_tls_seal(struct net_tls *tls, struct slice plain, struct buf *out)
+{
+    tls->out = out;
+    ssize_t sent = tls->owed.overflown ? GNUTLS_E_PUSH_ERROR : 0;
+    buf_append_slice(out, buf_slice(&tls->owed));
+    buf_clear(&tls->owed);
+    while (plain.length > 0 && sent >= 0) {
+        sent = gnutls_record_send(tls->session, plain.bytes, plain.length);
+        if (sent > 0)
+            plain = slice_of(plain.bytes + sent, plain.length - (size_t)sent);
+    }
+    tls->out = NULL;
+    return sent >= 0 && !out->overflown ? ERR_OK : ERR_IO;
+}

@@ -1,0 +1,190 @@
+#include "cli/backup/backup_commands.h"
+
+#include "cli/backup/backup_file.h"
+#include "cli/backup/contents.h"
+#include "cli/util/interrupt.h"
+#include "cli/util/part_file.h"
+#include "cli/util/progress.h"
+
+#include <unistd.h>
+
+static const char *wanted_keyspace(const struct session *session)
+{
+    return session->options.text[OPTION_KEYSPACE];
+}
+
+static json_t *summary_of(const struct contents *contents, bool with_names)
+{
+    json_t *items = json_array();
+    for (size_t i = 0; i < contents->count; i++) {
+        const struct content *content = &contents->items[i];
+        char digest[CONTENT_DIGEST_BYTES];
+        json_t *object = json_object();
+        content_digest_text(content, digest);
+        if (with_names)
+            json_object_set_new(object, "name", json_string(content->name));
+        json_object_set_new(object, "keys", json_integer((json_int_t)content->digest.count));
+        json_object_set_new(object, "digest", json_string(digest));
+        json_array_append_new(items, object);
+    }
+    return items;
+}
+
+static void warn(const struct contents *contents)
+{
+    if (contents->left_out > 0)
+        fprintf(stderr,
+                "brusio: left out %zu signed keyspaces and channels, which only their authors can "
+                "write: see 'brusio bundle export'\n",
+                contents->left_out);
+    if (!contents->one_moment)
+        fprintf(stderr, "brusio: some node could not be asked, so what different nodes gave may "
+                        "be some milliseconds apart\n");
+    if (!contents->agreed)
+        fprintf(stderr, "brusio: not all nodes know the same of the optimistic keyspaces yet: what "
+                        "was written there in the last seconds may be missing\n");
+}
+
+// --- backup
+
+struct backup {
+    struct backup_file file;
+    struct buf entries; // of the next block
+    struct progress progress;
+    bool shows;
+    uint64_t keys;
+};
+
+static enum err flush_entries(struct backup *backup, struct errmsg *detail)
+{
+    enum err error =
+        backup->entries.length == 0
+            ? ERR_OK
+            : backup_file_write(&backup->file, BACKUP_ENTRIES, buf_slice(&backup->entries), detail);
+    buf_clear(&backup->entries);
+    return error;
+}
+
+static enum err write_entry(void *context, size_t item, const struct snapshot_entry *entry,
+                            uint64_t left, struct errmsg *detail)
+{
+    struct backup *backup = context;
+    struct snapshot_entry placed = *entry;
+    placed.keyspace = (uint32_t)item;
+    snapshot_entry_append(&backup->entries, &placed);
+    backup->keys++;
+    if (backup->shows)
+        progress_step(&backup->progress, left);
+    return backup->entries.length >= BACKUP_BLOCK_BYTES ? flush_entries(backup, detail) : ERR_OK;
+}
+
+static enum err write_all(struct backup *backup, struct session *session, struct contents *contents,
+                          struct errmsg *detail)
+{
+    enum err error = backup_file_begin(&backup->file, detail);
+    for (size_t i = 0; i < contents->count && error == ERR_OK; i++) {
+        json_t *settings = json_copy(contents->items[i].settings);
+        json_object_set_new(settings, "name", json_string(contents->items[i].name));
+        error = backup_file_write_json(&backup->file, BACKUP_KEYSPACE, settings, detail);
+    }
+    if (error == ERR_OK)
+        error = contents_walk(contents, session, write_entry, backup, detail);
+    if (error == ERR_OK && interrupt_seen())
+        error = errmsg_set(detail, ERR_TIMEOUT, "interrupted");
+    if (error == ERR_OK)
+        error = flush_entries(backup, detail);
+    return error == ERR_OK ? backup_file_write_json(&backup->file, BACKUP_END,
+                                                    summary_of(contents, false), detail)
+                           : error;
+}
+
+static enum err back_up(struct session *session, struct backup *backup, struct contents *contents,
+                        struct errmsg *detail)
+{
+    struct part_file file;
+    enum err error = contents_find(contents, session, wanted_keyspace(session), detail);
+    if (error == ERR_OK)
+        error = part_file_begin(&file, session->words[0], detail);
+    if (error != ERR_OK)
+        return error;
+    backup_file_init(&backup->file, file.stream);
+    buf_init(&backup->entries, BACKUP_BLOCK_BYTES_MAX);
+    progress_init(&backup->progress, &session->output, "slots");
+    backup->shows = file.path != NULL;
+    error = part_file_end(&file, write_all(backup, session, contents, detail), detail);
+    progress_end(&backup->progress);
+    buf_release(&backup->entries);
+    backup_file_release(&backup->file);
+    return error;
+}
+
+enum exit_code backup_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    struct backup backup = {.keys = 0};
+    struct contents contents = {.count = 0};
+    bool to_stdout = strcmp(session->words[0], "-") == 0;
+    if (to_stdout && (session->output.terminal || session->output.json))
+        return session_usage(session, "standard output gets the backup itself: name a file, or "
+                                      "send it on");
+    interrupt_init();
+    enum err error = back_up(session, &backup, &contents, &detail);
+    enum exit_code code;
+    if (error != ERR_OK) {
+        code = session_fail(session, error, &detail);
+    } else {
+        warn(&contents);
+        if (session->output.json)
+            output_json(json_pack("{ss,sb,so}", "status", "success", "one_moment",
+                                  contents.one_moment, "keyspaces", summary_of(&contents, true)));
+        else
+            fprintf(to_stdout ? stderr : stdout, "backed up %llu keys of %zu keyspace%s\n",
+                    (unsigned long long)backup.keys, contents.count,
+                    contents.count == 1 ? "" : "s");
+        code = session_finish(session);
+    }
+    contents_release(&contents);
+    return code;
+}
+
+// --- digest
+
+static void print_digests(const struct session *session, const struct contents *contents)
+{
+    static const char *const titles[] = {"NAME", ">KEYS", "DIGEST"};
+    struct grid grid;
+    grid_init(&grid, sizeof titles / sizeof *titles, titles);
+    for (size_t i = 0; i < contents->count; i++) {
+        char digest[CONTENT_DIGEST_BYTES];
+        content_digest_text(&contents->items[i], digest);
+        grid_add_bytes(&grid, slice_of_text(contents->items[i].name));
+        grid_add(&grid, COLOR_NONE, "%llu", (unsigned long long)contents->items[i].digest.count);
+        grid_add(&grid, COLOR_NONE, "%s", digest);
+    }
+    grid_print(&grid, &session->output);
+    grid_release(&grid);
+}
+
+enum exit_code digest_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    struct contents contents;
+    enum exit_code code;
+    interrupt_init();
+    enum err error = contents_find(&contents, session, wanted_keyspace(session), &detail);
+    if (error == ERR_OK)
+        error = contents_walk(&contents, session, NULL, NULL, &detail);
+    if (error != ERR_OK) {
+        code = session_fail(session, error, &detail);
+    } else {
+        warn(&contents);
+        if (session->output.json)
+            output_json(json_pack("{ss,so}", "status", "success", "keyspaces",
+                                  summary_of(&contents, true)));
+        else
+            print_digests(session, &contents);
+        code = session_finish(session);
+    }
+    contents_release(&contents);
+    return code;
+}

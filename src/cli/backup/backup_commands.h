@@ -1,0 +1,11 @@
+// brusio backup, restore and digest.
+#ifndef BRUSIO_CLI_BACKUP_BACKUP_COMMANDS_H
+#define BRUSIO_CLI_BACKUP_BACKUP_COMMANDS_H
+
+#include "cli/session/session.h"
+
+command_run backup_command;
+command_run digest_command;
+command_run restore_command;
+
+#endif

@@ -1,0 +1,338 @@
+#include "cli/backup/cut.h"
+
+#include "base/base64.h"
+#include "base/check.h"
+#include "cli/util/interrupt.h"
+#include "cli/session/node_clients.h"
+#include "model/slot.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { PATH_BYTES = 96, SLOT_BYTES = SLOTS / 8, SNAPSHOT_ID_BYTES = 32, TRIES = 8, PAUSE_MS = 250 };
+
+struct slots {
+    uint8_t bits[SLOT_BYTES];
+};
+
+// What one node gives.
+struct share {
+    struct client client; // of that node alone
+    char snapshot[SNAPSHOT_ID_BYTES];
+    uint64_t node;
+    uint32_t *ids;       // of the keyspaces, at that node
+    struct slots *slots; // of each keyspace, those that no share before has
+};
+
+struct cut {
+    struct session *session;
+    const char *const *names;
+    size_t count;
+    struct share shares[NODES_MAX];
+    size_t share_count;
+    struct slots *covered; // of each keyspace, by any share
+    bool one_moment;
+};
+
+static bool has_slot(const struct slots *slots, unsigned slot)
+{
+    return (slots->bits[slot / 8] >> slot % 8 & 1) != 0;
+}
+
+static uint64_t count_slots(const struct slots *slots)
+{
+    uint64_t count = 0;
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        count += has_slot(slots, slot);
+    return count;
+}
+
+// --- one share
+
+static json_t *wish_of(const struct cut *cut)
+{
+    json_t *wish = json_object();
+    json_t *names = json_array();
+    json_t *without = json_array();
+    for (size_t i = 0; i < cut->count; i++)
+        json_array_append_new(names, json_string(cut->names[i]));
+    for (size_t i = 0; i < cut->share_count; i++)
+        json_array_append_new(without, json_integer((json_int_t)cut->shares[i].node));
+    json_object_set_new(wish, "keyspaces", names);
+    json_object_set_new(wish, "without", without);
+    return wish;
+}
+
+// Takes over which slots the node gives, but for those that another one has given before.
+static enum err read_slots(struct cut *cut, struct share *share, const json_t *answer,
+                           struct errmsg *detail)
+{
+    const json_t *keyspaces = json_object_get(answer, "keyspaces");
+    const char *id = json_string_value(json_object_get(answer, "snapshot"));
+    if (id == NULL || strlen(id) >= sizeof share->snapshot ||
+        json_array_size(keyspaces) != cut->count)
+        return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no snapshot");
+    memcpy(share->snapshot, id, strlen(id) + 1);
+    share->node = (uint64_t)json_integer_value(json_object_get(answer, "node"));
+    for (size_t i = 0; i < cut->count; i++) {
+        const json_t *keyspace = json_array_get(keyspaces, i);
+        const char *text = json_string_value(json_object_get(keyspace, "slots"));
+        struct buf bits;
+        buf_init(&bits, SLOT_BYTES);
+        enum err error = text == NULL ? ERR_INVALID : base64_read(&bits, slice_of_text(text));
+        bool good = error == ERR_OK && bits.length == SLOT_BYTES;
+        share->ids[i] = (uint32_t)json_integer_value(json_object_get(keyspace, "id"));
+        for (size_t at = 0; good && at < SLOT_BYTES; at++) {
+            share->slots[i].bits[at] = bits.bytes[at] & (uint8_t)~cut->covered[i].bits[at];
+            cut->covered[i].bits[at] |= bits.bytes[at];
+        }
+        buf_release(&bits);
+        if (!good)
+            return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no slots");
+    }
+    return ERR_OK;
+}
+
+static void end_share(struct share *share)
+{
+    char path[PATH_BYTES];
+    struct errmsg ignored;
+    snprintf(path, sizeof path, "/v1/snapshots/%s", share->snapshot);
+    // One that cannot be ended now ends by itself.
+    if (share->snapshot[0] != '\0' &&
+        client_ask_json(&share->client, METHOD_DELETE, path, NULL, NULL, &ignored) != ERR_OK)
+        share->snapshot[0] = '\0';
+    client_release(&share->client);
+    free(share->ids);
+    free(share->slots);
+}
+
+// Begins a snapshot at the node; takes the client in any case.
+static enum err add_share(struct cut *cut, struct client *client, struct errmsg *detail)
+{
+    struct share *share = &cut->shares[cut->share_count];
+    json_t *wish = wish_of(cut);
+    json_t *answer = NULL;
+    *share = (struct share){.client = *client,
+                            .ids = memory_zeroed(cut->count + 1, sizeof *share->ids),
+                            .slots = memory_zeroed(cut->count + 1, sizeof *share->slots)};
+    enum err error =
+        client_ask_json(&share->client, METHOD_POST, "/v1/snapshots", wish, &answer, detail);
+    cut->share_count++;
+    if (error == ERR_OK)
+        error = read_slots(cut, share, answer, detail);
+    json_decref(wish);
+    json_decref(answer);
+    return error;
+}
+
+static bool is_whole(const struct cut *cut)
+{
+    for (size_t i = 0; i < cut->count; i++)
+        if (count_slots(&cut->covered[i]) < SLOTS)
+            return false;
+    return true;
+}
+
+static void drop_shares(struct cut *cut)
+{
+    for (size_t i = 0; i < cut->share_count; i++)
+        end_share(&cut->shares[i]);
+    cut->share_count = 0;
+    memset(cut->covered, 0, (cut->count + 1) * sizeof *cut->covered);
+}
+
+// --- several shares at one moment
+
+static bool hold_all(struct node_clients *others)
+{
+    struct errmsg ignored;
+    bool all = others->all;
+    for (size_t i = 0; i < others->count && all; i++)
+        all = client_ask_json(&others->clients[i], METHOD_POST, "/v1/hold", NULL, NULL, &ignored) ==
+              ERR_OK;
+    return all;
+}
+
+// Whether all of them held all the time.
+static bool release_all(struct node_clients *others)
+{
+    bool lasted = others->all;
+    for (size_t i = 0; i < others->count; i++) {
+        struct errmsg ignored;
+        json_t *answer = NULL;
+        lasted &= client_ask_json(&others->clients[i], METHOD_DELETE, "/v1/hold", NULL, &answer,
+                                  &ignored) == ERR_OK &&
+                  json_is_true(json_object_get(answer, "lasted"));
+        json_decref(answer);
+    }
+    return lasted;
+}
+
+static enum err add_shares(struct cut *cut, struct node_clients *others, struct errmsg *detail)
+{
+    enum err last = ERR_OK;
+    for (size_t i = 0; i < others->count && !is_whole(cut); i++) {
+        struct client client;
+        const struct target *target = &others->clients[i].target;
+        enum err error = node_client_open(cut->session, target->endpoints[0], &client, detail);
+        if (error == ERR_OK)
+            error = add_share(cut, &client, detail);
+        if (error != ERR_OK)
+            last = error;
+    }
+    if (is_whole(cut))
+        return ERR_OK;
+    return last != ERR_OK ? last
+                          : errmsg_set(detail, ERR_UNAVAILABLE,
+                                       "no node that answers holds all of some keys now: see "
+                                       "'brusio nodes'");
+}
+
+static enum err try_all(struct cut *cut, struct errmsg *detail)
+{
+    struct node_clients *others;
+    enum err error = node_clients_open(cut->session, &others, detail);
+    if (error != ERR_OK)
+        return error;
+    bool held = hold_all(others);
+    error = add_shares(cut, others, detail);
+    cut->one_moment = release_all(others) && held;
+    node_clients_close(others);
+    return error;
+}
+
+// --- the whole
+
+// The node that answers may hold everything.
+static enum err try_one(struct cut *cut, struct errmsg *detail)
+{
+    const struct client *asked = &cut->session->client;
+    struct client client;
+    struct errmsg ignored;
+    enum err error =
+        node_client_open(cut->session, asked->target.endpoints[asked->current], &client, detail);
+    if (error != ERR_OK)
+        return error;
+    cut->one_moment = true;
+    return add_share(cut, &client, &ignored);
+}
+
+enum err cut_begin(struct session *session, const char *const *names, size_t count,
+                   struct cut **out, struct errmsg *detail)
+{
+    struct cut *cut = memory_zeroed(1, sizeof *cut);
+    cut->session = session;
+    cut->names = names;
+    cut->count = count;
+    cut->covered = memory_zeroed(count + 1, sizeof *cut->covered);
+    enum err error = count == 0 ? ERR_OK : try_one(cut, detail);
+    for (unsigned i = 0; i < TRIES && !interrupt_seen(); i++) {
+        if (error == ERR_OK && is_whole(cut) && (cut->one_moment || i + 1 == TRIES))
+            break;
+        if (i > 1)
+            interrupt_sleep(PAUSE_MS);
+        drop_shares(cut);
+        error = try_all(cut, detail);
+    }
+    if (error == ERR_OK && !is_whole(cut))
+        error = errmsg_set(detail, ERR_TIMEOUT, "interrupted");
+    if (error != ERR_OK) {
+        cut_end(cut);
+        return error;
+    }
+    *out = cut;
+    return ERR_OK;
+}
+
+void cut_end(struct cut *cut)
+{
+    drop_shares(cut);
+    free(cut->covered);
+    free(cut);
+}
+
+bool cut_is_one_moment(const struct cut *cut)
+{
+    return cut->one_moment;
+}
+
+// --- reading
+
+struct reading {
+    const struct cut *cut;
+    const struct share *share;
+    cut_visit *visit;
+    void *context;
+    uint64_t left; // slots behind the share, and of it
+    size_t keyspace;
+    unsigned slot; // that was visited last
+};
+
+// Keys come by (keyspace, slot).
+static enum err take_entry(struct reading *reading, const struct snapshot_entry *entry,
+                           struct errmsg *detail)
+{
+    const struct share *share = reading->share;
+    unsigned slot = slot_of_key(entry->key);
+    size_t i = 0;
+    while (i < reading->cut->count && share->ids[i] != entry->keyspace)
+        i++;
+    if (i == reading->cut->count)
+        return errmsg_set(detail, ERR_CORRUPT, "the server sent what was not asked for");
+    if (!has_slot(&share->slots[i], slot))
+        return ERR_OK;
+    if (i != reading->keyspace || slot != reading->slot)
+        reading->left -= reading->left > 0;
+    reading->keyspace = i;
+    reading->slot = slot;
+    return reading->visit(reading->context, i, entry, reading->left, detail);
+}
+
+static enum err take_page(struct reading *reading, struct slice page, bool *over,
+                          struct errmsg *detail)
+{
+    struct cursor in = cursor_of(page);
+    struct snapshot_entry entry;
+    enum err error = ERR_OK;
+    *over = cursor_u8(&in) == 1;
+    while (error == ERR_OK && snapshot_entry_next(&in, &entry))
+        error = take_entry(reading, &entry, detail);
+    if (error == ERR_OK && in.failed)
+        error = errmsg_set(detail, ERR_CORRUPT, "the server sent a damaged page");
+    return error;
+}
+
+static enum err read_share(struct reading *reading, struct share *share, struct errmsg *detail)
+{
+    enum err error = ERR_OK;
+    bool over = false;
+    reading->share = share;
+    for (uint64_t page = 1; !over && error == ERR_OK; page++) {
+        char path[PATH_BYTES];
+        struct answer answer;
+        struct request request = {.method = METHOD_GET, .path = path};
+        snprintf(path, sizeof path, "/v1/snapshots/%s?page=%" PRIu64, share->snapshot, page);
+        answer_init(&answer);
+        error = interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted")
+                                 : client_ask(&share->client, &request, &answer, detail);
+        if (error == ERR_OK)
+            error = take_page(reading, buf_slice(&answer.body), &over, detail);
+        answer_release(&answer);
+    }
+    return error;
+}
+
+enum err cut_read(struct cut *cut, cut_visit *visit, void *context, struct errmsg *detail)
+{
+    struct reading reading = {.cut = cut, .visit = visit, .context = context, .slot = SLOTS};
+    enum err error = ERR_OK;
+    uint64_t behind = cut->count * SLOTS;
+    for (size_t i = 0; i < cut->share_count && error == ERR_OK; i++) {
+        reading.left = behind;
+        for (size_t j = 0; j < cut->count; j++)
+            behind -= count_slots(&cut->shares[i].slots[j]);
+        error = read_share(&reading, &cut->shares[i], detail);
+    }
+    return error;
+}

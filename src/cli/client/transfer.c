@@ -1,0 +1,227 @@
+#include "cli/client/transfer.h"
+
+#include "base/number.h"
+#include "base/check.h"
+#include "cli/util/interrupt.h"
+
+#include <curl/curl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum {
+    CONNECT_TIMEOUT_MS = 3000,
+    HEADER_BYTES_MAX = SECRET_BYTES_MAX + 64,
+    SILENCE_MS = 500,
+    SILENCE_MS_MAX = 16000,
+};
+
+static const char *const method_names[] = {"GET", "PUT", "POST", "PATCH", "DELETE"};
+
+struct exchange {
+    CURL *curl;
+    const struct request *request;
+    struct answer *answer;
+};
+
+static size_t take_body(char *bytes, size_t size, size_t count, void *context)
+{
+    const struct exchange *exchange = context;
+    long status = 0;
+    if (exchange->request->take != NULL)
+        curl_easy_getinfo(exchange->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status == 200) {
+        exchange->request->take(exchange->request->context, slice_of(bytes, size * count));
+        return size * count;
+    }
+    buf_append(&exchange->answer->body, bytes, size * count);
+    return exchange->answer->body.overflown ? 0 : size * count;
+}
+
+// Copies the value of the header `name` (with its colon), without blanks and quotes around it, if
+// the line is that header and it fits.
+static void take_value(struct slice line, const char *name, char *value, size_t value_bytes_max)
+{
+    const char *bytes = (const char *)line.bytes;
+    size_t start = strlen(name);
+    size_t end = line.length;
+    if (end < start || strncasecmp(bytes, name, start) != 0)
+        return;
+    while (end > start && strchr(" \t\r\n\"", bytes[end - 1]) != NULL)
+        end--;
+    while (start < end && strchr(" \t\"", bytes[start]) != NULL)
+        start++;
+    if (end - start < value_bytes_max) {
+        memcpy(value, bytes + start, end - start);
+        value[end - start] = '\0';
+    }
+}
+
+static size_t take_header(char *bytes, size_t size, size_t count, void *context)
+{
+    struct answer *answer = context;
+    struct slice line = slice_of(bytes, size * count);
+    char conflicts[24] = "";
+    take_value(line, "etag:", answer->etag, sizeof answer->etag);
+    take_value(line, "brusio-state:", answer->state, sizeof answer->state);
+    take_value(line, "brusio-expires:", answer->expires, sizeof answer->expires);
+    take_value(line, "brusio-conflicts:", conflicts, sizeof conflicts);
+    if (conflicts[0] != '\0' && !number_parse(conflicts, 0, UINT64_MAX, &answer->conflicts))
+        answer->conflicts = 0;
+    return line.length;
+}
+
+static void add_header(struct curl_slist **headers, const char *name, const char *value)
+{
+    char line[HEADER_BYTES_MAX];
+    int length = snprintf(line, sizeof line, "%s%s", name, value);
+    CHECK(length > 0 && (size_t)length < sizeof line);
+    struct curl_slist *longer = curl_slist_append(*headers, line);
+    CHECK(longer != NULL);
+    *headers = longer;
+}
+
+static struct curl_slist *make_headers(const struct target *target, const struct request *request)
+{
+    struct curl_slist *headers = NULL;
+    // Without this libcurl waits for "100 Continue" before a large body.
+    add_header(&headers, "Expect:", "");
+    if (target->token[0] != '\0')
+        add_header(&headers, "Authorization: Bearer ", target->token);
+    if (request->content_type != NULL)
+        add_header(&headers, "Content-Type: ", request->content_type);
+    if (request->if_match != NULL)
+        add_header(&headers, "If-Match: ", request->if_match);
+    if (request->if_absent)
+        add_header(&headers, "If-None-Match: ", "*");
+    if (request->accepts_json)
+        add_header(&headers, "Accept: ", "application/json");
+    if (request->last_event_id != NULL && request->last_event_id[0] != '\0')
+        add_header(&headers, "Last-Event-ID: ", request->last_event_id);
+    return headers;
+}
+
+static void set_body(CURL *curl, const struct request *request)
+{
+    if (request->method == METHOD_GET || request->method == METHOD_DELETE)
+        return;
+    const char *bytes = request->body.length > 0 ? (const char *)request->body.bytes : "";
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)request->body.length);
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, bytes);
+}
+
+void transfer_set_way(void *curl)
+{
+    const char *authorities = getenv("BRUSIO_CA_FILE");
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    if (authorities != NULL && authorities[0] != '\0')
+        curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+}
+
+static void set_options(CURL *curl, const struct request *request, long timeout_ms)
+{
+    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
+    transfer_set_way(curl);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,
+                     timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, request->take != NULL ? 0L : timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
+    // libcurl repeats a request by itself when a kept connection turns out to be closed, even one
+    // that changes something and may have been carried out. On a fresh connection it does not.
+    curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, request->method == METHOD_GET ? 0L : 1L);
+    set_body(curl, request);
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method_names[request->method]);
+}
+
+static curl_off_t received(CURL *curl)
+{
+    curl_off_t bytes = 0;
+    curl_easy_getinfo(curl, CURLINFO_SIZE_DOWNLOAD_T, &bytes);
+    return bytes;
+}
+
+// Until the answer is whole, or the exchange is given up.
+static CURLcode perform(const struct transfer *transfer, CURL *curl)
+{
+    int running = 1;
+    int left;
+    uint64_t patience_ms = SILENCE_MS;
+    uint64_t heard_ms = interrupt_now_ms();
+    curl_off_t heard = 0;
+    while (curl_multi_perform(transfer->multi, &running) == CURLM_OK && running > 0) {
+        uint64_t now_ms = interrupt_now_ms();
+        if (interrupt_seen())
+            return CURLE_ABORTED_BY_CALLBACK;
+        if (received(curl) != heard) {
+            heard = received(curl);
+            heard_ms = now_ms;
+        }
+        if (transfer->goes_on != NULL && now_ms - heard_ms >= patience_ms) {
+            if (!transfer->goes_on(transfer->context))
+                return CURLE_OPERATION_TIMEDOUT;
+            heard_ms = interrupt_now_ms();
+            patience_ms = 2 * patience_ms < SILENCE_MS_MAX ? 2 * patience_ms : SILENCE_MS_MAX;
+        }
+        curl_multi_poll(transfer->multi, NULL, 0, SILENCE_MS / 2, NULL);
+    }
+    const CURLMsg *message = curl_multi_info_read(transfer->multi, &left);
+    return message != NULL ? message->data.result : CURLE_FAILED_INIT;
+}
+
+static bool nothing_sent(CURL *curl, CURLcode code)
+{
+    long request_bytes = 0;
+    curl_easy_getinfo(curl, CURLINFO_REQUEST_SIZE, &request_bytes);
+    return request_bytes == 0 || code == CURLE_COULDNT_CONNECT ||
+           code == CURLE_COULDNT_RESOLVE_HOST;
+}
+
+static enum transfer_end end_of(CURL *curl, CURLcode code, const struct answer *answer)
+{
+    if (code == CURLE_OK)
+        return TRANSFER_ANSWERED;
+    if (code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL)
+        return TRANSFER_NO_ADDRESS;
+    if (answer->body.overflown)
+        return TRANSFER_TOO_LARGE;
+    return nothing_sent(curl, code) ? TRANSFER_UNSENT : TRANSFER_UNANSWERED;
+}
+
+enum transfer_end transfer_run(struct transfer *transfer, const struct target *target, size_t at,
+                               const struct request *request, struct answer *answer)
+{
+    CURL *curl = curl_easy_init();
+    CHECK(curl != NULL);
+    struct exchange exchange = {.curl = curl, .request = request, .answer = answer};
+    size_t url_bytes_max = ENDPOINT_BYTES_MAX + strlen(request->path) + 1;
+    char *url = memory_new(url_bytes_max);
+    snprintf(url, url_bytes_max, "%s%s", target->endpoints[at], request->path);
+    buf_clear(&answer->body);
+    answer->status = 0;
+    answer->etag[0] = '\0';
+    answer->state[0] = '\0';
+    answer->expires[0] = '\0';
+    answer->conflicts = 0;
+    struct curl_slist *headers = make_headers(target, request);
+    set_options(curl, request, transfer->timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &exchange);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
+    CHECK(curl_multi_add_handle(transfer->multi, curl) == CURLM_OK);
+    CURLcode code = perform(transfer, curl);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
+    enum transfer_end end = end_of(curl, code, answer);
+    transfer->reason = curl_easy_strerror(code);
+    transfer->timed_out = code == CURLE_OPERATION_TIMEDOUT;
+    curl_multi_remove_handle(transfer->multi, curl);
+    curl_easy_cleanup(curl);
+    curl_slist_free_all(headers);
+    free(url);
+    return end;
+}

@@ -1,0 +1,179 @@
+#include "cli/cluster/cluster_await.h"
+
+#include "base/check.h"
+#include "cli/util/interrupt.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    POLL_MS = 100,
+    PROBE_TIMEOUT_MS = 2000,
+    LOG_LINES = 1, // the last one says why
+    VOTERS_TEXT_BYTES = 200,
+    CUT_OFF_MS = 2000, // a node may learn of a newer map, with other voters
+};
+
+static enum err check_listed(const struct node_list *list, unsigned id, struct errmsg *detail)
+{
+    const struct node_entry *entry = node_list_find(list, id);
+    if (entry == NULL)
+        return errmsg_set(detail, ERR_UNAVAILABLE, "node %u is not listed yet", id);
+    if (!node_entry_up(entry) && strcmp(entry->state, "failed") != 0)
+        return errmsg_set(detail, ERR_UNAVAILABLE, "node %u is listed as %s", id, entry->state);
+    return ERR_OK;
+}
+
+static enum err check_ready(struct client *client, struct errmsg *detail)
+{
+    struct answer answer;
+    answer_init(&answer);
+    struct request request = {.method = METHOD_GET, .path = "/readyz"};
+    enum err e = client_send(client, &request, &answer, detail);
+    if (e == ERR_OK && answer.status != 200)
+        e = errmsg_set(detail, ERR_UNAVAILABLE, "/readyz answers %ld", answer.status);
+    answer_release(&answer);
+    return e;
+}
+
+// ERR_CUT_OFF when so many voters do not run that the others have no majority. Voters that this
+// directory does not have may run elsewhere.
+static enum err check_voters(const struct cluster_file *file, const struct node_list *list,
+                             struct errmsg *detail)
+{
+    char away[VOTERS_TEXT_BYTES] = "";
+    size_t length = 0;
+    size_t voters = 0;
+    size_t missing = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        size_t at = cluster_file_find(file, (unsigned)list->entries[i].id);
+        voters += list->entries[i].voter;
+        if (!list->entries[i].voter || at == file->node_count ||
+            process_state(&file->nodes[at].process) == PROCESS_RUNS)
+            continue;
+        missing++;
+        if (length < sizeof away)
+            length += (size_t)snprintf(away + length, sizeof away - length, "%s%u",
+                                       missing > 1 ? ", " : "", file->nodes[at].number);
+    }
+    if (missing == 0 || 2 * (voters - missing) > voters)
+        return ERR_OK;
+    return errmsg_set(detail, ERR_CUT_OFF,
+                      "of the %zu voters a majority must run, and node %s %s not", voters, away,
+                      missing > 1 ? "do" : "does");
+}
+
+// ERR_OK once the node is as cluster_await wants it, otherwise what is still missing.
+static enum err probe(struct client *client, const struct cluster_file *file, unsigned number,
+                      bool others, struct errmsg *detail)
+{
+    struct node_list list;
+    node_list_init(&list);
+    enum err e = node_list_fetch(&list, client, detail);
+    if (e != ERR_OK)
+        goto done;
+    if (list.answered_by > 0 && list.answered_by != number) {
+        e = errmsg_set(detail, ERR_FOREIGN, "node %llu answers where node %u should",
+                       (unsigned long long)list.answered_by, number);
+        goto done;
+    }
+    e = check_voters(file, &list, detail);
+    if (e == ERR_OK)
+        e = check_listed(&list, number, detail);
+    for (size_t i = 0; e == ERR_OK && others && i < file->node_count; i++) {
+        if (file->nodes[i].record != NODE_LEAVING &&
+            process_state(&file->nodes[i].process) == PROCESS_RUNS)
+            e = check_listed(&list, file->nodes[i].number, detail);
+    }
+    // A node that a drill made fail runs, but is not ready before it is recovered.
+    bool drilled = e == ERR_OK && !node_entry_up(node_list_find(&list, number));
+    if (e == ERR_OK && !drilled)
+        e = check_ready(client, detail);
+done:
+    node_list_release(&list);
+    return e;
+}
+
+// Why a node's process ended: another command did it, or the last lines that it logged.
+static enum err explain_end(const struct cluster *cluster, const struct cluster_file_node *node,
+                            struct errmsg *detail)
+{
+    if (node->record != NODE_RUNNING)
+        return errmsg_set(detail, ERR_LOCKED, "node %u was stopped by another command",
+                          node->number);
+    char path[FILE_PATH_BYTES_MAX];
+    struct buf tail;
+    buf_init(&tail, ERRMSG_BYTES_MAX * 8);
+    enum err e = file_path(path, detail, "%s/node-%u.log", cluster->directory, node->number);
+    if (e == ERR_OK) {
+        file_tail(&tail, path, 0, LOG_LINES);
+        e = errmsg_set(detail, ERR_IO, "node %u ended instead of serving; %s ends with:\n%.*s",
+                       node->number, path, (int)tail.length,
+                       tail.length > 0 ? (const char *)tail.bytes : "");
+    }
+    buf_release(&tail);
+    return e;
+}
+
+static enum err explain_removal(unsigned number, struct errmsg *detail)
+{
+    return errmsg_set(detail, ERR_LOCKED, "node %u was removed by another command", number);
+}
+
+// One look at the node. ERR_BUSY while it is worth waiting for; `missing` says for what.
+static enum err look(struct cluster *cluster, struct client *client, unsigned number, bool others,
+                     struct errmsg *missing, struct errmsg *detail)
+{
+    struct cluster_file *latest = memory_zeroed(1, sizeof *latest);
+    if (cluster_file_load(latest, cluster->directory, NULL) == ERR_OK)
+        cluster->file = *latest;
+    free(latest);
+    size_t at = cluster_file_find(&cluster->file, number);
+    if (at == cluster->file.node_count)
+        return explain_removal(number, detail);
+    if (!process_running(&cluster->file.nodes[at].process))
+        return explain_end(cluster, &cluster->file.nodes[at], detail);
+    enum err e = probe(client, &cluster->file, number, others, missing);
+    if (e == ERR_OK)
+        return e;
+    if (e == ERR_CUT_OFF)
+        return errmsg_set(detail, e, "%s", missing->text);
+    // Neither gets better by waiting.
+    if (e == ERR_DENIED || e == ERR_FOREIGN)
+        return errmsg_set(detail, e, "node %u: %s", number, missing->text);
+    return ERR_BUSY;
+}
+
+enum err cluster_await(struct cluster *cluster, unsigned number, bool others, uint64_t end_ms,
+                       struct errmsg *detail)
+{
+    struct client *client = memory_zeroed(1, sizeof *client);
+    struct errmsg missing = {0};
+    size_t at = cluster_file_find(&cluster->file, number);
+    enum err e = at < cluster->file.node_count
+                     ? cluster_client(cluster, at, PROBE_TIMEOUT_MS, client, detail)
+                     : explain_removal(number, detail);
+    uint64_t reached_ms = interrupt_now_ms(); // when a majority of the voters last ran
+    while (e == ERR_OK) {
+        if (interrupt_seen()) {
+            e = errmsg_set(detail, ERR_RETRY, "interrupted");
+            break;
+        }
+        e = look(cluster, client, number, others, &missing, detail);
+        uint64_t now_ms = interrupt_now_ms();
+        if (e != ERR_CUT_OFF)
+            reached_ms = now_ms;
+        if (e != ERR_BUSY && (e != ERR_CUT_OFF || now_ms - reached_ms >= CUT_OFF_MS))
+            break;
+        e = ERR_OK;
+        if (now_ms >= end_ms)
+            e = errmsg_set(detail, ERR_TIMEOUT,
+                           "node %u is not ready after %d s: %s (see %.200s/node-%u.log)", number,
+                           CLUSTER_READY_MS / 1000, missing.text, cluster->directory, number);
+        else
+            interrupt_sleep(POLL_MS);
+    }
+    client_release(client);
+    free(client);
+    return e;
+}

@@ -1,0 +1,149 @@
+#include "cli/commands/token_commands.h"
+
+#include "base/percent.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char tokens_path[] = "/v1/tokens";
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "";
+}
+
+// --- list
+
+static void add_keyspaces(struct grid *grid, const json_t *token)
+{
+    const json_t *names = json_object_get(token, "keyspaces");
+    struct buf text;
+    if (!json_is_array(names)) {
+        grid_add(grid, COLOR_DIM, "all");
+        return;
+    }
+    buf_init(&text, 4096);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        buf_append_format(&text, "%s%s", i == 0 ? "" : ",", name != NULL ? name : "");
+    }
+    grid_add_bytes(grid, buf_slice(&text));
+    buf_release(&text);
+}
+
+static void print_list(const struct session *session, const json_t *tokens)
+{
+    static const char *const titles[] = {"NAME", "ROLE", "KEYSPACES", "PREFIX", "MADE"};
+    struct grid grid;
+    if (json_array_size(tokens) == 0) {
+        printf("there is the cluster's own token alone; brusio tokens create makes others\n");
+        return;
+    }
+    grid_init(&grid, sizeof titles / sizeof *titles, titles);
+    for (size_t i = 0; i < json_array_size(tokens); i++) {
+        const json_t *token = json_array_get(tokens, i);
+        const char *prefix = text_of(token, "prefix");
+        grid_add_bytes(&grid, slice_of_text(text_of(token, "name")));
+        grid_add_bytes(&grid, slice_of_text(text_of(token, "role")));
+        add_keyspaces(&grid, token);
+        grid_add_bytes(&grid, slice_of_text(prefix[0] != '\0' ? prefix : "-"));
+        grid_add_bytes(&grid, slice_of_text(text_of(token, "made")));
+    }
+    grid_print(&grid, &session->output);
+    grid_release(&grid);
+}
+
+enum exit_code tokens_list_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    json_t *answer = NULL;
+    enum err e = client_ask_json(&session->client, METHOD_GET, tokens_path, NULL, &answer, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    if (session->output.json)
+        output_json(json_incref(answer));
+    else
+        print_list(session, json_object_get(answer, "tokens"));
+    json_decref(answer);
+    return session_finish(session);
+}
+
+// --- create
+
+// Names between commas.
+static json_t *split(const char *names)
+{
+    json_t *list = json_array();
+    for (const char *at = names; at != NULL;) {
+        const char *end = strchr(at, ',');
+        size_t length = end != NULL ? (size_t)(end - at) : strlen(at);
+        json_array_append_new(list, json_stringn(at, length));
+        at = end != NULL ? end + 1 : NULL;
+    }
+    return list;
+}
+
+static json_t *wanted(const struct session *session)
+{
+    const struct options *options = &session->options;
+    const char *role = options->text[OPTION_ROLE];
+    json_t *body =
+        json_pack("{ss ss}", "name", session->words[0], "role", role != NULL ? role : "read");
+    if (body != NULL && options_have(options, OPTION_KEYSPACE))
+        json_object_set_new(body, "keyspaces", split(options->text[OPTION_KEYSPACE]));
+    if (body != NULL && options_have(options, OPTION_PREFIX))
+        json_object_set_new(body, "prefix", json_string(options->text[OPTION_PREFIX]));
+    return body;
+}
+
+// The token alone goes to standard output, so that a script can take it.
+static void print_made(const json_t *answer)
+{
+    fprintf(stderr, "made a token with the role %s; it is shown this once:\n",
+            text_of(answer, "role"));
+    printf("%s\n", text_of(answer, "token"));
+}
+
+enum exit_code tokens_create_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    json_t *answer = NULL;
+    json_t *body = wanted(session);
+    if (body == NULL)
+        return session_usage(session, "the name and the prefix must be UTF-8");
+    enum err e =
+        client_ask_json(&session->client, METHOD_POST, tokens_path, body, &answer, &detail);
+    json_decref(body);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    if (session->output.json)
+        output_json(json_incref(answer));
+    else
+        print_made(answer);
+    json_decref(answer);
+    return session_finish(session);
+}
+
+// --- revoke
+
+enum exit_code tokens_revoke_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    struct buf path;
+    buf_init(&path, 4096);
+    buf_append_format(&path, "%s/", tokens_path);
+    percent_append(&path, slice_of_text(session->words[0]));
+    buf_append_u8(&path, 0);
+    enum err e = path.overflown ? errmsg_set(&detail, ERR_TOO_LARGE, "no token has so long a name")
+                                : client_ask_json(&session->client, METHOD_DELETE,
+                                                  (const char *)path.bytes, NULL, NULL, &detail);
+    buf_release(&path);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    if (session->output.json)
+        output_json(json_pack("{ss ss}", "status", "success", "name", session->words[0]));
+    else
+        printf("revoked the token %s\n", session->words[0]);
+    return session_finish(session);
+}

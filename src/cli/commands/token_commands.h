@@ -1,0 +1,9 @@
+// The commands about named tokens: tokens list, tokens create, tokens revoke.
+#ifndef BRUSIO_CLI_COMMANDS_TOKEN_COMMANDS_H
+#define BRUSIO_CLI_COMMANDS_TOKEN_COMMANDS_H
+
+#include "cli/session/session.h"
+
+command_run tokens_list_command, tokens_create_command, tokens_revoke_command;
+
+#endif

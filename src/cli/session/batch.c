@@ -1,0 +1,80 @@
+#include "cli/session/batch.h"
+
+#include "base/check.h"
+
+#include <time.h>
+
+// As many as a node works on at once for one request.
+enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
+
+#define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + ENTRY_BYTES)
+// What fits into a request with others, or alone with its key; the largest values do not.
+#define ALONE_BYTES (1u << 20)
+#define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
+
+void batch_init(struct batch *batch, struct crew *crew)
+{
+    *batch = (struct batch){.crew = crew};
+    buf_init(&batch->entries, BATCH_BYTES_MAX);
+}
+
+static bool give(struct batch *batch)
+{
+    struct crew_job job = {.number = batch->number, .value = batch->entries};
+    bool some = batch->count > 0;
+    buf_init(&job.key, 0);
+    if (some)
+        buf_init(&batch->entries, BATCH_BYTES_MAX);
+    batch->count = 0;
+    return !some || crew_give(batch->crew, &job);
+}
+
+bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
+{
+    bool is_large = entry->value.length > ALONE_BYTES;
+    if ((is_large || number != batch->number) && !give(batch))
+        return false;
+    batch->number = number;
+    batch->count++;
+    snapshot_entry_append(&batch->entries, entry);
+    CHECK(!batch->entries.overflown);
+    return (batch->count < ENTRIES_MAX && batch->entries.length < FULL_BYTES) || give(batch);
+}
+
+bool batch_end(struct batch *batch)
+{
+    bool given = give(batch);
+    buf_release(&batch->entries);
+    return given;
+}
+
+// Seconds until then; 0 when that is over.
+static uint64_t seconds_until(uint64_t time_ms)
+{
+    uint64_t now_ms = (uint64_t)time(NULL) * 1000;
+    return time_ms <= now_ms ? 0 : (time_ms - now_ms + 999) / 1000;
+}
+
+enum err batch_write_one(struct client *client, const char *keyspace, struct slice bytes,
+                         const struct kv_condition *condition, uint64_t *written,
+                         struct errmsg *detail)
+{
+    struct cursor in = cursor_of(bytes);
+    struct snapshot_entry entry;
+    struct kv_outcome outcome;
+    CHECK(snapshot_entry_next(&in, &entry));
+    uint64_t ttl_s = entry.expiry_ms == 0 ? 0 : seconds_until(entry.expiry_ms);
+    *written = entry.expiry_ms == 0 || ttl_s > 0;
+    return *written == 0 ? ERR_OK
+                         : kv_put_for(client, keyspace, entry.key, entry.value, ttl_s, condition,
+                                      &outcome, detail);
+}
+
+enum err batch_write(struct client *client, const char *keyspace, const struct crew_job *job,
+                     uint64_t *written, struct errmsg *detail)
+{
+    struct slice bytes = buf_slice(&job->value);
+    return bytes.length > LARGE_BYTES
+               ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
+               : kv_put_many(client, keyspace, bytes, written, detail);
+}

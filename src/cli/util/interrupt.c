@@ -1,0 +1,65 @@
+#include "cli/util/interrupt.h"
+
+#include <signal.h>
+#include <stddef.h>
+#include <time.h>
+
+static volatile sig_atomic_t seen;
+
+static void note(int signal)
+{
+    (void)signal;
+    seen = 1;
+}
+
+static void handle(void (*handler)(int))
+{
+    struct sigaction action = {.sa_handler = handler};
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    struct sigaction hangup;
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+        sigaction(SIGHUP, &action, NULL);
+}
+
+void interrupt_init(void)
+{
+    handle(note);
+}
+
+void interrupt_end(void)
+{
+    handle(SIG_DFL);
+    interrupt_clear();
+}
+
+bool interrupt_seen(void)
+{
+    return seen != 0;
+}
+
+int interrupt_stops(void *context, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
+{
+    (void)context, (void)a, (void)b, (void)c, (void)d;
+    return interrupt_seen();
+}
+
+void interrupt_clear(void)
+{
+    seen = 0;
+}
+
+uint64_t interrupt_now_ms(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+void interrupt_sleep(uint64_t duration_ms)
+{
+    struct timespec duration = {.tv_sec = (time_t)(duration_ms / 1000),
+                                .tv_nsec = (long)(duration_ms % 1000) * 1000000};
+    nanosleep(&duration, NULL);
+}

@@ -1,0 +1,31 @@
+// How the cluster does, and what happened to it.
+#include "front/http/admin/cluster_state.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+void handle_cluster(struct exchange *exchange)
+{
+    if (target_map(exchange) == NULL)
+        return;
+    front_look_at_map(exchange->front);
+    exchange_answer(exchange, 200, cluster_state_to_json(exchange->front));
+}
+
+void handle_cluster_events(struct exchange *exchange)
+{
+    const struct chronicle *chronicle = &exchange->front->chronicle;
+    uint32_t limit;
+    if (target_map(exchange) == NULL || !target_limit(exchange, &limit))
+        return;
+    front_look_at_map(exchange->front);
+    json_t *answer = exchange_success();
+    json_t *events = json_array();
+    members_put(answer, "events", events);
+    const struct chronicle_event *event = chronicle_event(chronicle, chronicle->last);
+    for (; event != NULL && limit > 0; limit--) {
+        members_append(events, chronicle_event_to_json(event));
+        event = chronicle_event(chronicle, event->number - 1);
+    }
+    exchange_answer(exchange, 200, answer);
+}

@@ -1,0 +1,196 @@
+// What a change of the cluster would do, told before anybody does it.
+#include "core/map/forecast.h"
+#include "front/http/admin/cluster_state.h"
+#include "front/http/admin/copies.h"
+#include "front/http/server/handlers.h"
+#include "front/http/admin/placement_fields.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+enum { TEXT_BYTES_MAX = 2048 };
+
+struct plan {
+    struct change change; // CHANGE_NONE: a node more joins
+    const struct cluster_map *map;
+    struct forecast forecast;
+};
+
+// --- what is asked
+
+static bool take_node(struct exchange *exchange, const char *name, enum change_kind kind,
+                      struct plan *plan)
+{
+    const struct map_node *node = target_node(exchange, exchange_argument(exchange, name));
+    if (node == NULL)
+        return false;
+    plan->change = (struct change){.kind = kind, .node = node->id};
+    return true;
+}
+
+// The arguments as the fields that PATCH /v1/keyspaces/<name> takes.
+static json_t *fields_of(const struct exchange *exchange)
+{
+    struct slice strategy = exchange_argument(exchange, "strategy");
+    struct slice factor = exchange_argument(exchange, "replication_factor");
+    json_t *fields = json_object();
+    if (strategy.bytes != NULL)
+        members_put(fields, "strategy",
+                    json_stringn((const char *)strategy.bytes, strategy.length));
+    if (factor.bytes != NULL) {
+        json_t *number =
+            json_loadb((const char *)factor.bytes, factor.length, JSON_DECODE_ANY, NULL);
+        members_put(fields, "replication_factor", number != NULL ? number : json_string("?"));
+    }
+    return fields;
+}
+
+static bool take_strategy(struct exchange *exchange, struct plan *plan)
+{
+    struct slice name = exchange_argument(exchange, "keyspace");
+    struct named named;
+    if (!target_named(exchange, name.length > 0 ? name : slice_of_text(KEYSPACE_DEFAULT), &named))
+        return false;
+    if (named.strong == NULL) {
+        exchange_fail(exchange, 409, "illegal",
+                      "the settings of an optimistic keyspace are for ever: make another one");
+        return false;
+    }
+    const struct keyspace *keyspace = &named.strong->keyspace;
+    plan->change = (struct change){.kind = CHANGE_STRATEGY, .keyspace = keyspace->id};
+    json_t *fields = fields_of(exchange);
+    bool good =
+        placement_take_strategy(exchange, fields, &plan->change.strategy) &&
+        placement_take_factor(exchange, fields, plan->map, &plan->change.replication_factor);
+    json_decref(fields);
+    if (plan->change.replication_factor == 0)
+        plan->change.replication_factor = plan->change.strategy == STRATEGY_CONSISTENT
+                                              ? copies_factor_default(plan->map, keyspace)
+                                              : keyspace->replication_factor;
+    return good;
+}
+
+static bool has(const struct exchange *exchange, const char *name)
+{
+    return exchange_argument(exchange, name).bytes != NULL;
+}
+
+static bool take_plan(struct exchange *exchange, struct plan *plan)
+{
+    int given = has(exchange, "fail") + has(exchange, "recover") + has(exchange, "remove") +
+                has(exchange, "add") + has(exchange, "strategy");
+    if (given != 1) {
+        exchange_fail(exchange, 400, "invalid",
+                      "name one change: fail=<node>, recover=<node>, remove=<node>, add=1, or "
+                      "strategy=<name> with keyspace and replication_factor");
+        return false;
+    }
+    if (has(exchange, "fail"))
+        return take_node(exchange, "fail", CHANGE_FAIL, plan);
+    if (has(exchange, "recover"))
+        return take_node(exchange, "recover", CHANGE_RECOVER, plan);
+    if (has(exchange, "remove"))
+        return take_node(exchange, "remove", CHANGE_REMOVE, plan);
+    return has(exchange, "add") || take_strategy(exchange, plan);
+}
+
+// --- what is told
+
+static void append_change(struct buf *out, const struct plan *plan)
+{
+    const struct change *change = &plan->change;
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(&plan->forecast.map, change->keyspace);
+    if (change->kind == CHANGE_FAIL) {
+        buf_append_format(out, "Node %u will behave as dead until it is recovered; its data stay.",
+                          change->node);
+    } else if (change->kind == CHANGE_RECOVER) {
+        buf_append_format(out, "Node %u will fetch what it missed, and serve again.", change->node);
+    } else if (change->kind == CHANGE_REMOVE) {
+        buf_append_format(out,
+                          plan->forecast.moves > 0
+                              ? "Others take what node %u has; it serves until they have it, and "
+                                "then it is no member any more."
+                              : "The others have all that node %u has, so that it can go at once: "
+                                "it is no member any more then.",
+                          change->node);
+    } else if (change->kind == CHANGE_STRATEGY) {
+        buf_append_format(out, "In keyspace \"%s\" ", keyspace->keyspace.name);
+        copies_append_text(out, keyspace);
+        buf_append_format(out, " then.");
+    } else {
+        buf_append_format(out, "The new node will take its share from the others.");
+    }
+}
+
+static void append_moves(struct buf *out, const struct plan *plan)
+{
+    uint64_t all = (uint64_t)plan->map->keyspace_count * SLOTS;
+    unsigned percent = (unsigned)(plan->forecast.moves * 100 / all);
+    if (plan->forecast.moves == 0)
+        buf_append_format(out, " No data has to move.");
+    else if (percent == 0)
+        buf_append_format(out, " Less than 1 %% of the data is copied.");
+    else
+        buf_append_format(out, " %u %% of the data is copied, while all go on.", percent);
+}
+
+static json_t *impossible_json(enum err error)
+{
+    json_t *answer = exchange_success();
+    members_put(answer, "possible", json_false());
+    const char *sentence = "There can be no more nodes.";
+    if (error == ERR_EXISTS)
+        sentence = "It is so already: nothing would change.";
+    else if (error == ERR_ILLEGAL)
+        sentence = "No other node that is up is left to take what this one has: add one, or start "
+                   "one again, first.";
+    members_put(answer, "sentence", json_string(sentence));
+    return answer;
+}
+
+static json_t *plan_json(const struct plan *plan)
+{
+    const struct map_keyspace *worst;
+    struct tolerance tolerance;
+    struct buf text;
+    buf_init(&text, TEXT_BYTES_MAX);
+    cluster_state_worst(&plan->forecast.map, &worst, &tolerance);
+    append_change(&text, plan);
+    append_moves(&text, plan);
+    buf_append_format(&text, " Then ");
+    cluster_state_append_tolerance(&text, &tolerance);
+    buf_append_format(&text, ".");
+    json_t *answer = exchange_success();
+    members_put(answer, "possible", json_true());
+    members_put(answer, "sentence", members_new_string("", buf_slice(&text)));
+    members_put(answer, "served", json_boolean(tolerance_is_served(&tolerance)));
+    members_put_number(answer, "may_fail", tolerance_nodes(&tolerance));
+    members_put_number(answer, "moves", plan->forecast.moves);
+    buf_release(&text);
+    return answer;
+}
+
+// ERR_EXISTS: it is so already.
+static enum err check(const struct plan *plan)
+{
+    if (plan->change.kind == CHANGE_NONE)
+        return plan->map->node_count < NODES_MAX ? ERR_OK : ERR_FULL;
+    enum err error = next_map_check_change(plan->map, &plan->change);
+    return error == ERR_OK && next_map_satisfies(plan->map, &plan->change) ? ERR_EXISTS : error;
+}
+
+void handle_cluster_plan(struct exchange *exchange)
+{
+    struct plan plan = {.map = target_map(exchange)};
+    if (plan.map == NULL || !take_plan(exchange, &plan))
+        return;
+    bool adds = plan.change.kind == CHANGE_NONE;
+    enum err error = check(&plan);
+    if (error != ERR_OK) {
+        exchange_answer(exchange, 200, impossible_json(error));
+        return;
+    }
+    forecast_make(plan.map, adds ? NULL : &plan.change, &plan.forecast);
+    exchange_answer(exchange, 200, plan_json(&plan));
+    cluster_map_release(&plan.forecast.map);
+}

@@ -1,0 +1,319 @@
+#include "front/http/admin/cluster_state.h"
+
+#include "front/http/server/exchange.h"
+#include "front/http/server/node_json.h"
+#include "json/members.h"
+
+#include <ctype.h>
+
+enum { TEXT_BYTES_MAX = 2048 };
+
+// What is looked at.
+struct view {
+    const struct cluster_map *map;
+    const struct chronicle *chronicle;
+    struct node_status status;
+};
+
+// --- texts
+
+static json_t *take_text(struct buf *text)
+{
+    json_t *string = members_new_string("", buf_slice(text));
+    buf_release(text);
+    return string;
+}
+
+// "node 2", "nodes 2 and 3", "node 1, 2 or 3".
+static void append_nodes(struct buf *out, const char *noun, node_set nodes, const char *last)
+{
+    unsigned left = node_set_count(nodes);
+    buf_append_format(out, "%s", noun);
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        left--;
+        buf_append_format(out, "%u%s", id, left == 0 ? "" : left == 1 ? last : ", ");
+    }
+}
+
+static void append_may_fail(struct buf *out, unsigned nodes)
+{
+    if (nodes == 0)
+        buf_append_format(out, "no more node may fail");
+    else
+        buf_append_format(out, nodes == 1 ? "one more node may fail" : "%u more nodes may fail",
+                          nodes);
+}
+
+// Why a keyspace is not served.
+static void append_lack(struct buf *out, const struct tolerance *tolerance)
+{
+    if (tolerance->votes <= tolerance->voters / 2) {
+        buf_append_format(out, "only %u of %u voters are up, and nothing is served without most",
+                          tolerance->votes, tolerance->voters);
+    } else if (tolerance->copies == 0) {
+        buf_append_format(out, "some keys have no copy that is up: waiting for ");
+        append_nodes(out, "node ", tolerance->awaited, " or ");
+    } else {
+        buf_append_format(out, "some keys have %u cop%s, and writes need %u", tolerance->copies,
+                          tolerance->copies == 1 ? "y" : "ies", tolerance->needed);
+    }
+}
+
+// Why no node, or no other one, may fail.
+static void append_limit(struct buf *out, const struct tolerance *tolerance)
+{
+    if (tolerance->voters == 1)
+        buf_append_format(out, ": one node alone votes, until there are three");
+    else if (tolerance_by_votes(tolerance) == 0)
+        buf_append_format(out, ": %u of %u voters are up, and most must be", tolerance->votes,
+                          tolerance->voters);
+    else if (tolerance->copies == 1)
+        buf_append_format(out, ": some keys have one copy");
+    else
+        buf_append_format(out, ": writes need %u copies", tolerance->needed);
+}
+
+// --- nodes
+
+enum node_word { WORD_UP, WORD_SYNCING, WORD_LEAVING, WORD_FAILED, WORD_DOWN, WORD_UNHEARD };
+
+static const char *const WORDS[] = {
+    [WORD_UP] = "up",         [WORD_SYNCING] = "syncing", [WORD_LEAVING] = "leaving",
+    [WORD_FAILED] = "failed", [WORD_DOWN] = "down",       [WORD_UNHEARD] = "unheard"};
+
+static enum node_word word_of(const struct view *view, const struct map_node *node)
+{
+    if (node->state == NODE_FAILED)
+        return WORD_FAILED;
+    if (node->state == NODE_DOWN)
+        return WORD_DOWN;
+    if (node_set_has(view->status.unheard, node->id))
+        return WORD_UNHEARD;
+    if (node->leaving)
+        return WORD_LEAVING;
+    return view->chronicle->shares.awaited[node->id] > 0 ? WORD_SYNCING : WORD_UP;
+}
+
+static json_t *reason_json(const struct view *view, const struct map_node *node,
+                           enum node_word word)
+{
+    const struct shares *shares = &view->chronicle->shares;
+    uint32_t target = shares->target[node->id];
+    uint32_t awaited = shares->awaited[node->id];
+    switch (word) {
+    case WORD_FAILED:
+        return json_string("somebody made it fail: it behaves as dead until it is recovered");
+    case WORD_DOWN:
+        return json_string(node->replaced
+                               ? "it is gone for long, and others take its place until it is back"
+                               : "it stopped, or the others do not hear it");
+    case WORD_UNHEARD:
+        return json_string("the node that you ask has not heard it for a while");
+    case WORD_LEAVING:
+        return json_string("it serves until others have what it has; then it goes");
+    case WORD_SYNCING:
+        return json_sprintf("it fetches what it lacks: %u %% is there",
+                            (unsigned)((uint64_t)(target - awaited) * 100 / target));
+    default:
+        return json_string(target > 0 ? "it serves, and has all that it should"
+                                      : "it serves, and is to have no copies");
+    }
+}
+
+static json_t *node_json(const struct view *view, const struct map_node *node)
+{
+    const struct shares *shares = &view->chronicle->shares;
+    enum node_word word = word_of(view, node);
+    json_t *object = json_object();
+    members_put_number(object, "node_id", node->id);
+    members_put(object, "state", json_string(WORDS[word]));
+    members_put(object, "reason", reason_json(view, node, word));
+    members_put(object, "since", members_new_time(view->chronicle->nodes[node->id].since_ms));
+    members_put(object, "http_address", address_to_json(node->http_address));
+    members_put(object, "peer_address", address_to_json(node->peer_address));
+    members_put(object, "voter", json_boolean(node_set_has(view->map->voters, node->id)));
+    members_put_number(object, "slots_in_sync", shares->in_sync[node->id]);
+    members_put_number(object, "slots_target", shares->target[node->id]);
+    members_put_number(object, "slots_awaited", shares->awaited[node->id]);
+    members_put_number(object, "slots_primary", shares->primary[node->id]);
+    return object;
+}
+
+// --- keyspaces
+
+static json_t *strong_json(const struct cluster_map *map, const struct map_keyspace *keyspace)
+{
+    struct tolerance tolerance;
+    struct buf reason;
+    buf_init(&reason, TEXT_BYTES_MAX);
+    tolerance_of(map, keyspace, &tolerance);
+    buf_append_format(&reason, "%u of %u copies in sync; ", tolerance.copies, tolerance.wanted);
+    cluster_state_append_tolerance(&reason, &tolerance);
+    json_t *object = json_object();
+    members_put(object, "name", json_string(keyspace->keyspace.name));
+    members_put(object, "mode", json_string("strong"));
+    members_put(object, "served", json_boolean(tolerance_is_served(&tolerance)));
+    members_put_number(object, "may_fail", tolerance_nodes(&tolerance));
+    members_put_number(object, "copies", tolerance.wanted);
+    members_put_number(object, "in_sync", tolerance.copies);
+    members_put(object, "reason", take_text(&reason));
+    return object;
+}
+
+// Every member keeps a copy, and each serves alone.
+static json_t *optimistic_json(const struct cluster_map *map,
+                               const struct optimistic_keyspace *keyspace)
+{
+    unsigned copies = node_set_count(cluster_map_members(map));
+    unsigned there = copies - node_set_count(cluster_map_in_state(map, NODE_DOWN));
+    unsigned may_fail = there > 0 ? there - 1 : 0;
+    struct buf reason;
+    buf_init(&reason, TEXT_BYTES_MAX);
+    buf_append_format(&reason, "each node has a copy, and %u of %u are there; ", there, copies);
+    append_may_fail(&reason, may_fail);
+    json_t *object = json_object();
+    members_put(object, "name", json_string(keyspace->name));
+    members_put(object, "mode", json_string("optimistic"));
+    members_put(object, "served", json_boolean(there > 0));
+    members_put_number(object, "may_fail", may_fail);
+    members_put_number(object, "copies", copies);
+    members_put_number(object, "in_sync", there);
+    members_put(object, "reason", take_text(&reason));
+    return object;
+}
+
+static bool is_worse(const struct tolerance *a, const struct tolerance *b)
+{
+    if (tolerance_is_served(a) != tolerance_is_served(b))
+        return !tolerance_is_served(a);
+    return tolerance_nodes(a) < tolerance_nodes(b);
+}
+
+void cluster_state_worst(const struct cluster_map *map, const struct map_keyspace **worst,
+                         struct tolerance *tolerance)
+{
+    *worst = NULL;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        struct tolerance one;
+        tolerance_of(map, &map->keyspaces[i], &one);
+        if (*worst != NULL && !is_worse(&one, tolerance))
+            continue;
+        *worst = &map->keyspaces[i];
+        *tolerance = one;
+    }
+}
+
+// --- all of it
+
+void cluster_state_append_tolerance(struct buf *out, const struct tolerance *tolerance)
+{
+    unsigned nodes = tolerance_nodes(tolerance);
+    if (!tolerance_is_served(tolerance)) {
+        append_lack(out, tolerance);
+        return;
+    }
+    append_may_fail(out, nodes);
+    if (nodes == 0)
+        append_limit(out, tolerance);
+}
+
+static void append_who_is_up(struct buf *out, const struct cluster_map *map)
+{
+    node_set live = cluster_map_live(map);
+    node_set missing = cluster_map_members(map) & ~live;
+    unsigned up = node_set_count(live);
+    bool one = node_set_count(missing) == 1;
+    if (missing == 0 && up == 1) {
+        buf_append_format(out, "The only node is up.");
+    } else if (missing == 0) {
+        buf_append_format(out, "All %u nodes are up.", up);
+    } else {
+        buf_append_format(out, "%u of %u nodes %s up; ", up, map->node_count,
+                          up == 1 ? "is" : "are");
+        append_nodes(out, one ? "node " : "nodes ", missing, " and ");
+        buf_append_format(out, " %s not.", one ? "is" : "are");
+    }
+}
+
+static json_t *sentence_json(const struct view *view, const struct tolerance *tolerance)
+{
+    struct buf text;
+    buf_init(&text, TEXT_BYTES_MAX);
+    if (view->status.cut_off_us > 0) {
+        buf_append_format(&text, "This node is cut off: it reaches no majority of the voters, and "
+                                 "shows what it knew before.");
+        return take_text(&text);
+    }
+    if (view->status.roams)
+        buf_append_format(&text, "This node roams, and tells what it heard last of its cluster: ");
+    append_who_is_up(&text, view->map);
+    buf_append_format(&text, " ");
+    size_t start = text.length;
+    cluster_state_append_tolerance(&text, tolerance);
+    text.bytes[start] = (uint8_t)toupper(text.bytes[start]);
+    buf_append_format(&text, ".");
+    return take_text(&text);
+}
+
+static const char *word_of_all(const struct view *view, const struct tolerance *tolerance)
+{
+    if (view->status.cut_off_us > 0)
+        return "cut_off";
+    if (!tolerance_is_served(tolerance))
+        return "critical";
+    bool whole = cluster_map_live(view->map) == cluster_map_members(view->map) &&
+                 view->chronicle->moves_left == 0 && view->status.unheard == 0;
+    return whole ? "healthy" : "degraded";
+}
+
+// How far what moves has come; null when nothing does.
+static json_t *progress_json(const struct chronicle *chronicle)
+{
+    if (chronicle->moves_left == 0)
+        return json_null();
+    json_t *object = json_object();
+    members_put_number(object, "done", chronicle->moves_most - chronicle->moves_left);
+    members_put_number(object, "total", chronicle->moves_most);
+    return object;
+}
+
+json_t *cluster_state_to_json(const struct front *front)
+{
+    struct view view = {.map = host_map(front->host),
+                        .chronicle = &front->chronicle,
+                        .status = host_status(front->host)};
+    const struct map_keyspace *worst;
+    struct tolerance tolerance = {0};
+    json_t *answer = exchange_success();
+    // A roaming peer talks to a few members, and hears of the others by the map.
+    if (view.status.roams)
+        view.status.unheard = 0;
+    json_t *nodes = json_array();
+    json_t *keyspaces = json_array();
+    cluster_state_worst(view.map, &worst, &tolerance);
+    members_put(answer, "state", json_string(word_of_all(&view, &tolerance)));
+    members_put(answer, "sentence", sentence_json(&view, &tolerance));
+    members_put_number(answer, "may_fail", tolerance_nodes(&tolerance));
+    members_put(answer, "progress", progress_json(view.chronicle));
+    members_put(answer, "answered_by", node_to_json(view.status.self));
+    members_put(answer, "nodes", nodes);
+    members_put(answer, "keyspaces", keyspaces);
+    for (unsigned i = 0; i < view.map->node_count; i++)
+        members_append(nodes, node_json(&view, &view.map->nodes[i]));
+    for (unsigned i = 0; i < view.map->keyspace_count; i++)
+        members_append(keyspaces, strong_json(view.map, &view.map->keyspaces[i]));
+    for (unsigned i = 0; i < view.map->optimistic_count; i++)
+        members_append(keyspaces, optimistic_json(view.map, &view.map->optimistic[i]));
+    return answer;
+}
+
+json_t *chronicle_event_to_json(const struct chronicle_event *event)
+{
+    json_t *object = json_object();
+    members_put_number(object, "number", event->number);
+    members_put(object, "time", members_new_time(event->time_ms));
+    members_put(object, "kind", json_string(chronicle_kind_name(event->kind)));
+    members_put(object, "node_id", node_to_json(event->node));
+    members_put(object, "sentence", json_string(event->text));
+    return object;
+}

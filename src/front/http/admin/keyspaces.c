@@ -1,0 +1,392 @@
+// Keyspaces: listing, making, changing and deleting them.
+#include "base/log.h"
+#include "core/gossip/gossip.h"
+#include "front/http/admin/copies.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/node_json.h"
+#include "front/http/admin/optimistic_fields.h"
+#include "front/http/admin/placement_fields.h"
+#include "front/http/server/router.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+#include <stdio.h>
+
+// --- showing
+
+static json_t *strong_json(const struct map_keyspace *held)
+{
+    const struct keyspace *keyspace = &held->keyspace;
+    json_t *object = json_object();
+    members_put(object, "name", json_string(keyspace->name));
+    members_put_number(object, "id", keyspace->id);
+    members_put(object, "mode", json_string("strong"));
+    members_put(object, "strategy", json_string(strategy_name(keyspace->strategy)));
+    members_put_number(object, "replication_factor", keyspace->replication_factor);
+    members_put_number(object, "min_in_sync", keyspace->min_in_sync);
+    members_put(object, "primaries", json_string(primaries_name(keyspace->primaries)));
+    copies_put(object, held);
+    return object;
+}
+
+// `name` is that of the keyspace, or of a channel with its family's.
+static json_t *optimistic_json(const struct optimistic_keyspace *optimistic, const char *name)
+{
+    json_t *object = json_object();
+    members_put(object, "name", json_string(name));
+    members_put_number(object, "id", optimistic->id);
+    members_put(object, "mode", json_string("optimistic"));
+    members_put(object, "primary", node_to_json(optimistic->primary));
+    members_put_number(object, "primary_epoch", optimistic->primary_epoch);
+    optimistic_put_settings(object, optimistic);
+    return object;
+}
+
+void handle_keyspaces(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    if (map == NULL)
+        return;
+    json_t *answer = exchange_success();
+    json_t *keyspaces = json_array();
+    members_put(answer, "keyspaces", keyspaces);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        members_append(keyspaces, strong_json(&map->keyspaces[i]));
+    for (unsigned i = 0; i < map->optimistic_count; i++)
+        members_append(keyspaces, optimistic_json(&map->optimistic[i], map->optimistic[i].name));
+    exchange_answer(exchange, 200, answer);
+}
+
+// The channels of a family that this node keeps.
+static json_t *channels_json(const struct gossip *gossip, uint32_t family)
+{
+    json_t *channels = json_array();
+    const struct list *end = gossip == NULL ? NULL : &gossip->replicas;
+    for (const struct list *at = end == NULL ? NULL : end->next; at != end; at = at->next) {
+        const struct replica *replica = LIST_ITEM(at, struct replica, link);
+        if (replica->keyspace == family && !replica->leaving)
+            members_append(channels, json_string(replica->channel));
+    }
+    return channels;
+}
+
+static json_t *named_json(const struct exchange *exchange, const struct named *named)
+{
+    const struct optimistic_keyspace *optimistic = named->optimistic;
+    if (named->strong != NULL)
+        return strong_json(named->strong);
+    json_t *object = optimistic_json(optimistic, exchange->keyspace_path);
+    if (optimistic->is_family && named->channel.length == 0)
+        members_put(object, "channels",
+                    channels_json(host_gossip(exchange->front->host), optimistic->id));
+    else
+        members_put(object, "kept", json_boolean(named_replica(exchange, named) != NULL));
+    if (named->channel.length > 0)
+        members_put(object, "channel", members_new_string("", named->channel));
+    return object;
+}
+
+void handle_keyspace(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_named(exchange, exchange->rest, &named))
+        return;
+    json_t *answer = exchange_success();
+    members_put(answer, "keyspace", named_json(exchange, &named));
+    exchange_answer(exchange, 200, answer);
+}
+
+// --- making
+
+static void succeed(struct exchange *exchange, unsigned status, const char *message)
+{
+    const char *name = exchange->change.name;
+    // An optimistic keyspace has no copies to count: every peer that wants one has one.
+    const struct map_keyspace *strong =
+        cluster_map_keyspace_named(host_map(exchange->front->host), slice_of_text(name));
+    struct buf text;
+    buf_init(&text, ERRMSG_BYTES_MAX);
+    buf_append_format(&text, "%s%s", message, strong != NULL ? ": " : "");
+    if (strong != NULL)
+        copies_append_text(&text, strong);
+    json_t *answer = exchange_success();
+    members_put(answer, "message", members_new_string("", buf_slice(&text)));
+    members_put(answer, "name", json_string(name));
+    if (strong != NULL)
+        copies_put(answer, strong);
+    buf_release(&text);
+    exchange_answer(exchange, status, answer);
+}
+
+static void respond_create(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK)
+        exchange_fail_reply(exchange, reply);
+    else
+        succeed(exchange, 201, "the keyspace is made");
+}
+
+// How many replicas a slot can have at most.
+static unsigned replicas_max(const struct cluster_map *map, enum strategy strategy, unsigned factor)
+{
+    return strategy == STRATEGY_FULL || factor > map->node_count ? map->node_count : factor;
+}
+
+static bool take_name(struct exchange *exchange, const json_t *fields, char *out)
+{
+    struct slice name;
+    struct errmsg problem;
+    if (members_text(fields, "name", &name, &problem) != ERR_OK) {
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+        return false;
+    }
+    if (!keyspace_name_is_valid(name)) {
+        exchange_fail(
+            exchange, 400, "invalid",
+            "the name must be 1 to %d of a-z 0-9 - _ . /, with a letter or digit at both ends",
+            KEYSPACE_NAME_BYTES_MAX);
+        return false;
+    }
+    memcpy(out, name.bytes, name.length);
+    out[name.length] = 0;
+    return true;
+}
+
+static bool take_only(struct exchange *exchange, const json_t *fields, const char *const *names,
+                      size_t count)
+{
+    struct errmsg problem;
+    if (members_only(fields, names, count, &problem) == ERR_OK)
+        return true;
+    exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+    return false;
+}
+
+// Fills a CHANGE_KEYSPACE_CREATE from the body.
+static bool take_strong(struct exchange *exchange, const json_t *fields,
+                        const struct cluster_map *map, struct change *change)
+{
+    static const char *const names[] = {"name",        "mode",     "strategy", "replication_factor",
+                                        "min_in_sync", "primaries"};
+    *change = (struct change){.kind = CHANGE_KEYSPACE_CREATE,
+                              .strategy = STRATEGY_FULL,
+                              .replication_factor = REPLICATION_FACTOR_DEFAULT,
+                              .min_in_sync = 1};
+    if (!optimistic_refuse_settings(exchange, fields) ||
+        !take_only(exchange, fields, names, sizeof names / sizeof names[0]) ||
+        !take_name(exchange, fields, change->name))
+        return false;
+    if (members_have(fields, "strategy") &&
+        !placement_take_strategy(exchange, fields, &change->strategy))
+        return false;
+    if (!placement_take_factor(exchange, fields, map, &change->replication_factor) ||
+        !placement_take_primaries(exchange, fields, change))
+        return false;
+    unsigned most = replicas_max(map, change->strategy, change->replication_factor);
+    return placement_take_min_in_sync(exchange, fields, most, &change->min_in_sync);
+}
+
+// Fills a CHANGE_OPTIMISTIC_CREATE from the body.
+static bool take_optimistic(struct exchange *exchange, const json_t *fields, struct change *change)
+{
+    *change = (struct change){.kind = CHANGE_OPTIMISTIC_CREATE};
+    if (!optimistic_take_settings(exchange, fields, &change->optimistic) ||
+        !take_name(exchange, fields, change->name))
+        return false;
+    memcpy(change->optimistic.name, change->name, sizeof change->optimistic.name);
+    return true;
+}
+
+// Is the name free, and none that leads to a channel of a family?
+static bool is_free(struct exchange *exchange, const struct cluster_map *map, const char *name)
+{
+    struct slice whole = slice_of_text(name);
+    if (cluster_map_keyspace_named(map, whole) != NULL ||
+        cluster_map_optimistic_named(map, whole) != NULL) {
+        exchange_fail(exchange, 409, "exists",
+                      "there is a keyspace of this name: choose another, or PATCH it if it is "
+                      "strong");
+        return false;
+    }
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        const struct optimistic_keyspace *family = &map->optimistic[i];
+        size_t length = strlen(family->name);
+        if (!family->is_family || strncmp(name, family->name, length) != 0 || name[length] != '/')
+            continue;
+        exchange_fail(exchange, 409, "exists",
+                      "this name is that of a channel of the family \"%s\": choose another",
+                      family->name);
+        return false;
+    }
+    return true;
+}
+
+void handle_keyspace_create(struct exchange *exchange)
+{
+    struct change *change = &exchange->change;
+    json_t *fields = placement_fields_parse(exchange);
+    const struct cluster_map *map = fields == NULL ? NULL : target_map(exchange);
+    bool optimistic = false;
+    if (map == NULL || !optimistic_take_mode(exchange, fields, &optimistic))
+        goto done;
+    if (!(optimistic ? take_optimistic(exchange, fields, change)
+                     : take_strong(exchange, fields, map, change)) ||
+        !is_free(exchange, map, change->name))
+        goto done;
+    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    exchange_ask(exchange, &request, respond_create);
+done:
+    json_decref(fields);
+}
+
+// --- changing
+
+static void ask_change(struct exchange *exchange);
+
+static void respond_change(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    if (exchange->change_next.kind == CHANGE_NONE) {
+        succeed(exchange, 200, "the keyspace is changed");
+        return;
+    }
+    exchange->change = exchange->change_next;
+    exchange->change_next = (struct change){.kind = CHANGE_NONE};
+    ask_change(exchange);
+}
+
+static void ask_change(struct exchange *exchange)
+{
+    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    exchange_ask(exchange, &request, respond_change);
+}
+
+// Fills `placement` and `safety`, each left at CHANGE_NONE when the body does not ask for it.
+static bool take_changes(struct exchange *exchange, const json_t *fields,
+                         const struct cluster_map *map, const struct keyspace *keyspace,
+                         struct change *placement, struct change *safety)
+{
+    static const char *const names[] = {"strategy", "replication_factor", "min_in_sync",
+                                        "primaries"};
+    struct change blank = {.keyspace = keyspace->id, .strategy = keyspace->strategy};
+    snprintf(blank.name, sizeof blank.name, "%s", keyspace->name);
+    *placement = blank;
+    *safety = blank;
+    if (!take_only(exchange, fields, names, sizeof names / sizeof names[0]))
+        return false;
+    if (members_have(fields, "strategy") &&
+        !placement_take_strategy(exchange, fields, &placement->strategy))
+        return false;
+    if (!placement_take_factor(exchange, fields, map, &placement->replication_factor) ||
+        !placement_take_primaries(exchange, fields, placement))
+        return false;
+    if (members_have(fields, "strategy") && placement->strategy == STRATEGY_CONSISTENT &&
+        placement->replication_factor == 0)
+        placement->replication_factor = copies_factor_default(map, keyspace);
+    unsigned factor = placement->replication_factor;
+    unsigned most =
+        replicas_max(map, placement->strategy, factor > 0 ? factor : keyspace->replication_factor);
+    if (!placement_take_min_in_sync(exchange, fields, most, &safety->min_in_sync))
+        return false;
+    if (members_have(fields, "strategy") || factor > 0 || placement->sets_primaries)
+        placement->kind = CHANGE_STRATEGY;
+    if (safety->min_in_sync > 0)
+        safety->kind = CHANGE_MIN_IN_SYNC;
+    if (placement->kind != CHANGE_NONE || safety->kind != CHANGE_NONE)
+        return true;
+    exchange_fail(
+        exchange, 400, "invalid",
+        "nothing to change: give \"strategy\", \"replication_factor\", \"min_in_sync\" or "
+        "\"primaries\"");
+    return false;
+}
+
+void handle_keyspace_change(struct exchange *exchange)
+{
+    struct change placement;
+    struct change safety;
+    struct named named;
+    json_t *fields = placement_fields_parse(exchange);
+    if (fields == NULL || !target_named(exchange, exchange->rest, &named))
+        goto done;
+    if (named.optimistic != NULL) {
+        exchange_fail(exchange, 409, "illegal",
+                      "the settings of an optimistic keyspace are for ever: make another one");
+        goto done;
+    }
+    const struct cluster_map *map = host_map(exchange->front->host);
+    if (!take_changes(exchange, fields, map, &named.strong->keyspace, &placement, &safety))
+        goto done;
+    // Both are valid, so that a bad request changes nothing; the placement goes first.
+    bool both = placement.kind != CHANGE_NONE && safety.kind != CHANGE_NONE;
+    exchange->change = placement.kind != CHANGE_NONE ? placement : safety;
+    exchange->change_next = both ? safety : (struct change){.kind = CHANGE_NONE};
+    ask_change(exchange);
+done:
+    json_decref(fields);
+}
+
+// --- deleting
+
+static void respond_delete(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    log_line(LOG_INFO, "the keyspace \"%s\" was deleted by \"%s\"", exchange->change.name,
+             access_name(&exchange->access));
+    exchange_empty(exchange, 204);
+}
+
+// What an application's routes are about, it would miss, or make again.
+static const struct route *route_of(const struct exchange *exchange, const char *keyspace)
+{
+    const struct routes *added = exchange->front->added;
+    for (size_t i = 0; added != NULL && i < added->count; i++)
+        if (added->items[i].keyspace != NULL && strcmp(added->items[i].keyspace, keyspace) == 0)
+            return &added->items[i];
+    return NULL;
+}
+
+static bool may_go(struct exchange *exchange, const struct named *named, const char *name)
+{
+    const struct route *route = route_of(exchange, name);
+    if (named->channel.length > 0)
+        exchange_fail(exchange, 409, "illegal",
+                      "\"%s\" is a channel, and goes with its family \"%s\" only",
+                      exchange->keyspace_path, name);
+    else if (strcmp(name, KEYSPACE_DEFAULT) == 0)
+        exchange_fail(exchange, 409, "illegal",
+                      "the keyspace \"%s\" stays, for it is meant where none is named: delete its "
+                      "keys instead",
+                      name);
+    else if (route != NULL)
+        exchange_fail(exchange, 409, "illegal",
+                      "the keyspace \"%s\" stays, for %s is kept there: delete what it shows "
+                      "instead",
+                      name, route->path);
+    else
+        return true;
+    return false;
+}
+
+void handle_keyspace_delete(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_named(exchange, exchange->rest, &named))
+        return;
+    const struct keyspace *strong = named.strong != NULL ? &named.strong->keyspace : NULL;
+    const char *name = strong != NULL ? strong->name : named.optimistic->name;
+    if (!may_go(exchange, &named, name))
+        return;
+    exchange->change =
+        (struct change){.kind = CHANGE_KEYSPACE_DELETE,
+                        .keyspace = strong != NULL ? strong->id : named.optimistic->id};
+    snprintf(exchange->change.name, sizeof exchange->change.name, "%s", name);
+    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    exchange_ask(exchange, &request, respond_delete);
+}

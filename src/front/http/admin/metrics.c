@@ -1,0 +1,167 @@
+// GET /metrics: what Prometheus collects. docs/operations.md says what to watch.
+#include "base/exposition.h"
+#include "core/gossip/gossip.h"
+#include "core/map/shares.h"
+#include "core/map/tolerance.h"
+#include "front/http/server/handlers.h"
+
+enum { METRICS_BYTES_MAX = 4 << 20 };
+
+static void add_requests(struct buf *out, const struct tally *tally)
+{
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_requests_total", EXPOSITION_COUNTER,
+                     "Requests that were answered, by kind and outcome.");
+    for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
+        for (unsigned outcome = 0; outcome < ERR_COUNT; outcome++) {
+            const struct exposition_label labels[] = {{"kind", tally_kind_name(kind)},
+                                                      {"outcome", err_name(outcome)}};
+            if (outcome == ERR_OK || tally->outcomes[kind][outcome] > 0)
+                exposition_value(&family, labels, 2, (double)tally->outcomes[kind][outcome]);
+        }
+    }
+    exposition_begin(&family, out, "brusio_request_duration_seconds", EXPOSITION_HISTOGRAM,
+                     "From the question to this node until its answer, without the network.");
+    for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
+        const struct exposition_label label = {"kind", tally_kind_name(kind)};
+        const struct exposition_histogram histogram = {.bounds = tally_bounds_s,
+                                                       .bound_count = TALLY_BOUNDS,
+                                                       .counts = tally->within[kind],
+                                                       .sum = (double)tally->total_us[kind] / 1e6};
+        exposition_distribution(&family, &label, &histogram);
+    }
+}
+
+static void add_node(struct buf *out, const struct node_status *status, const struct shares *shares)
+{
+    const struct {
+        const char *name;
+        enum exposition_kind kind;
+        double number;
+        const char *help;
+    } values[] = {
+        {"brusio_epoch", EXPOSITION_GAUGE, (double)status->epoch,
+         "The number of the newest cluster map that this node knows."},
+        {"brusio_serving", EXPOSITION_GAUGE, status->serving, "Whether the node answers."},
+        {"brusio_lease_held", EXPOSITION_GAUGE, status->lease_held,
+         "Whether a majority of the voters has granted it a lease."},
+        {"brusio_cut_off_seconds", EXPOSITION_GAUGE, (double)status->cut_off_us / 1e6,
+         "For how long no majority of the voters has been reached."},
+        {"brusio_members_unheard", EXPOSITION_GAUGE, __builtin_popcountll(status->unheard),
+         "Members that this node has not heard for a while."},
+        {"brusio_writes_in_flight", EXPOSITION_GAUGE, (double)status->in_flight,
+         "Records that are not yet committed here."},
+        {"brusio_slots_in_sync", EXPOSITION_GAUGE, shares->in_sync[status->self],
+         "Slots that the node holds."},
+        {"brusio_slots_joining", EXPOSITION_GAUGE, shares->joining[status->self],
+         "Slots that are being brought to it."},
+        {"brusio_slots_awaited", EXPOSITION_GAUGE, shares->awaited[status->self],
+         "Slots that it should hold and does not hold yet."},
+        {"brusio_sync_records_total", EXPOSITION_COUNTER, (double)status->sync_records,
+         "Records that came to bring it in sync."},
+        {"brusio_sync_bytes_total", EXPOSITION_COUNTER, (double)status->sync_bytes,
+         "Bytes that came to bring it in sync."},
+    };
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
+        exposition_add(out, values[i].name, values[i].kind, values[i].help, values[i].number);
+}
+
+static void add_keyspaces(struct buf *out, const struct cluster_map *map)
+{
+    struct exposition family;
+    struct tolerance tolerances[KEYSPACES_MAX];
+    exposition_begin(&family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
+                     "How many more nodes may fail before keys of the keyspace are not served.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
+        tolerance_of(map, &map->keyspaces[i], &tolerances[i]);
+        exposition_value(&family, &label, 1, tolerance_nodes(&tolerances[i]));
+    }
+    exposition_begin(&family, out, "brusio_keyspace_served", EXPOSITION_GAUGE,
+                     "Whether every key of the keyspace can be read and written.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
+        exposition_value(&family, &label, 1, tolerance_is_served(&tolerances[i]));
+    }
+}
+
+// Of what is optimistic, over all keyspaces and channels that this node keeps.
+static void add_gossip(struct buf *out, const struct gossip *gossip)
+{
+    uint64_t hot = 0;
+    uint64_t known = 0;
+    uint64_t stable = 0;
+    for (const struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        const struct replica *replica = LIST_ITEM(at, const struct replica, link);
+        hot += rumor_count(&replica->rumor);
+        known += knowledge_dots(&replica->space.known);
+        stable += knowledge_dots(&replica->space.stable);
+    }
+    const struct gossip_counts *counts = &gossip->counts;
+    exposition_add(out, "brusio_optimistic_keyspaces", EXPOSITION_GAUGE,
+                   "Optimistic keyspaces and channels that this node keeps.",
+                   gossip->replica_count);
+    exposition_add(out, "brusio_peers", EXPOSITION_GAUGE, "Peers that this node knows.",
+                   gossip->peers.count);
+    exposition_add(out, "brusio_operations_known", EXPOSITION_GAUGE,
+                   "Operations in optimistic keyspaces that have reached this node.",
+                   (double)known);
+    exposition_add(out, "brusio_operations_stable", EXPOSITION_GAUGE,
+                   "Those of them that the primary has made stable.", (double)stable);
+    exposition_add(out, "brusio_rumors", EXPOSITION_GAUGE, "Operations that it tells others of.",
+                   (double)hot);
+    exposition_add(out, "brusio_sessions", EXPOSITION_GAUGE, "Exchanges with peers under way.",
+                   gossip->session_count);
+    exposition_add(out, "brusio_sessions_total", EXPOSITION_COUNTER,
+                   "Exchanges with peers that came to an end.", (double)counts->sessions);
+    exposition_add(out, "brusio_gossip_payload_bytes_total", EXPOSITION_COUNTER,
+                   "Bytes of operations that were sent to peers.", (double)counts->payload_bytes);
+    exposition_add(out, "brusio_gossip_control_bytes_total", EXPOSITION_COUNTER,
+                   "Bytes of all else that was sent to peers.", (double)counts->control_bytes);
+}
+
+static void add_callers(struct buf *out, const struct front *front)
+{
+    static const char *const names[CALLER_STATE_COUNT] = {
+        [CALLER_NEW] = "new",
+        [CALLER_IDLE] = "idle",
+        [CALLER_RECEIVING] = "receiving",
+        [CALLER_WORKING] = "working",
+        [CALLER_SENDING] = "sending",
+        [CALLER_TURNED_AWAY] = "turned_away",
+        [CALLER_CUT] = "cut",
+    };
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_http_connections", EXPOSITION_GAUGE,
+                     "Connections of clients by what they are at.");
+    for (unsigned state = 0; state < CALLER_STATE_COUNT; state++) {
+        const struct exposition_label label = {"state", names[state]};
+        exposition_value(&family, &label, 1, front->callers.counts[state]);
+    }
+    exposition_add(out, "brusio_http_held_bytes", EXPOSITION_GAUGE, "Bodies and answers in memory.",
+                   (double)front->held_bytes);
+}
+
+void handle_metrics(struct exchange *exchange)
+{
+    const struct front *front = exchange->front;
+    const struct cluster_map *map = host_map(front->host);
+    const struct gossip *gossip = host_gossip(front->host);
+    struct node_status status = host_status(front->host);
+    struct shares shares = {0};
+    if (map != NULL)
+        shares_count(&shares, map);
+    struct buf out;
+    buf_init(&out, METRICS_BYTES_MAX);
+    add_requests(&out, host_tally(front->host));
+    add_node(&out, &status, &shares);
+    add_callers(&out, front);
+    if (map != NULL)
+        add_keyspaces(&out, map);
+    if (gossip != NULL)
+        add_gossip(&out, gossip);
+    if (front->measure != NULL)
+        front->measure(front->measure_context, &out);
+    exchange_bytes(exchange, 200, EXPOSITION_TYPE, buf_slice(&out));
+    buf_release(&out);
+}

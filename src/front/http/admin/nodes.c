@@ -1,0 +1,160 @@
+// Which nodes are in the cluster, how far moves are, and taking a node out of it.
+#include "base/address.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/node_json.h"
+#include "core/map/shares.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+#include <inttypes.h>
+
+static const char *state_name(enum node_state state)
+{
+    static const char *const names[NODE_STATE_COUNT] = {"up", "down", "failed"};
+    return names[state];
+}
+
+// What both listings have of a node.
+static json_t *node_json(const struct map_node *node)
+{
+    json_t *object = json_object();
+    members_put_number(object, "node_id", node->id);
+    members_put(object, "status", json_string(node->state == NODE_UP ? "alive" : "dead"));
+    members_put_number(object, "port", address_port(node->http_address));
+    members_put(object, "address", address_to_json(node->http_address));
+    members_put(object, "state", json_string(state_name(node->state)));
+    return object;
+}
+
+// What the map says holds as long as a majority stands behind it: whether one does, as far as this
+// node can tell. The end of both listings.
+static void put_reach(json_t *object, const struct exchange *exchange)
+{
+    struct clock clock = exchange->front->clock;
+    struct node_status status = host_status(exchange->front->host);
+    members_put(object, "not_heard", nodes_to_json(status.unheard));
+    members_put(object, "cut_off", json_boolean(status.cut_off_us > 0));
+    if (status.cut_off_us == 0)
+        return;
+    members_put(object, "cut_off_since",
+                members_new_time(clock.ops->wall_ms(clock.self) - status.cut_off_us / 1000));
+    members_put(object, "message",
+                json_string("this node is cut off: it reaches no majority of the voters, and shows "
+                            "what it knew before; if most voters are destroyed for ever, `brusio "
+                            "recover-voters` goes on with the rest"));
+}
+
+void handle_nodes(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    if (map == NULL)
+        return;
+    json_t *answer = exchange_success();
+    json_t *nodes = json_array();
+    members_put(answer, "nodes", nodes);
+    for (unsigned i = 0; i < map->node_count; i++)
+        members_append(nodes, node_json(&map->nodes[i]));
+    put_reach(answer, exchange);
+    exchange_answer(exchange, 200, answer);
+}
+
+static json_t *self_json(const struct node_status *status, const struct shares *shares)
+{
+    json_t *object = json_object();
+    members_put_number(object, "node_id", status->self);
+    members_put(object, "serving", json_boolean(status->serving));
+    members_put(object, "lease_held", json_boolean(status->lease_held));
+    members_put_number(object, "epoch", status->epoch);
+    members_put_number(object, "in_flight", status->in_flight);
+    members_put_number(object, "slots_in_sync", shares->in_sync[status->self]);
+    members_put_number(object, "slots_joining", shares->joining[status->self]);
+    members_put_number(object, "slots_awaited", shares->awaited[status->self]);
+    members_put_number(object, "sync_records", status->sync_records);
+    members_put_number(object, "sync_bytes", status->sync_bytes);
+    return object;
+}
+
+static json_t *member_json(const struct cluster_map *map, const struct map_node *node,
+                           const struct shares *shares)
+{
+    json_t *object = node_json(node);
+    members_put(object, "http_address", address_to_json(node->http_address));
+    members_put(object, "peer_address", address_to_json(node->peer_address));
+    members_put(object, "leaving", json_boolean(node->leaving));
+    members_put(object, "replaced", json_boolean(node->replaced));
+    members_put(object, "voter", json_boolean(node_set_has(map->voters, node->id)));
+    members_put_number(object, "slots_in_sync", shares->in_sync[node->id]);
+    members_put_number(object, "slots_joining", shares->joining[node->id]);
+    members_put_number(object, "slots_target", shares->target[node->id]);
+    members_put_number(object, "slots_awaited", shares->awaited[node->id]);
+    members_put_number(object, "slots_primary", shares->primary[node->id]);
+    return object;
+}
+
+void handle_v1_nodes(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    if (map == NULL)
+        return;
+    struct shares shares;
+    shares_count(&shares, map);
+    struct node_status status = host_status(exchange->front->host);
+    json_t *answer = exchange_success();
+    json_t *nodes = json_array();
+    members_put(answer, "cluster",
+                json_sprintf("%016" PRIx64 "%016" PRIx64, map->cluster.high, map->cluster.low));
+    members_put_number(answer, "generation", map->generation);
+    members_put_number(answer, "epoch", map->epoch);
+    members_put_number(answer, "moves_left", shares.moves_left);
+    members_put(answer, "answered_by", self_json(&status, &shares));
+    members_put(answer, "nodes", nodes);
+    for (unsigned i = 0; i < map->node_count; i++)
+        members_append(nodes, member_json(map, &map->nodes[i], &shares));
+    put_reach(answer, exchange);
+    exchange_answer(exchange, 200, answer);
+}
+
+static void fail_removal(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error == ERR_NOT_FOUND)
+        exchange_fail(exchange, 404, "not_found",
+                      "there is no node of this id any more: see /v1/nodes");
+    else if (reply->error == ERR_ILLEGAL)
+        exchange_fail(exchange, 409, "illegal",
+                      "no other node that is up is left to take what this one holds: add one, or "
+                      "start one again, first");
+    else
+        exchange_fail_reply(exchange, reply);
+}
+
+static void respond_removal(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        fail_removal(exchange, reply);
+        return;
+    }
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct map_node *node = cluster_map_node(map, exchange->change.node);
+    json_t *answer = exchange_success();
+    members_put(answer, "message",
+                json_sprintf("node %u leaves: it serves until others hold what it holds",
+                             exchange->change.node));
+    members_put_number(answer, "node_id", exchange->change.node);
+    // One that held nothing may be gone by now.
+    if (node != NULL) {
+        struct shares shares;
+        shares_count(&shares, map);
+        members_put(answer, "node", member_json(map, node, &shares));
+    }
+    exchange_answer(exchange, 202, answer);
+}
+
+void handle_v1_node_remove(struct exchange *exchange)
+{
+    const struct map_node *node = target_node(exchange, exchange->rest);
+    if (node == NULL)
+        return;
+    exchange->change = (struct change){.kind = CHANGE_REMOVE, .node = node->id};
+    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    exchange_ask(exchange, &request, respond_removal);
+}

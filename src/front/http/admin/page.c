@@ -1,0 +1,59 @@
+#include "front/http/admin/page.h"
+
+#include "front/http/server/conditions.h"
+#include "front/http/server/handlers.h"
+
+#include <strings.h>
+
+// The page loads what this node serves and nothing else, and no other site can put it in a frame.
+static const char POLICY[] =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+    "connect-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'";
+
+// The two forms of a file, of which each has an entity tag of its own.
+enum { FORM_PACKED = 1 };
+
+static const struct page_file *find(struct slice name)
+{
+    for (size_t i = 0; i < page_files_count; i++) {
+        if (slice_equal(slice_of_text(page_files[i].name), name))
+            return &page_files[i];
+    }
+    return NULL;
+}
+
+// Whether the header names the word, in whatever case. Browsers refuse nothing that they name.
+static bool takes(const struct exchange *exchange, const char *header, const char *word)
+{
+    struct slice text = exchange_header(exchange, header);
+    size_t length = strlen(word);
+    for (size_t at = 0; at + length <= text.length; at++) {
+        if (strncasecmp((const char *)text.bytes + at, word, length) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool page_is_wanted(const struct exchange *exchange)
+{
+    return takes(exchange, "Accept", "text/html");
+}
+
+void handle_page(struct exchange *exchange)
+{
+    struct slice name = exchange->rest.length == 0 ? slice_of_text("index.html") : exchange->rest;
+    const struct page_file *file = find(name);
+    if (file == NULL) {
+        exchange_fail(exchange, 404, "not_found", "the page has no such file: open / in a browser");
+        return;
+    }
+    bool packed = takes(exchange, "Accept-Encoding", "gzip");
+    if (!conditions_settle(exchange, (struct stamp){.counter = file->sum, .id = file->sum},
+                           packed ? FORM_PACKED : 0))
+        return;
+    exchange_bytes(exchange, 200, file->type, packed ? file->packed : file->plain);
+    exchange->answer.coding = packed ? "gzip" : NULL;
+    exchange->answer.vary = "Accept-Encoding";
+    exchange->answer.policy = POLICY;
+}

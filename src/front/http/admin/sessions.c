@@ -1,0 +1,89 @@
+// Signing in with a token, for a browser.
+#include "front/http/server/browser_session.h"
+#include "front/http/server/fields.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+void handle_session(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    if (map == NULL)
+        return;
+    struct access access;
+    bool signed_in = browser_session_counts(exchange, &access);
+    json_t *answer = exchange_success();
+    members_put(answer, "signed_in", json_boolean(signed_in));
+    if (signed_in) {
+        members_put(answer, "expires",
+                    members_new_time(browser_session_begin(exchange, map, &access)));
+        members_put(answer, "name", json_string(access_name(&access)));
+        members_put(answer, "role", json_string(role_name(access.permit.role)));
+    }
+    exchange_answer(exchange, 200, answer);
+}
+
+static void refuse_guess(struct exchange *exchange, const struct sockaddr *address)
+{
+    struct front *front = exchange->front;
+    guesses_add(&front->guesses, address, front_now_us(front));
+    refusals_tell(&front->refusals, front_now_us(front), address, NULL,
+                  "a wrong token was given to sign in");
+    exchange_fail(
+        exchange, 401, "unauthorized",
+        "this is not the cluster's token: the nodes read it from the file that --token-file "
+        "names, in a local cluster that is `token` in its directory; nor is it one that "
+        "`brusio tokens create` made");
+}
+
+// False when it has answered.
+static bool take_token(struct exchange *exchange, struct slice *out, json_t **fields)
+{
+    static const char *const names[] = {"token"};
+    struct errmsg problem;
+    if (fields_parse(buf_slice(&exchange->body), fields, &problem) == ERR_OK &&
+        members_only(*fields, names, 1, &problem) == ERR_OK &&
+        members_text(*fields, "token", out, &problem) == ERR_OK)
+        return true;
+    exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+    return false;
+}
+
+// Nobody guesses the token of a permit, so that its holder need not wait because others guess.
+static void sign_in(struct exchange *exchange, const struct cluster_map *map, struct slice token)
+{
+    struct front *front = exchange->front;
+    const struct sockaddr *address = exchange_address(exchange);
+    uint64_t wait_us = guesses_wait_us(&front->guesses, address, front_now_us(front));
+    struct access access;
+    enum err error = access_find(token, front->token, map, &access);
+    if (wait_us > 0 && (error != ERR_OK || access.permit.name[0] == '\0')) {
+        exchange_fail(exchange, 429, "slow_down",
+                      "too many wrong tokens came from this address: try again in some seconds");
+        exchange->answer.retry_after_s = (unsigned)(wait_us / 1000000 + 1);
+    } else if (error == ERR_OK) {
+        exchange_empty(exchange, 204);
+        (void)browser_session_begin(exchange, map, &access);
+    } else {
+        refuse_guess(exchange, address);
+    }
+}
+
+void handle_session_begin(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    json_t *fields = NULL;
+    struct slice token;
+    if (map != NULL && take_token(exchange, &token, &fields))
+        sign_in(exchange, map, token);
+    json_decref(fields);
+}
+
+void handle_session_end(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    if (map == NULL)
+        return;
+    exchange_empty(exchange, 204);
+    browser_session_end(exchange, map);
+}

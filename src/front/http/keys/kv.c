@@ -1,0 +1,135 @@
+// Keys and values as raw bytes, in every keyspace.
+#include "base/check.h"
+#include "front/http/server/conditions.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/lifetime.h"
+#include "front/http/server/target.h"
+
+// Splits `<keyspace>/<key>` at the first slash.
+static void split(struct slice rest, struct slice *keyspace, struct slice *key)
+{
+    const uint8_t *slash = memchr(rest.bytes, '/', rest.length);
+    CHECK(slash != NULL); // or router.c had found another route
+    *keyspace = slice_of(rest.bytes, (size_t)(slash - rest.bytes));
+    *key = slice_of(slash + 1, rest.length - keyspace->length - 1);
+}
+
+// Sets the request's keyspace and key from the path.
+static bool name_record(struct exchange *exchange, struct request *request, struct named *named)
+{
+    struct slice name;
+    struct slice key;
+    split(exchange->rest, &name, &key);
+    if (!target_key(exchange, key, false) || !target_holder(exchange, name, named))
+        return false;
+    struct clock clock = exchange->front->clock;
+    request->now_ms = clock.ops->wall_ms(clock.self);
+    request->key = exchange->key;
+    request->channel = named->channel;
+    request->keyspace = named->strong != NULL ? named->strong->keyspace.id : named->optimistic->id;
+    // A channel comes to be by the first put.
+    return named->strong != NULL || request->kind == REQUEST_PUT ||
+           target_replica(exchange, named) != NULL;
+}
+
+static void respond_get(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error == ERR_NOT_FOUND)
+        exchange_fail(exchange, 404, "not_found", "there is no such key: put it first");
+    else if (reply->error != ERR_OK)
+        exchange_fail_reply(exchange, reply);
+    else if (conditions_settle(exchange, reply->stamp, 0))
+        exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
+    exchange->answer.expiry_ms = reply->expiry_ms;
+}
+
+static void respond_get_local(struct exchange *exchange, const struct reply *reply)
+{
+    respond_get(exchange, reply);
+    exchange->answer.local = true;
+}
+
+static bool take_consistency(struct exchange *exchange, enum consistency *out)
+{
+    struct slice text = exchange_argument(exchange, "consistency");
+    *out = CONSISTENCY_STRONG;
+    if (text.bytes == NULL || slice_equal(text, slice_of_text("strong")))
+        return true;
+    *out = CONSISTENCY_LOCAL;
+    if (slice_equal(text, slice_of_text("local")))
+        return true;
+    exchange_fail(exchange, 400, "invalid", "the consistency must be strong or local");
+    return false;
+}
+
+// What only an optimistic keyspace takes.
+static bool refuse_view(struct exchange *exchange)
+{
+    if (exchange_argument(exchange, "view").bytes == NULL &&
+        exchange_argument(exchange, "format").bytes == NULL)
+        return true;
+    exchange_fail(exchange, 400, "invalid",
+                  "view and format are for optimistic keyspaces, and this one is strong: leave "
+                  "them out");
+    return false;
+}
+
+void handle_kv_get(struct exchange *exchange)
+{
+    struct named named;
+    struct request request = {.kind = REQUEST_READ};
+    if (!name_record(exchange, &request, &named) || !conditions_take(exchange))
+        return;
+    if (named.optimistic != NULL) {
+        ask_optimistic_get(exchange, &request);
+        return;
+    }
+    if (!refuse_view(exchange) || !take_consistency(exchange, &request.consistency))
+        return;
+    bool local = request.consistency == CONSISTENCY_LOCAL;
+    exchange_ask(exchange, &request, local ? respond_get_local : respond_get);
+}
+
+static void ask_write(struct exchange *exchange, struct request *request, exchange_respond *respond)
+{
+    struct named named;
+    if (!name_record(exchange, request, &named) || !conditions_take(exchange))
+        return;
+    if (named.optimistic != NULL)
+        ask_optimistic_write(exchange, request);
+    else if (lifetime_take(exchange, request, &request->ttl_ms) &&
+             target_operation(exchange, &request->operation))
+        conditions_ask(exchange, request, respond);
+}
+
+static void respond_put(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK) {
+        exchange_fail_put(exchange, reply);
+        return;
+    }
+    exchange_empty(exchange, reply->existed ? 204 : 201);
+    exchange->answer.tag = reply->stamp;
+}
+
+void handle_kv_put(struct exchange *exchange)
+{
+    struct request request = {.kind = REQUEST_PUT, .value = buf_slice(&exchange->body)};
+    ask_write(exchange, &request, respond_put);
+}
+
+static void respond_delete(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error == ERR_NOT_FOUND || (reply->error == ERR_OK && !reply->existed))
+        exchange_fail(exchange, 404, "not_found", "there is no such key: nothing was deleted");
+    else if (reply->error != ERR_OK)
+        exchange_fail_reply(exchange, reply);
+    else
+        exchange_empty(exchange, 204);
+}
+
+void handle_kv_delete(struct exchange *exchange)
+{
+    struct request request = {.kind = REQUEST_DELETE};
+    ask_write(exchange, &request, respond_delete);
+}

@@ -1,0 +1,100 @@
+// Many keys at once, for those who bring in files: each is a write of its own, and several are
+// under way together, so that they share what a write waits for. What has expired is left out.
+#include "base/check.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+#include "model/snapshot_entry.h"
+
+#include <stdlib.h>
+
+struct work {
+    uint32_t keyspace;
+    uint8_t channel_bytes[KEYSPACE_NAME_BYTES_MAX];
+    struct slice channel;
+    struct cursor in; // of the body, from the next entry on
+    uint64_t now_ms;
+    uint64_t written;
+    bool writing;        // in the midst of asking
+    struct reply failed; // the first write that was refused; else ERR_OK
+};
+
+static void write_more(struct exchange *exchange);
+
+static void respond_write(struct exchange *exchange, const struct reply *reply)
+{
+    struct work *work = exchange->work;
+    if (reply->error == ERR_OK)
+        work->written++;
+    else if (work->failed.error == ERR_OK)
+        work->failed = (struct reply){.error = reply->error, .awaited = reply->awaited};
+    if (!work->writing)
+        write_more(exchange);
+}
+
+static void write_more(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    struct snapshot_entry entry;
+    work->writing = true;
+    while (work->failed.error == ERR_OK && exchange->asked < EXCHANGE_ASKED_MAX &&
+           snapshot_entry_next(&work->in, &entry)) {
+        if (entry.expiry_ms != 0 && entry.expiry_ms <= work->now_ms)
+            continue;
+        struct request request = {.kind = REQUEST_PUT,
+                                  .keyspace = work->keyspace,
+                                  .channel = work->channel,
+                                  .key = entry.key,
+                                  .value = entry.value,
+                                  .expiry_ms = entry.expiry_ms,
+                                  .now_ms = work->now_ms};
+        exchange_ask(exchange, &request, respond_write);
+    }
+    work->writing = false;
+    if (exchange->asked > 0)
+        return;
+    if (work->failed.error != ERR_OK) {
+        exchange_fail_put(exchange, &work->failed);
+        return;
+    }
+    json_t *answer = exchange_success();
+    members_put_number(answer, "written", work->written);
+    exchange_answer(exchange, 200, answer);
+}
+
+// So that a body with a fault changes nothing.
+static bool is_good(struct exchange *exchange)
+{
+    struct cursor in = cursor_of(buf_slice(&exchange->body));
+    struct snapshot_entry entry;
+    bool good = true;
+    while (good && snapshot_entry_next(&in, &entry))
+        good = entry.type == 0;
+    if (good && !in.failed)
+        return true;
+    exchange_fail(exchange, 400, "invalid",
+                  "the body must hold keys and values as /v1/snapshots gives them, of type 0");
+    return false;
+}
+
+void handle_kv_post(struct exchange *exchange)
+{
+    struct named named;
+    // A channel comes to be by this.
+    if (!target_holder(exchange, exchange->rest, &named) || !is_good(exchange))
+        return;
+    struct clock clock = exchange->front->clock;
+    struct work *work = memory_zeroed(1, sizeof *work);
+    work->keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
+    if (named.strong == NULL && named.channel.length > 0) {
+        CHECK(named.channel.length <= sizeof work->channel_bytes);
+        memcpy(work->channel_bytes, named.channel.bytes, named.channel.length);
+        work->channel = slice_of(work->channel_bytes, named.channel.length);
+    }
+    work->now_ms = clock.ops->wall_ms(clock.self);
+    work->in = cursor_of(buf_slice(&exchange->body));
+    exchange->work = work;
+    exchange->end_work = free;
+    exchange->keeps_body = true;
+    write_more(exchange);
+}

@@ -1,0 +1,214 @@
+// Strong keyspaces as they were at one moment, page by page: what a backup is made of.
+#include "base/base64.h"
+#include "base/text.h"
+#include "front/http/server/fields.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+
+#include <inttypes.h>
+
+enum { SLOT_BYTES = SLOTS / 8 };
+
+// --- beginning one
+
+struct wish {
+    size_t count;
+    uint32_t keyspaces[KEYSPACES_MAX];
+    node_set without;
+};
+
+static bool take_keyspaces(struct exchange *exchange, const struct cluster_map *map,
+                           const json_t *names, struct wish *wish)
+{
+    const json_t *name;
+    size_t i;
+    json_array_foreach(names, i, name)
+    {
+        struct slice text = slice_of_json(name);
+        const struct map_keyspace *found = cluster_map_keyspace_named(map, text);
+        if (found == NULL || wish->count == KEYSPACES_MAX) {
+            exchange_fail(exchange, 404, "not_found",
+                          "\"keyspaces\" must name strong keyspaces: see /v1/keyspaces");
+            return false;
+        }
+        wish->keyspaces[wish->count++] = found->keyspace.id;
+    }
+    return true;
+}
+
+static bool take_without(struct exchange *exchange, const json_t *nodes, struct wish *wish)
+{
+    const json_t *node;
+    size_t i;
+    json_array_foreach(nodes, i, node)
+    {
+        json_int_t id = json_integer_value(node);
+        if (id < 1 || id > NODES_MAX) {
+            exchange_fail(exchange, 400, "invalid", "\"without\" must hold ids of nodes");
+            return false;
+        }
+        wish->without |= node_bit((node_id)id);
+    }
+    return true;
+}
+
+static bool take_wish(struct exchange *exchange, const struct cluster_map *map,
+                      const json_t *fields, struct wish *wish)
+{
+    static const char *const names[] = {"keyspaces", "without"};
+    struct errmsg problem;
+    *wish = (struct wish){0};
+    if (members_only(fields, names, 2, &problem) != ERR_OK) {
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+        return false;
+    }
+    if (!take_keyspaces(exchange, map, json_object_get(fields, "keyspaces"), wish) ||
+        !take_without(exchange, json_object_get(fields, "without"), wish))
+        return false;
+    for (unsigned i = 0; i < map->keyspace_count && !members_have(fields, "keyspaces"); i++)
+        wish->keyspaces[wish->count++] = map->keyspaces[i].keyspace.id;
+    return true;
+}
+
+static json_t *slots_json(const struct snapshot *snapshot, size_t index)
+{
+    uint8_t slots[SLOT_BYTES] = {0};
+    struct buf text;
+    buf_init(&text, SLOT_BYTES * 2);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        if (snapshot_covers(snapshot, index, (uint16_t)slot))
+            slots[slot / 8] |= (uint8_t)(1u << slot % 8);
+    base64_append(&text, slice_of(slots, sizeof slots));
+    json_t *value = members_new_string("", buf_slice(&text));
+    buf_release(&text);
+    return value;
+}
+
+static void tell(struct exchange *exchange, uint64_t id, const struct wish *wish)
+{
+    struct host *host = exchange->front->host;
+    struct clock clock = exchange->front->clock;
+    const struct snapshot *snapshot = host_snapshot(host, id);
+    char name[17];
+    snprintf(name, sizeof name, "%016" PRIx64, id);
+    json_t *answer = exchange_success();
+    json_t *keyspaces = json_array();
+    members_put(answer, "snapshot", json_string(name));
+    members_put_number(answer, "node", host_status(host).self);
+    members_put(answer, "time", members_new_time(clock.ops->wall_ms(clock.self)));
+    members_put(answer, "keyspaces", keyspaces);
+    for (size_t i = 0; i < wish->count; i++) {
+        const struct map_keyspace *held = cluster_map_keyspace(host_map(host), wish->keyspaces[i]);
+        json_t *object = json_object();
+        members_put(object, "name", json_string(held->keyspace.name));
+        members_put_number(object, "id", held->keyspace.id);
+        members_put(object, "slots", slots_json(snapshot, i));
+        members_append(keyspaces, object);
+    }
+    exchange_answer(exchange, 201, answer);
+}
+
+void handle_snapshot_begin(struct exchange *exchange)
+{
+    const struct cluster_map *map = target_map(exchange);
+    struct host *host = exchange->front->host;
+    struct errmsg problem;
+    json_t *fields = NULL;
+    struct wish wish;
+    uint64_t id = 0;
+    if (map == NULL)
+        return;
+    if (fields_parse(buf_slice(&exchange->body), &fields, &problem) != ERR_OK) {
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+    } else if (take_wish(exchange, map, fields, &wish)) {
+        enum err error = host_snapshot_begin(host, wish.keyspaces, wish.count, wish.without, &id);
+        if (error == ERR_OK)
+            tell(exchange, id, &wish);
+        else
+            exchange_fail_reply(exchange, &(struct reply){.error = error});
+    }
+    json_decref(fields);
+}
+
+// --- reading and ending it
+
+static bool take_id(struct exchange *exchange, uint64_t *id)
+{
+    if (text_read_hex_u64(exchange->rest, id) && host_snapshot(exchange->front->host, *id) != NULL)
+        return true;
+    exchange_fail(exchange, 404, "not_found",
+                  "this node has no such snapshot: it was ended, was not read for %d s, or is "
+                  "another node's",
+                  SNAPSHOT_IDLE_MS / 1000);
+    return false;
+}
+
+static bool take_page(struct exchange *exchange, uint64_t *page)
+{
+    struct slice text = exchange_argument(exchange, "page");
+    *page = 0;
+    for (size_t i = 0; i < text.length && i < 18; i++)
+        *page = text.bytes[i] >= '0' && text.bytes[i] <= '9'
+                    ? *page * 10 + (uint64_t)(text.bytes[i] - '0')
+                    : 0;
+    if (*page > 0)
+        return true;
+    exchange_fail(exchange, 400, "invalid", "the page must be 1, 2 and so on");
+    return false;
+}
+
+void handle_snapshot_read(struct exchange *exchange)
+{
+    uint64_t id;
+    uint64_t page;
+    struct buf out;
+    bool over = false;
+    if (!take_id(exchange, &id) || !take_page(exchange, &page))
+        return;
+    buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
+    buf_append_u8(&out, 0);
+    enum err error = host_snapshot_read(exchange->front->host, id, page, &out, &over);
+    if (error == ERR_INVALID) {
+        exchange_fail(exchange, 409, "mismatch",
+                      "pages are read one after the other, and only the last one again");
+    } else if (error == ERR_FULL) {
+        exchange_fail(exchange, 409, "overrun",
+                      "more than %u MiB were changed before they were read: begin anew, and read "
+                      "faster",
+                      (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
+    } else if (error != ERR_OK) {
+        exchange_fail_reply(exchange, &(struct reply){.error = error});
+    } else {
+        out.bytes[0] = over;
+        exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&out));
+    }
+    buf_release(&out);
+}
+
+void handle_snapshot_end(struct exchange *exchange)
+{
+    uint64_t id;
+    if (!take_id(exchange, &id))
+        return;
+    host_snapshot_end(exchange->front->host, id);
+    exchange_empty(exchange, 204);
+}
+
+// --- one moment at several nodes
+
+void handle_hold(struct exchange *exchange)
+{
+    enum err error = host_hold_writes(exchange->front->host, HOST_HOLD_MS_MAX);
+    if (error == ERR_OK)
+        exchange_empty(exchange, 204);
+    else
+        exchange_fail_reply(exchange, &(struct reply){.error = error});
+}
+
+void handle_hold_end(struct exchange *exchange)
+{
+    json_t *answer = exchange_success();
+    members_put(answer, "lasted", json_boolean(host_release_writes(exchange->front->host)));
+    exchange_answer(exchange, 200, answer);
+}

@@ -1,0 +1,14 @@
+// The route table of the HTTP server. front/http/server/router.h states the invariants of routes.
+#ifndef BRUSIO_FRONT_HTTP_ROUTES_H
+#define BRUSIO_FRONT_HTTP_ROUTES_H
+
+#include "front/http/server/router.h"
+
+// The routes that every node serves. An application adds its own in http_server_config.
+extern const struct routes server_routes;
+
+// Finds the route for `path` in server_routes and in `added`, which may be NULL. Returns NULL if no
+// route matches. `rest` borrows the part of `path` between the route's path and its suffix.
+const struct route *route_find(const struct routes *added, const char *path, struct slice *rest);
+
+#endif

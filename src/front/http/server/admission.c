@@ -1,0 +1,145 @@
+#include "front/http/server/admission.h"
+
+#include "front/http/server/bearer.h"
+#include "front/http/server/browser_session.h"
+#include "front/http/server/router.h"
+
+#include <stdio.h>
+
+enum { WHAT_BYTES = 256 };
+
+static bool reads(const struct exchange *exchange)
+{
+    return exchange->method == METHOD_GET || exchange->method == METHOD_HEAD;
+}
+
+static void log_refusal(struct exchange *exchange, const char *who, const char *what)
+{
+    struct front *front = exchange->front;
+    refusals_tell(&front->refusals, front_now_us(front), exchange_address(exchange), who, what);
+}
+
+// --- whose token
+
+static void refuse_stranger(struct exchange *exchange, bool has_token)
+{
+    if (has_token)
+        log_refusal(exchange, NULL, "a wrong token came over HTTP");
+    exchange_fail(exchange, 401, "unauthorized",
+                  "send the header Authorization: Bearer <token> with this cluster's token");
+    exchange->answer.authenticate = true;
+}
+
+// Answers whoever has neither a token nor a session, or changes something with a session from
+// elsewhere than the page.
+static bool find_caller(struct exchange *exchange)
+{
+    struct front *front = exchange->front;
+    struct slice token = bearer_token(exchange_header(exchange, "Authorization"));
+    enum err error = access_find(token, front->token, host_map(front->host), &exchange->access);
+    if (error == ERR_OK)
+        return true;
+    bool has_session = browser_session_counts(exchange, &exchange->access);
+    if (has_session && (reads(exchange) || browser_session_is_of_page(exchange)))
+        return true;
+    if (has_session)
+        exchange_fail(exchange, 403, "not_from_page",
+                      "a change that comes with a browser's session needs the header "
+                      "X-Brusio-Page: 1, which only the page of this cluster can send");
+    else if (error == ERR_UNAVAILABLE || browser_session_is_early(exchange))
+        exchange_fail(exchange, 503, "unavailable", "this node begins: ask again in a moment");
+    else
+        refuse_stranger(exchange, token.length > 0);
+    return false;
+}
+
+// --- what it is good for
+
+static enum role needed_role(const struct exchange *exchange)
+{
+    const struct route *route = exchange->route;
+    if (!reads(exchange))
+        return route->changer;
+    return route->reader != ROLE_NONE ? route->reader : ROLE_READ;
+}
+
+static bool has_role(struct exchange *exchange)
+{
+    enum role needed = needed_role(exchange);
+    enum role role = exchange->access.permit.role;
+    char what[WHAT_BYTES];
+    if (role_includes(role, needed))
+        return true;
+    // The path's own part, without any key.
+    snprintf(what, sizeof what, "%s%s needs the role %s, and it has %s", exchange->route->path,
+             exchange->route->suffix != NULL ? exchange->route->suffix : "", role_name(needed),
+             role_name(role));
+    log_refusal(exchange, access_name(&exchange->access), what);
+    exchange_fail(exchange, 403, "forbidden",
+                  "this needs a token with the role %s, and \"%s\" has the role %s",
+                  role_name(needed), access_name(&exchange->access), role_name(role));
+    return false;
+}
+
+// Whether the token counts for all that the route shows and changes.
+static bool has_reach(struct exchange *exchange)
+{
+    const struct route *route = exchange->route;
+    const struct access *access = &exchange->access;
+    if (!permit_is_limited(&access->permit) || (!route->tells_all && route->keyspace == NULL))
+        return true;
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct optimistic_keyspace *keyspace =
+        route->tells_all || map == NULL
+            ? NULL
+            : cluster_map_optimistic_named(map, slice_of_text(route->keyspace));
+    if (keyspace != NULL && access_has_all_of(access, keyspace->id))
+        return true;
+    log_refusal(exchange, access_name(access), "it does not count for what was asked for");
+    exchange_fail(exchange, 403, "forbidden",
+                  "this needs a token for %s%s, and \"%s\" counts for some keys only",
+                  route->tells_all ? "all keyspaces" : "all of the keyspace ",
+                  route->tells_all ? "" : route->keyspace, access_name(access));
+    return false;
+}
+
+// --- what else can be wrong by now
+
+static bool has_header(const struct exchange *exchange, const char *name)
+{
+    return exchange_header(exchange, name).bytes != NULL;
+}
+
+static void check_change(struct exchange *exchange)
+{
+    enum body_rule body = exchange->route->body;
+    bool is_json = body == BODY_FIELDS || body == BODY_DOCUMENT || body == BODY_RECORD;
+    struct slice coding = exchange_header(exchange, "Content-Encoding");
+    if (exchange->route->untagged &&
+        (has_header(exchange, "If-Match") || has_header(exchange, "If-None-Match")))
+        exchange_fail(exchange, 412, "mismatch",
+                      "nothing at this path has an entity tag: leave out If-Match and "
+                      "If-None-Match");
+    else if (is_json && coding.length > 0 && !slice_equal(coding, slice_of_text("identity")))
+        exchange_fail(exchange, 415, "unsupported",
+                      "the body is taken as it is: send JSON without a Content-Encoding");
+}
+
+void admission_check(struct exchange *exchange)
+{
+    const struct route *route = exchange->route;
+    bool is_open = route != NULL && route->open;
+    if (caller_is_refused(exchange->caller)) {
+        exchange_fail_busy(exchange);
+        exchange->answer.close = true;
+    } else if (!is_open && !find_caller(exchange)) {
+        return;
+    } else if (route == NULL) {
+        exchange_fail(exchange, 404, "not_found", "there is no such path: see /openapi.json");
+    } else if (exchange->method == METHOD_COUNT || route->handlers[exchange->method] == NULL) {
+        exchange_fail(exchange, 405, "method_not_allowed", "this path takes %s", route->allow);
+        exchange->answer.allow = route->allow;
+    } else if ((is_open || (has_role(exchange) && has_reach(exchange))) && !reads(exchange)) {
+        check_change(exchange);
+    }
+}

@@ -1,0 +1,273 @@
+#include "front/http/server/answer.h"
+
+#include "base/utf8.h"
+#include "front/http/server/entity_tag.h"
+#include "front/http/server/lifetime.h"
+#include "front/http/server/node_json.h"
+#include "host/lack.h"
+#include "json/members.h"
+
+#include <microhttpd.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+// What a client is asked to wait when a node cannot take its request now.
+enum { RETRY_AFTER_S = 1 };
+
+bool answer_add_headers(const struct answer *answer, struct MHD_Response *response)
+{
+    bool done = true;
+    if (answer->content_type != NULL)
+        done = done && MHD_add_response_header(response, "Content-Type", answer->content_type);
+    if (!stamp_is_zero(answer->tag)) {
+        char tag[ENTITY_TAG_BYTES];
+        entity_tag_format(answer->tag, answer->form, tag);
+        done = done && MHD_add_response_header(response, "ETag", tag);
+    }
+    if (answer->coding != NULL)
+        done = done && MHD_add_response_header(response, "Content-Encoding", answer->coding);
+    if (answer->policy != NULL)
+        done = done &&
+               MHD_add_response_header(response, "Content-Security-Policy", answer->policy) &&
+               MHD_add_response_header(response, "X-Content-Type-Options", "nosniff") &&
+               MHD_add_response_header(response, "Referrer-Policy", "no-referrer") &&
+               MHD_add_response_header(response, "Cache-Control", "no-cache");
+    if (answer->vary != NULL)
+        done = done && MHD_add_response_header(response, "Vary", answer->vary);
+    if (answer->retry_after_s > 0) {
+        char seconds[16];
+        snprintf(seconds, sizeof seconds, "%u", answer->retry_after_s);
+        done = done && MHD_add_response_header(response, "Retry-After", seconds);
+    }
+    if (answer->allow != NULL)
+        done = done && MHD_add_response_header(response, "Allow", answer->allow);
+    if (answer->cookie[0] != 0)
+        done = done && MHD_add_response_header(response, "Set-Cookie", answer->cookie);
+    if (answer->authenticate)
+        done = done &&
+               MHD_add_response_header(response, "WWW-Authenticate", "Bearer realm=\"brusio\"");
+    if (answer->local)
+        done = done && MHD_add_response_header(response, "Brusio-Consistency", "local");
+    if (answer->expiry_ms != 0) {
+        struct buf expires;
+        buf_init(&expires, ANSWER_COOKIE_BYTES);
+        lifetime_append(&expires, answer->expiry_ms);
+        buf_append_u8(&expires, 0);
+        done = done &&
+               MHD_add_response_header(response, "Brusio-Expires", (const char *)expires.bytes);
+        buf_release(&expires);
+    }
+    if (answer->state != NULL) {
+        char conflicts[16];
+        snprintf(conflicts, sizeof conflicts, "%u", answer->conflicts);
+        done = done && MHD_add_response_header(response, "Brusio-State", answer->state) &&
+               MHD_add_response_header(response, "Brusio-Conflicts", conflicts);
+    }
+    if (answer->close)
+        done = done && MHD_add_response_header(response, "Connection", "close");
+    return done;
+}
+
+struct MHD_Response *answer_response(struct answer *answer)
+{
+    // The library frees the bytes once they are sent, so nothing is copied.
+    struct MHD_Response *response = MHD_create_response_from_buffer(
+        answer->body.length, answer->body.bytes, MHD_RESPMEM_MUST_FREE);
+    if (response == NULL)
+        return NULL;
+    buf_init(&answer->body, answer->body.max);
+    if (answer_add_headers(answer, response))
+        return response;
+    MHD_destroy_response(response);
+    return NULL;
+}
+
+// The code and the advice for each error of the host; what is not here is a fault of this node's.
+struct outcome {
+    unsigned status;
+    unsigned retry_after_s;
+    const char *advice;
+};
+
+static const struct outcome OUTCOMES[ERR_COUNT] = {
+    [ERR_INVALID] = {400, 0, "correct the request"},
+    [ERR_TOO_LARGE] = {413, 0, "send less"},
+    [ERR_NOT_FOUND] = {404, 0, "check the name"},
+    [ERR_EXISTS] = {409, 0, "choose another name, or change what is there"},
+    [ERR_MISMATCH] = {412, 0, "read the present version and decide again"},
+    [ERR_ILLEGAL] = {409, 0, "look at /v1/nodes, then ask for another step"},
+    [ERR_UNAVAILABLE] = {503, RETRY_AFTER_S, "ask again later; /v1/nodes shows who is missing"},
+    [ERR_CUT_OFF] = {503, RETRY_AFTER_S,
+                     "ask another node, or read with consistency=local; it heals by itself once "
+                     "the nodes can talk; if most voters are destroyed for ever, `brusio "
+                     "recover-voters` goes on with the rest"},
+    [ERR_ROAMING] = {503, 0, "its /v1/nodes names the members; optimistic keyspaces are here"},
+    [ERR_RETRY] = {503, RETRY_AFTER_S, "send the same request again"},
+    [ERR_UNDECIDED] = {504, 0,
+                       "read before you repeat it, or repeat it with the same Idempotency-Key"},
+    [ERR_UNKNOWN] = {504, 0,
+                     "read before you repeat it, or repeat it with the same Idempotency-Key"},
+    [ERR_TIMEOUT] = {504, 0, "ask again, or ask another node"},
+    [ERR_BUSY] = {503, RETRY_AFTER_S, "send fewer requests at once"},
+    [ERR_NOT_YET] = {503, 0, "install the new release on every member first"},
+    [ERR_FORBIDDEN] = {403, 0, "take another one; `brusio tokens list` shows what each may do"},
+    [ERR_TYPE] = {409, 0, "read it as what it is, or write another value"},
+    [ERR_FULL] = {507, 0,
+                  "delete something, or give the node more room: a larger disk, or a larger "
+                  "--store-bytes-max; reads and deletes go on"},
+};
+
+static struct outcome outcome_of(enum err error)
+{
+    struct outcome none = {500, 0, "look at this node's log"};
+    return OUTCOMES[error].status == 0 ? none : OUTCOMES[error];
+}
+
+// HTTP has a name of its own for what the other parts call full.
+static const char *name_of(enum err error)
+{
+    return error == ERR_FULL ? "insufficient_storage" : err_name(error);
+}
+
+static json_t *error_json(const char *name, const char *message)
+{
+    json_t *object = json_object();
+    members_put(object, "error", json_string(name));
+    members_put(object, "message", json_string(message));
+    return object;
+}
+
+void exchange_fail(struct exchange *exchange, unsigned status, const char *name, const char *format,
+                   ...)
+{
+    char message[ERRMSG_BYTES_MAX + 128];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    utf8_mend(message); // it may quote what a client sent, cut anywhere
+    exchange_answer(exchange, status, error_json(name, message));
+    exchange->answer.retry_after_s = status == 503 ? RETRY_AFTER_S : 0;
+    // What was to be said of a version that is not shown.
+    exchange->answer.tag = (struct stamp){0};
+    exchange->answer.form = 0;
+    exchange->answer.expiry_ms = 0;
+    exchange->answer.is_unchanged = false;
+    exchange->answer.state = NULL;
+}
+
+void exchange_fail_busy(struct exchange *exchange)
+{
+    buf_release(&exchange->answer.body);
+    exchange->answer = (struct answer){.body = exchange->answer.body};
+    exchange_fail(exchange, 503, err_name(ERR_BUSY),
+                  "too much is under way at this node: ask again later, or ask another node");
+}
+
+// "2", "2 or 3", "2, 3 or 4", with `last` for " or ".
+static void append_nodes_text(struct buf *out, node_set nodes, const char *last)
+{
+    unsigned left = node_set_count(nodes);
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        left--;
+        buf_append_format(out, "%u%s", id, left == 0 ? "" : left == 1 ? last : ", ");
+    }
+}
+
+// Nobody else has what these nodes hold: if they never come back, somebody has to say so.
+static void append_way_out(struct buf *out, node_set awaited)
+{
+    bool one = node_set_count(awaited) == 1;
+    buf_append_format(out, "; if node%s ", one ? "" : "s");
+    append_nodes_text(out, awaited, " and ");
+    buf_append_format(out,
+                      " %s destroyed for ever, `brusio recover-voters --accept-loss` goes on "
+                      "without what only %s had",
+                      one ? "is" : "are", one ? "it" : "they");
+}
+
+// Of these, the ones that behave as dead because somebody wanted it.
+static node_set drilled_of(const struct exchange *exchange, node_set awaited)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    node_set drilled = 0;
+    for (unsigned i = 0; map != NULL && i < map->node_count; i++)
+        if (map->nodes[i].state == NODE_FAILED)
+            drilled |= awaited & node_bit(map->nodes[i].id);
+    return drilled;
+}
+
+// The way out is to end the drill.
+static void append_drill(struct buf *out, node_set drilled)
+{
+    node_id first = node_set_first(drilled);
+    buf_append_format(out, "node ");
+    append_nodes_text(out, drilled, " and ");
+    buf_append_format(out, " %s failed by a drill: `brusio recover %u` ends it",
+                      node_set_count(drilled) == 1 ? "is" : "are", first);
+}
+
+static void fail_awaiting(struct exchange *exchange, node_set awaited,
+                          const struct outcome *outcome)
+{
+    struct buf message;
+    buf_init(&message, 2 * ERRMSG_BYTES_MAX);
+    buf_append_format(&message, "%s: ", err_sentence(ERR_UNAVAILABLE));
+    if (awaited != 0) {
+        buf_append_format(&message, "waiting for node ");
+        append_nodes_text(&message, awaited, " or ");
+        buf_append_format(&message, " to come back; ");
+    }
+    node_set drilled = drilled_of(exchange, awaited);
+    if (drilled != 0)
+        append_drill(&message, drilled);
+    if (drilled == 0 || drilled != awaited) {
+        buf_append_format(&message, drilled != 0 ? "; " : "");
+        buf_append_slice(&message, slice_of_text(outcome->advice));
+        if (awaited != 0)
+            append_way_out(&message, awaited);
+    }
+    buf_append_u8(&message, 0);
+    json_t *answer = error_json(err_name(ERR_UNAVAILABLE), (const char *)message.bytes);
+    members_put(answer, "awaited", nodes_to_json(awaited));
+    buf_release(&message);
+    exchange_answer(exchange, outcome->status, answer);
+}
+
+// Says what is full, unless that is at another node.
+static void fail_full(struct exchange *exchange, const struct outcome *outcome)
+{
+    char reason[LACK_TEXT_BYTES_MAX] = "a node that keeps this key has no room";
+    struct store_lack lack = host_lack(exchange->front->host);
+    if (lack.of != STORE_LACK_NOTHING)
+        lack_text(lack, reason);
+    exchange_fail(exchange, outcome->status, name_of(ERR_FULL), "%s; %s", reason, outcome->advice);
+}
+
+void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
+{
+    enum err error = reply->error;
+    struct outcome outcome = outcome_of(error);
+    if (error == ERR_UNAVAILABLE)
+        fail_awaiting(exchange, reply->awaited, &outcome);
+    else if (error == ERR_FULL)
+        fail_full(exchange, &outcome);
+    else
+        exchange_fail(exchange, outcome.status, name_of(error), "%s: %s", err_sentence(error),
+                      outcome.advice);
+    exchange->answer.retry_after_s = outcome.retry_after_s;
+    if (error == ERR_MISMATCH)
+        exchange->answer.tag = reply->stamp;
+}
+
+void exchange_fail_put(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error == ERR_EXISTS && exchange_header(exchange, "Idempotency-Key").bytes != NULL)
+        exchange_fail(
+            exchange, 422, "reused",
+            "this Idempotency-Key came with another value before, which was written: take "
+            "a new key for each write");
+    else
+        exchange_fail_reply(exchange, reply);
+}

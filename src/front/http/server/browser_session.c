@@ -1,0 +1,129 @@
+#include "front/http/server/browser_session.h"
+
+#include "base/mac.h"
+#include "base/text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { NAME_BYTES = 24, VALUE_BYTES = 128, TIME_DIGITS_MAX = 12 };
+
+#define NAME_START "brusio-"
+#define SESSION_S (BROWSER_SESSION_DAYS * UINT64_C(24) * 3600)
+
+static uint64_t wall_s(const struct exchange *exchange)
+{
+    struct clock clock = exchange->front->clock;
+    return clock.ops->wall_ms(clock.self) / 1000;
+}
+
+static void name_of(const struct cluster_map *map, char name[NAME_BYTES])
+{
+    snprintf(name, NAME_BYTES, NAME_START "%08" PRIx64, map->cluster.high >> 32);
+}
+
+static void value_of(struct slice token, const struct cluster_map *map, const struct permit *permit,
+                     uint64_t end_s, char value[VALUE_BYTES])
+{
+    bool is_named = permit->name[0] != '\0';
+    struct buf message;
+    struct buf text;
+    buf_init(&message, 2 * VALUE_BYTES);
+    buf_append_format(&message, "session of %016" PRIx64 "%016" PRIx64 " until %" PRIu64,
+                      map->cluster.high, map->cluster.low, end_s);
+    if (is_named) {
+        buf_append_format(&message, " for %s ", permit->name);
+        text_append_hex(&message, slice_of(permit->sum.bytes, SHA256_BYTES));
+    }
+    struct mac mac = mac_of(token, buf_slice(&message));
+    buf_init(&text, VALUE_BYTES);
+    buf_append_format(&text, "%" PRIu64 ".%s%s", end_s, permit->name, is_named ? "." : "");
+    text_append_hex(&text, slice_of(mac.bytes, MAC_BYTES));
+    snprintf(value, VALUE_BYTES, "%.*s", (int)text.length, (const char *)text.bytes);
+    buf_release(&text);
+    buf_release(&message);
+}
+
+// The time before the dot; 0 when there is none.
+static uint64_t end_of(struct slice value)
+{
+    uint64_t end_s = 0;
+    for (size_t i = 0; i < value.length && i <= TIME_DIGITS_MAX; i++) {
+        if (value.bytes[i] == '.')
+            return end_s;
+        if (!text_is_digit(value.bytes[i]))
+            return 0;
+        end_s = end_s * 10 + (uint64_t)(value.bytes[i] - '0');
+    }
+    return 0;
+}
+
+// Whose session it says that it is: what stands between the time and the code, if anything does.
+static bool find_access(const struct cluster_map *map, struct slice value, struct access *out)
+{
+    const uint8_t *first = memchr(value.bytes, '.', value.length);
+    const uint8_t *last = memrchr(value.bytes, '.', value.length);
+    if (first == last) {
+        *out = access_of_cluster();
+        return true;
+    }
+    const struct permit *permit =
+        cluster_map_permit_named(map, slice_of(first + 1, (size_t)(last - first) - 1));
+    if (permit != NULL)
+        *out = access_of_permit(map, permit);
+    return permit != NULL;
+}
+
+bool browser_session_counts(const struct exchange *exchange, struct access *out)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    if (map == NULL)
+        return false;
+    char name[NAME_BYTES];
+    char expected[VALUE_BYTES];
+    name_of(map, name);
+    struct slice given = exchange_cookie(exchange, name);
+    uint64_t end_s = end_of(given);
+    if (end_s <= wall_s(exchange) || !find_access(map, given, out))
+        return false;
+    value_of(exchange->front->token, map, &out->permit, end_s, expected);
+    return mac_text_equal(given, slice_of_text(expected));
+}
+
+bool browser_session_is_early(const struct exchange *exchange)
+{
+    struct slice cookies = exchange_header(exchange, "Cookie");
+    return host_map(exchange->front->host) == NULL && cookies.length > 0 &&
+           memmem(cookies.bytes, cookies.length, NAME_START, strlen(NAME_START)) != NULL;
+}
+
+bool browser_session_is_of_page(const struct exchange *exchange)
+{
+    return slice_equal(exchange_header(exchange, "X-Brusio-Page"), slice_of_text("1"));
+}
+
+static void set_cookie(struct exchange *exchange, const struct cluster_map *map, const char *value,
+                       uint64_t seconds)
+{
+    char name[NAME_BYTES];
+    name_of(map, name);
+    snprintf(exchange->answer.cookie, sizeof exchange->answer.cookie,
+             "%s=%s; Path=/; Max-Age=%" PRIu64 "; HttpOnly; SameSite=Strict%s", name, value,
+             seconds, exchange->front->is_secret ? "; Secure" : "");
+}
+
+uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
+                               const struct access *access)
+{
+    char value[VALUE_BYTES];
+    uint64_t end_s = wall_s(exchange) + SESSION_S;
+    value_of(exchange->front->token, map, &access->permit, end_s, value);
+    set_cookie(exchange, map, value, SESSION_S);
+    return end_s * 1000;
+}
+
+void browser_session_end(struct exchange *exchange, const struct cluster_map *map)
+{
+    set_cookie(exchange, map, "", 0);
+}

@@ -1,0 +1,71 @@
+#include "front/http/server/fields.h"
+
+#include "base/charset.h"
+
+// The parser recurses once for each level, and takes memory and time for each value, so both are
+// bounded before it starts. What is inside strings does not count; a body that is malformed is
+// counted somehow and refused by the parser.
+static enum err check_shape(struct slice body, struct errmsg *problem)
+{
+    size_t depth = 0;
+    size_t values = 0;
+    bool in_string = false;
+    for (size_t i = 0; i < body.length; i++) {
+        uint8_t byte = body.bytes[i];
+        if (in_string) {
+            if (byte == '\\')
+                i++;
+            else if (byte == '"')
+                in_string = false;
+        } else if (byte == '"') {
+            in_string = true;
+        } else if (byte == '{' || byte == '[') {
+            if (++depth > FIELDS_DEPTH_MAX)
+                return errmsg_set(problem, ERR_INVALID,
+                                  "the JSON is nested too deeply: send a flat object");
+        } else if ((byte == '}' || byte == ']') && depth > 0) {
+            depth--;
+        } else if (byte == ',' && ++values >= FIELDS_VALUES_MAX) {
+            return errmsg_set(problem, ERR_INVALID, "the JSON holds more than %d values: send less",
+                              FIELDS_VALUES_MAX);
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err parse(struct slice body, json_t **out, struct errmsg *problem)
+{
+    if (body.length == 0)
+        return errmsg_set(problem, ERR_INVALID, "the body is empty: send a JSON object");
+    if (check_shape(body, problem) != ERR_OK)
+        return ERR_INVALID;
+    json_error_t error;
+    json_t *object = json_loadb((const char *)body.bytes, body.length,
+                                JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+    if (object == NULL)
+        return errmsg_set(problem, ERR_INVALID,
+                          "the body is not valid JSON: %s (line %d, column %d)", error.text,
+                          error.line, error.column);
+    if (!json_is_object(object)) {
+        json_decref(object);
+        return errmsg_set(problem, ERR_INVALID, "the body is not a JSON object: send {...}");
+    }
+    *out = object;
+    return ERR_OK;
+}
+
+enum err fields_parse(struct slice body, json_t **out, struct errmsg *problem)
+{
+    struct buf room;
+    struct slice text;
+    struct errmsg reason;
+    buf_init(&room, 2 * body.length);
+    *out = NULL;
+    enum err error = charset_read(body, &room, &text, &reason);
+    if (error == ERR_OK)
+        error = parse(text, out, problem);
+    else
+        error = errmsg_set(problem, ERR_INVALID, "the body cannot be read: %.200s", reason.text);
+    buf_release(&room);
+    return error;
+}

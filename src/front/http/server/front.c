@@ -1,0 +1,104 @@
+#include "front/http/server/front.h"
+
+#include "front/entry/listener.h"
+#include "front/http/server/exchange.h"
+#include "front/http/server/stream.h"
+
+#include <stdlib.h>
+
+void front_init(struct front *front, struct host *host, struct clock clock)
+{
+    *front = (struct front){.host = host, .clock = clock};
+    for (int i = 0; i < PATIENCE_COUNT; i++)
+        list_init(&front->lines[i]);
+    for (int i = 0; i < GATE_COUNT; i++)
+        list_init(&front->gates[i].line);
+    list_init(&front->orphans);
+    list_init(&front->turns);
+    stream_init_all(front);
+}
+
+void front_release(struct front *front)
+{
+    struct list *node;
+    while ((node = list_take_first(&front->orphans)) != NULL)
+        LIST_ITEM(node, struct exchange, waiting)->front = NULL;
+    while (front->spare_count > 0)
+        free(front->spares[--front->spare_count]);
+    news_release(&front->news);
+    if (front->report != NULL)
+        front->reporter->end(front->report);
+}
+
+void front_look_for_pause(struct front *front)
+{
+    uint64_t pauses = host_pauses(front->host);
+    if (pauses == front->pauses)
+        return;
+    front->pauses = pauses;
+    callers_outdate(&front->callers, listener_unaccepted(front->listener));
+}
+
+bool front_has_new_map(const struct front *front)
+{
+    const struct cluster_map *map = host_map(front->host);
+    return map != NULL && map->epoch != front->chronicle.epoch;
+}
+
+void front_look_at_map(struct front *front)
+{
+    if (front_has_new_map(front))
+        chronicle_look(&front->chronicle, host_map(front->host), host_status(front->host).self,
+                       front->clock.ops->wall_ms(front->clock.self));
+}
+
+uint64_t front_now_us(const struct front *front)
+{
+    return front->clock.ops->now_us(front->clock.self);
+}
+
+void front_add(struct front *front, struct exchange *exchange)
+{
+    exchange->deadline_us = front_now_us(front) + front->limit_us[exchange->patience];
+    list_append(&front->lines[exchange->patience], &exchange->waiting);
+}
+
+static struct exchange *first_in(const struct list *line)
+{
+    return list_empty(line) ? NULL : LIST_ITEM(line->next, struct exchange, waiting);
+}
+
+void front_expire(struct front *front)
+{
+    for (int i = 0; i < PATIENCE_COUNT; i++) {
+        struct exchange *first = first_in(&front->lines[i]);
+        if (first == NULL)
+            continue;
+        uint64_t now = front_now_us(front);
+        for (; first != NULL && first->deadline_us <= now; first = first_in(&front->lines[i]))
+            exchange_give_up(first, "no answer in time");
+    }
+}
+
+uint64_t front_expiry_ms(const struct front *front)
+{
+    uint64_t earliest_us = UINT64_MAX;
+    for (int i = 0; i < PATIENCE_COUNT; i++) {
+        const struct exchange *first = first_in(&front->lines[i]);
+        if (first != NULL && first->deadline_us < earliest_us)
+            earliest_us = first->deadline_us;
+    }
+    if (earliest_us == UINT64_MAX)
+        return UINT64_MAX;
+    uint64_t now = front_now_us(front);
+    return earliest_us <= now ? 0 : (earliest_us - now + 999) / 1000;
+}
+
+void front_dismiss(struct front *front)
+{
+    for (int i = 0; i < PATIENCE_COUNT; i++) {
+        struct exchange *first = first_in(&front->lines[i]);
+        for (; first != NULL; first = first_in(&front->lines[i]))
+            exchange_give_up(first, "this node is stopping");
+    }
+}

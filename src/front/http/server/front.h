@@ -1,0 +1,141 @@
+// What all exchanges of a server share: the host that they ask, the limits, and the line of those
+// that wait.
+//
+// Promise: an exchange that waits for the host is answered at the latest when its limit has passed,
+// whether or not the host answers.
+//
+// Invariants
+//  1. Each line is in the order of deadlines: a limit is the same for all that stand in it.
+//  2. held_bytes is the sum of what exchanges hold: bodies, also those that the host works on, and
+//     answers not yet sent. Bodies wait at gates for room (intake.h). Answers that would bring the
+//     sum over held_bytes_max are dropped, but for those of FRONT_SMALL_BYTES, or one that is
+//     alone.
+#ifndef BRUSIO_FRONT_HTTP_SERVER_FRONT_H
+#define BRUSIO_FRONT_HTTP_SERVER_FRONT_H
+
+#include "base/list.h"
+#include "front/http/server/callers.h"
+#include "front/status/chronicle.h"
+#include "front/status/history.h"
+#include "front/entry/guesses.h"
+#include "front/entry/refusals.h"
+#include "front/http/server/news.h"
+#include "front/http/server/reporter.h"
+#include "host/host.h"
+
+// What one exchange may hold in any case, so that small requests get through while large ones wait.
+#define FRONT_SMALL_BYTES (16u << 10)
+
+#define FRONT_SPARES_MAX 32u
+
+struct exchange;
+struct routes;
+struct worker;
+
+// Appends what the program measures itself, as exposition.h writes it.
+typedef void front_measure(void *context, struct buf *out);
+
+// How many bytes users may still add, as the program measures it.
+typedef uint64_t front_room(void *context);
+
+// Who waits how long: for a record, for a change of the map, or for room for a large body.
+enum patience { PATIENCE_RECORD, PATIENCE_CHANGE, PATIENCE_ROOM, PATIENCE_COUNT };
+
+// Where large bodies wait: for memory, and for their turn to be worked on.
+enum gate_kind { GATE_MEMORY, GATE_WORK, GATE_COUNT };
+
+struct gate {
+    size_t bytes; // of bodies that have passed and are still here
+    size_t bytes_max;
+    struct list line; // exchanges that wait, by their `turn`
+};
+
+// Streams, by what they are at (stream.h).
+struct stream_lines {
+    struct list all;
+    struct list ready; // may have something to tell
+    struct list quiet; // have told all that there was
+    struct list beats; // with nothing to send, in the order in which they must say something
+    unsigned count;
+    uint64_t newest; // of what there was to tell when the quiet ones were looked at last
+};
+
+// What followers know of the cluster (cluster_news.h).
+struct cluster_news {
+    uint64_t event;  // the number of the last one that was told
+    uint64_t state;  // a sum over how the cluster did
+    uint64_t due_us; // when it is looked at again
+};
+
+struct front {
+    struct host *host;     // borrowed
+    struct worker *worker; // borrowed
+    struct clock clock;
+    uint64_t limit_us[PATIENCE_COUNT];
+    struct list lines[PATIENCE_COUNT];
+    struct list orphans; // exchanges whose connection has ended, and to which the host owes a reply
+    struct list turns;   // exchanges that go on when the server runs next, one each time
+    struct exchange *spares[FRONT_SPARES_MAX]; // memory of exchanges that have ended
+    unsigned spare_count;
+    struct stream_lines streams; // answers that go on
+    struct news news;
+    struct cluster_news cluster_news;
+    const struct routes *added;      // of an application; borrowed; NULL without one
+    const struct reporter *reporter; // borrowed; NULL without one
+    void *report;                    // NULL until somebody follows
+    struct callers callers;
+    struct slice token; // borrowed
+    struct guesses guesses;
+    struct refusals refusals;
+    struct chronicle chronicle;
+    struct history history; // last_hour.h
+    size_t value_bytes_max;
+    size_t held_bytes;
+    size_t held_bytes_max;
+    struct gate gates[GATE_COUNT];
+    bool is_secret;         // what clients send and read is encrypted
+    bool resumed;           // an exchange was woken, or may go on, since the server last ran
+    int listener;           // borrowed
+    front_measure *measure; // NULL: nothing
+    front_room *room_bytes; // NULL: not known
+    void *measure_context;  // of both
+    uint64_t pauses;        // of this process, that callers have heard of
+};
+
+void front_init(struct front *front, struct host *host, struct clock clock);
+
+// To be called in each turn of the loop, and before the host is asked: was this process stopped for
+// longer than its lease? Then whatever callers have sent by now is outdated.
+void front_look_for_pause(struct front *front);
+
+// Keeps the chronicle up to date. To be called in each run; costs nothing while the map stays.
+void front_look_at_map(struct front *front);
+bool front_has_new_map(const struct front *front);
+
+// By the front's clock.
+uint64_t front_now_us(const struct front *front);
+
+// Lets the orphans go: the front ends before their replies come.
+void front_release(struct front *front);
+
+// May an exchange that holds `held` hold `bytes` more? One that is alone always may.
+static inline bool front_has_room(const struct front *front, size_t held, size_t bytes)
+{
+    size_t max = front->held_bytes_max;
+    return held + bytes <= FRONT_SMALL_BYTES || held == front->held_bytes ||
+           (front->held_bytes <= max && bytes <= max - front->held_bytes);
+}
+
+// Puts `exchange`, which has asked the host, last in its line.
+void front_add(struct front *front, struct exchange *exchange);
+
+// Answers every exchange whose limit has passed.
+void front_expire(struct front *front);
+
+// Milliseconds to the next limit, rounded up; UINT64_MAX when nobody waits.
+uint64_t front_expiry_ms(const struct front *front);
+
+// Answers everyone that waits, because the server ends.
+void front_dismiss(struct front *front);
+
+#endif

@@ -1,0 +1,52 @@
+#include "front/http/server/lifetime.h"
+
+#include "base/utc_time.h"
+#include "front/http/server/json_text.h"
+
+// Seconds, as digits; 0 for what is none, or too long a time.
+static uint64_t read_ttl(struct slice text)
+{
+    uint64_t seconds = 0;
+    for (size_t i = 0; i < text.length; i++) {
+        if (text.bytes[i] < '0' || text.bytes[i] > '9')
+            return 0;
+        seconds = seconds * 10 + (uint64_t)(text.bytes[i] - '0');
+        if (seconds > REQUEST_TTL_S_MAX)
+            return 0;
+    }
+    return seconds;
+}
+
+bool lifetime_take(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms)
+{
+    struct slice text = exchange_argument(exchange, "ttl");
+    *ttl_ms = 0;
+    if (text.bytes == NULL)
+        return true;
+    if (request->kind != REQUEST_PUT) {
+        exchange_fail(exchange, 400, "invalid",
+                      "ttl is for a put, and this is a delete: leave it out");
+        return false;
+    }
+    *ttl_ms = read_ttl(text) * 1000;
+    if (*ttl_ms == 0)
+        exchange_fail(exchange, 400, "invalid",
+                      "the ttl must be an integer from 1 to %u, in seconds; leave it out for what "
+                      "is to stay",
+                      REQUEST_TTL_S_MAX);
+    return *ttl_ms != 0;
+}
+
+void lifetime_append(struct buf *out, uint64_t expiry_ms)
+{
+    utc_time_append(out, expiry_ms > UTC_TIME_MS_MAX ? UTC_TIME_MS_MAX : expiry_ms);
+}
+
+void lifetime_append_member(struct buf *out, uint64_t expiry_ms)
+{
+    if (expiry_ms == 0)
+        return;
+    json_append_raw(out, ",\"expires\":\"");
+    lifetime_append(out, expiry_ms);
+    json_append_raw(out, "\"");
+}

@@ -1,0 +1,693 @@
+// The daemon: one node over libuv, LMDB, TCP, HTTP and Redis' protocol. All of it runs on the event
+// loop's thread, but for the stores' threads.
+//
+// One turn of the loop: what came in is handed to the host, then (in `prepare`, just before the
+// loop sleeps) answers go out over HTTP, the stores' open batches are handed to their threads, and
+// each peer gets what is queued for it in one write.
+
+#include "adapter/net/beacon.h"
+#include "adapter/tls/certificate.h"
+#include "adapter/tls/client_tls.h"
+#include "adapter/os/clock_os.h"
+#include "adapter/net/net_tcp.h"
+#include "store/lmdb/store_lmdb.h"
+#include "store/engine/store_logged.h"
+#include "app/annotations/http/annotation_routes.h"
+#include "prog/brusiod/annotation_rules.h"
+#include "prog/brusiod/author_key.h"
+#include "base/check.h"
+#include "prog/brusiod/certificate_watch.h"
+#include "prog/brusiod/clock_watch.h"
+#include "prog/brusiod/daemon_advice.h"
+#include "prog/brusiod/daemon_metrics.h"
+#include "front/http/server.h"
+#include "front/resp/server.h"
+#include "host/host.h"
+#include "prog/brusiod/rebuild.h"
+#include "prog/brusiod/reload.h"
+#include "prog/brusiod/service.h"
+#include "prog/brusiod/unmounted.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum {
+    CLIENTS_NS_PER_TURN_MAX = 5 * 1000 * 1000,
+    PATH_BYTES_MAX = 4096,
+    SIGNALS = 2,
+    LEAVE_MS_MAX = 1000,
+    OPEN_FILES_ENOUGH = 4096,
+    OPEN_FILES_ENOUGH_WITH_REDIS = OPEN_FILES_ENOUGH + RESP_CLIENTS_MAX
+};
+
+struct daemon {
+    const struct daemon_options *options;
+    uv_loop_t loop;
+    uv_async_t stores_ended;
+    uv_prepare_t prepare;
+    uv_poll_t http_poll;
+    uv_timer_t http_timer;
+    uv_poll_t redis_poll;
+    uv_signal_t signals[SIGNALS];
+    uv_signal_t reload_signal;
+    uv_timer_t watchdog_timer;
+    struct store_logged *data;
+    struct store_lmdb *voter;
+    struct clock_os *clock;
+    struct net_tcp *net;
+    uint32_t level_spoken; // as `net` was told
+    struct beacon *beacon; // NULL without --beacon
+    struct http_server *http;
+    struct resp_server *redis; // NULL without --redis and --redis-cluster
+    struct host *host;
+    struct rebuild rebuild;
+    struct daemon_advice advice;
+    struct clock_watch clock_watch;
+    struct certificate_watch certificate_watch;
+    struct signing_secret author;
+    uv_timer_t leave_timer;
+    bool leaving; // others are to take over first
+    bool stopping;
+    bool serving_told;
+    bool old_copy_told;
+    bool failure_told;
+    int status;
+};
+
+static void on_data_done(void *context, uint64_t batch, enum err error)
+{
+    struct daemon *daemon = context;
+    host_on_data_done(daemon->host, batch, error);
+}
+
+static void on_voter_done(void *context, uint64_t batch, enum err error)
+{
+    struct daemon *daemon = context;
+    host_on_voter_done(daemon->host, batch, error);
+}
+
+// On any thread.
+static void notify(void *context)
+{
+    struct daemon *daemon = context;
+    uv_async_send(&daemon->stores_ended);
+}
+
+static void on_stores_ended(uv_async_t *handle)
+{
+    struct daemon *daemon = handle->data;
+    store_lmdb_poll(daemon->voter);
+    store_logged_poll(daemon->data);
+}
+
+static void on_receive(void *context, uint64_t peer, struct slice message)
+{
+    struct daemon *daemon = context;
+    host_on_message(daemon->host, peer, message);
+}
+
+// Somebody is at `address`: a beacon says so, or the one who answered there.
+static void on_found(void *context, uint64_t store_id, const char *address)
+{
+    struct daemon *daemon = context;
+    host_on_beacon(daemon->host, store_id, slice_of_text(address));
+}
+
+static void on_wake(void *context)
+{
+    struct daemon *daemon = context;
+    host_on_wake(daemon->host);
+    daemon_advise_on_room(&daemon->advice, daemon->host, uv_now(&daemon->loop));
+}
+
+// --- the end
+
+static void on_closed(void *context)
+{
+    (void)context;
+}
+
+static void close_handle(uv_handle_t *handle)
+{
+    if (handle->loop != NULL && !uv_is_closing(handle))
+        uv_close(handle, NULL);
+}
+
+static void stop(struct daemon *daemon)
+{
+    if (daemon->stopping)
+        return;
+    daemon->stopping = true;
+    close_handle((uv_handle_t *)&daemon->http_poll);
+    close_handle((uv_handle_t *)&daemon->http_timer);
+    close_handle((uv_handle_t *)&daemon->redis_poll);
+    close_handle((uv_handle_t *)&daemon->leave_timer);
+    close_handle((uv_handle_t *)&daemon->prepare);
+    close_handle((uv_handle_t *)&daemon->stores_ended);
+    for (int i = 0; i < SIGNALS; i++)
+        close_handle((uv_handle_t *)&daemon->signals[i]);
+    close_handle((uv_handle_t *)&daemon->reload_signal);
+    close_handle((uv_handle_t *)&daemon->watchdog_timer);
+    if (daemon->http != NULL)
+        http_server_close(daemon->http);
+    daemon->http = NULL;
+    resp_server_close(daemon->redis);
+    daemon->redis = NULL;
+    if (daemon->net != NULL)
+        net_tcp_close(daemon->net, on_closed, NULL);
+    beacon_close(daemon->beacon, on_closed, NULL);
+    if (daemon->clock != NULL)
+        clock_os_close(daemon->clock, on_closed, NULL);
+}
+
+// --- leaving
+
+static void on_left(uv_timer_t *handle)
+{
+    stop(handle->data);
+}
+
+static void leave(struct daemon *daemon)
+{
+    if (daemon->leaving)
+        return;
+    daemon->leaving = true;
+    service_tell("STOPPING=1\nSTATUS=others take over");
+    host_stop(daemon->host);
+    uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS_MAX, 0);
+}
+
+// The first signal lets others take over; a second one ends the node at once.
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct daemon *daemon = handle->data;
+    log_line(LOG_INFO, "signal %d: %s", number, daemon->leaving ? "stopping at once" : "stopping");
+    if (daemon->leaving || daemon->host == NULL)
+        stop(daemon);
+    else
+        leave(daemon);
+}
+
+static void on_reload(uv_signal_t *handle, int number)
+{
+    struct daemon *daemon = handle->data;
+    (void)number;
+    if (!daemon->leaving)
+        reload(daemon->options, daemon->host, daemon->http, daemon->redis);
+}
+
+// --- turns of the loop
+
+static const char *failure_sentence(enum err failure)
+{
+    return failure == ERR_MISMATCH
+               ? "this process was set back to an earlier state, as by a snapshot of its machine"
+               : err_sentence(failure);
+}
+
+// For how many slots the map lists this node alone.
+static unsigned count_slots_alone(const struct daemon *daemon)
+{
+    const struct cluster_map *map = host_map(daemon->host);
+    node_set self = node_bit(host_status(daemon->host).self);
+    unsigned count = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned slot = 0; slot < SLOTS; slot++)
+            count += map_keyspace_slot(&map->keyspaces[i], (uint16_t)slot)->in_sync == self;
+    return count;
+}
+
+// A map names this process: what its store lacked it holds no more, or what it has counts.
+static void end_suspicion(struct daemon *daemon)
+{
+    if (!store_logged_suspect(daemon->data))
+        return;
+    unsigned alone = count_slots_alone(daemon);
+    if (alone > 0)
+        log_line(LOG_WARNING,
+                 "no replica surely had everything in %u slots, where what this node has counts: "
+                 "writes that were acknowledged in the last second before the loss of power may be "
+                 "lost",
+                 alone);
+    enum err error = store_logged_trust(daemon->data);
+    if (error != ERR_OK)
+        log_line(LOG_WARNING, "the store stays under suspicion: %s", err_sentence(error));
+}
+
+static void report_old_copy(struct daemon *daemon)
+{
+    if (daemon->old_copy_told)
+        return;
+    daemon->old_copy_told = true;
+    log_line(LOG_WARNING,
+             "%s is an older copy of this node's directory: the other nodes have heard of newer "
+             "data or votes. %s",
+             daemon->options->data_directory,
+             daemon->options->trust_store
+                 ? "What it has counts (--trust-store)"
+                 : "It fetches what it lacks, and serves once other replicas have everything that "
+                   "it should have; if they never come back, start it with --trust-store");
+}
+
+static const char *scheme(const struct daemon *daemon)
+{
+    return daemon->options->https_certificate != NULL ? "https" : "http";
+}
+
+static void report(struct daemon *daemon)
+{
+    enum err failure = host_failure(daemon->host);
+    if (failure != ERR_OK && !daemon->failure_told) {
+        log_line(LOG_ERROR, "stopping: %s; %s", failure_sentence(failure),
+                 daemon_advise_after(failure));
+        daemon->failure_told = true;
+        daemon->status = failure == ERR_REMOVED ? EXIT_SUCCESS : EXIT_FAILURE;
+        leave(daemon);
+    }
+    bool gone = daemon->leaving && host_has_left(daemon->host) && host_is_idle(daemon->host);
+    if (gone || (failure != ERR_OK && host_is_over(daemon->host))) {
+        stop(daemon);
+        return;
+    }
+    uint64_t now_ms = uv_now(&daemon->loop);
+    rebuild_watch(&daemon->rebuild, daemon->host, now_ms);
+    clock_watch_look(&daemon->clock_watch, daemon->host, now_ms);
+    struct clock clock = clock_os_port(daemon->clock);
+    certificate_watch_look(&daemon->certificate_watch, clock.ops->wall_ms(clock.self));
+    if (!daemon->serving_told && !daemon->leaving) {
+        struct net_tcp_counters net = net_tcp_counters(daemon->net);
+        daemon_advise(&daemon->advice, daemon->options, daemon->host,
+                      net.connected + net.accepted > 0, now_ms);
+    }
+    if (!daemon->serving_told && host_map(daemon->host) != NULL) {
+        struct node_status status = host_status(daemon->host);
+        if (status.is_old_copy)
+            report_old_copy(daemon);
+        if (daemon->options->roams) {
+            service_tell("STATUS=roaming");
+            log_line(LOG_INFO, "roaming, with the map of epoch %llu, at %s://%s",
+                     (unsigned long long)status.epoch, scheme(daemon),
+                     daemon->options->http_advertised);
+            daemon->serving_told = true;
+        }
+        if (!status.serving)
+            return;
+        end_suspicion(daemon);
+        if (daemon->rebuild.phase == REBUILD_NONE)
+            daemon_advise_on_twin(&daemon->advice, daemon->host);
+        service_tell("STATUS=serving");
+        log_line(LOG_INFO, "node %u serves, in epoch %llu, at %s://%s", status.self,
+                 (unsigned long long)status.epoch, scheme(daemon),
+                 daemon->options->http_advertised);
+        daemon->serving_told = true;
+    }
+}
+
+static void on_http_timer(uv_timer_t *handle)
+{
+    struct daemon *daemon = handle->data;
+    http_server_run(daemon->http);
+}
+
+// Once all members know what came with a newer release, the cluster speaks it, and no older release
+// can take part any more.
+static void follow_level(struct daemon *daemon)
+{
+    const struct cluster_map *map = host_map(daemon->host);
+    if (map == NULL || map->level == daemon->level_spoken)
+        return;
+    if (daemon->serving_told)
+        log_line(LOG_INFO, "all members run the new release: no older one can take part from now "
+                           "on");
+    daemon->level_spoken = map->level;
+    net_tcp_speak(daemon->net, map->level);
+}
+
+static bool redis_wants_run(const struct daemon *daemon)
+{
+    return daemon->redis != NULL && resp_server_wants_run(daemon->redis);
+}
+
+// Leases must not wait for clients: a turn gives these a bounded time.
+static void serve_clients(struct daemon *daemon)
+{
+    uint64_t end_ns = uv_hrtime() + CLIENTS_NS_PER_TURN_MAX;
+    bool more = true;
+    while (more && uv_hrtime() < end_ns) {
+        more = false;
+        if (http_server_wants_run(daemon->http)) {
+            http_server_run(daemon->http);
+            more = true;
+        }
+        if (redis_wants_run(daemon)) {
+            resp_server_run(daemon->redis);
+            more = true;
+        }
+    }
+}
+
+static void on_prepare(uv_prepare_t *handle)
+{
+    struct daemon *daemon = handle->data;
+    serve_clients(daemon);
+    host_turn_end(daemon->host);
+    follow_level(daemon);
+    report(daemon);
+    if (daemon->stopping)
+        return;
+    uint64_t timeout_ms = http_server_wants_run(daemon->http) || redis_wants_run(daemon)
+                              ? 0
+                              : http_server_timeout_ms(daemon->http);
+    if (timeout_ms == UINT64_MAX)
+        uv_timer_stop(&daemon->http_timer);
+    else
+        uv_timer_start(&daemon->http_timer, on_http_timer, timeout_ms, 0);
+}
+
+static void on_http_ready(uv_poll_t *handle, int status, int events)
+{
+    struct daemon *daemon = handle->data;
+    (void)status;
+    (void)events;
+    http_server_run(daemon->http);
+}
+
+static void on_redis_ready(uv_poll_t *handle, int status, int events)
+{
+    struct daemon *daemon = handle->data;
+    (void)status;
+    (void)events;
+    resp_server_run(daemon->redis);
+}
+
+// --- the start
+
+static enum err store_path(const struct daemon *daemon, const char *name, char path[PATH_BYTES_MAX],
+                           struct errmsg *detail)
+{
+    const char *directory = daemon->options->data_directory;
+    if ((size_t)snprintf(path, PATH_BYTES_MAX, "%s/%s", directory, name) >= PATH_BYTES_MAX)
+        return errmsg_set(detail, ERR_TOO_LARGE, "the path of %s is too long", directory);
+    return ERR_OK;
+}
+
+static enum err open_voter(struct daemon *daemon, const char *path, struct errmsg *detail)
+{
+    struct store_lmdb_config config = {.directory = path,
+                                       .size_bytes_max = daemon->options->store_bytes_max,
+                                       .disk_reserve_bytes = STORE_RESERVE_SHORT_BYTES,
+                                       .notify = notify,
+                                       .done = on_voter_done,
+                                       .context = daemon};
+    return store_lmdb_open(&config, &daemon->voter, detail);
+}
+
+static enum err open_data(struct daemon *daemon, const char *path, struct errmsg *detail)
+{
+    struct store_logged_config config = {.directory = path,
+                                         .size_bytes_max = daemon->options->store_bytes_max,
+                                         .durability = daemon->options->durability,
+                                         .notify = notify,
+                                         .done = on_data_done,
+                                         .context = daemon};
+    return store_logged_open(&config, &daemon->data, detail);
+}
+
+static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
+{
+    const char *directory = daemon->options->data_directory;
+    char path[PATH_BYTES_MAX];
+    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return errmsg_set(detail, ERR_IO, "cannot make %s: %s", directory, strerror(errno));
+    enum err error = store_path(daemon, "voter", path, detail);
+    if (error != ERR_OK)
+        return error;
+    daemon->advice.is_new = access(path, F_OK) != 0;
+    if (daemon->advice.is_new)
+        error = unmounted_check(directory, detail);
+    if (error == ERR_OK)
+        error = rebuild_begin(&daemon->rebuild, directory, daemon->options->rebuild, detail);
+    if (error == ERR_OK)
+        error = open_voter(daemon, path, detail);
+    if (error == ERR_OK)
+        error = store_path(daemon, "data", path, detail);
+    if (error == ERR_OK)
+        error = open_data(daemon, path, detail);
+    return error;
+}
+
+static enum err open_beacon(struct daemon *daemon, struct errmsg *detail)
+{
+    const struct daemon_options *options = daemon->options;
+    struct beacon_config config = {.loop = &daemon->loop,
+                                   .broadcast = options->beacon_address,
+                                   .port = options->beacon_port,
+                                   .store_id = host_store_id(daemon->host),
+                                   .address = options->peer_advertised,
+                                   .key = slice_of_text(options->key),
+                                   .heard = on_found,
+                                   .context = daemon};
+    if (options->beacon_port == 0)
+        return ERR_OK;
+    return beacon_open(&config, &daemon->beacon, detail);
+}
+
+static enum err open_host(struct daemon *daemon, struct errmsg *detail)
+{
+    const struct daemon_options *options = daemon->options;
+    struct node_config config = {.init = options->init,
+                                 .join_address = options->join[0] != '\0' ? options->join : NULL,
+                                 .peer_address = options->peer_named,
+                                 .http_address = options->http_advertised,
+                                 .redis_address = options->redis_advertised,
+                                 .strategy = options->strategy,
+                                 .replication_factor = options->replication_factor,
+                                 .primaries = PRIMARIES_ONE,
+                                 .sync_bytes_per_s = options->sync_bytes_per_s,
+                                 .repair_delay_ms = options->repair_delay_ms,
+                                 .lease_ms = options->lease_ms,
+                                 .roams = options->roams,
+                                 .hears_beacons = options->beacon_port != 0,
+                                 .keyspaces = options->keyspaces,
+                                 .keyspace_count = options->keyspace_count,
+                                 .gossip_bytes_per_s = options->gossip_bytes_per_s,
+                                 .signed_fits = annotation_rules_fit,
+                                 .signed_labelling = &annotation_rules_labelling,
+                                 .trusts = options->trust_store,
+                                 .author = &daemon->author};
+    if (getrandom(&config.seed, sizeof config.seed, 0) != (ssize_t)sizeof config.seed ||
+        getrandom(&config.fresh_secret, sizeof config.fresh_secret, 0) !=
+            (ssize_t)sizeof config.fresh_secret)
+        return errmsg_set(detail, ERR_IO, "the system gives no random bytes: %s", strerror(errno));
+    if (store_logged_suspect(daemon->data)) {
+        config.claim = options->trust_store ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+        log_line(LOG_WARNING,
+                 "after a loss of power this node's store may lack acknowledged writes; %s",
+                 options->trust_store
+                     ? "it counts as it is (--trust-store)"
+                     : "it serves again once other replicas have everything that it had, or all "
+                       "that lost power are back: then the newest of what they have counts. If "
+                       "some never come back, start the node with the newest data with "
+                       "--trust-store");
+    }
+    struct host_ports ports = {.data = store_logged_port(daemon->data),
+                               .voter = store_lmdb_port(daemon->voter),
+                               .clock = clock_os_port(daemon->clock)};
+    enum err error = host_new(&config, &ports, &daemon->host, detail);
+    if (error != ERR_OK)
+        return error;
+    struct net_tcp_config net = {.loop = &daemon->loop,
+                                 .listen_address = options->peer_listen,
+                                 .store_id = host_store_id(daemon->host),
+                                 .key = slice_of_text(options->key),
+                                 .plain = options->plain_peers,
+                                 .receive = on_receive,
+                                 .met = on_found,
+                                 .context = daemon};
+    error = net_tcp_open(&net, &daemon->net, detail);
+    if (error == ERR_OK) {
+        struct net port = net_tcp_port_ops(daemon->net);
+        host_connect(daemon->host, &port);
+    }
+    if (error == ERR_OK)
+        error = open_beacon(daemon, detail);
+    return error;
+}
+
+static void measure(void *context, struct buf *out)
+{
+    const struct daemon *daemon = context;
+    struct daemon_metrics metrics = {
+        .directory = daemon->options->data_directory, .data = daemon->data, .net = daemon->net};
+    daemon_metrics_append(&metrics, out);
+}
+
+static uint64_t room_bytes(void *context)
+{
+    const struct daemon *daemon = context;
+    return store_logged_spare_bytes(daemon->data);
+}
+
+static enum err open_http(struct daemon *daemon, struct errmsg *detail)
+{
+    struct http_server_config config = {.listen_address = daemon->options->http_listen,
+                                        .token = daemon->options->token,
+                                        .host = daemon->host,
+                                        .clock = clock_os_port(daemon->clock),
+                                        .measure = measure,
+                                        .room_bytes = room_bytes,
+                                        .measure_context = daemon,
+                                        .routes = &annotation_routes};
+    if (daemon->options->https_certificate != NULL)
+        config.certificate_chooser = certificate_chooser();
+    enum err error = http_server_open(&config, &daemon->http, detail);
+    if (error != ERR_OK)
+        return error;
+    uv_poll_init(&daemon->loop, &daemon->http_poll, http_server_fd(daemon->http));
+    daemon->http_poll.data = daemon;
+    uv_poll_start(&daemon->http_poll, UV_READABLE, on_http_ready);
+    uv_timer_init(&daemon->loop, &daemon->http_timer);
+    daemon->http_timer.data = daemon;
+    return ERR_OK;
+}
+
+static void on_watchdog(uv_timer_t *handle)
+{
+    (void)handle;
+    service_tell("WATCHDOG=1");
+}
+
+// Clients and nodes can connect from now on, though it may wait for others before it serves.
+static void tell_ready(struct daemon *daemon)
+{
+    uint64_t watchdog_ms = service_watchdog_ms();
+    service_tell("READY=1\nSTATUS=starting");
+    uv_timer_init(&daemon->loop, &daemon->watchdog_timer);
+    if (watchdog_ms > 0)
+        uv_timer_start(&daemon->watchdog_timer, on_watchdog, watchdog_ms, watchdog_ms);
+}
+
+static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
+{
+    struct resp_server_config config = {.listen_address = daemon->options->redis_listen,
+                                        .cluster_address = daemon->options->redis_cluster_listen,
+                                        .token = daemon->options->token,
+                                        .host = daemon->host,
+                                        .clock = clock_os_port(daemon->clock)};
+    if (config.listen_address == NULL && config.cluster_address == NULL)
+        return ERR_OK;
+    if (daemon->options->redis_tls)
+        config.pipes = &client_tls_ops;
+    enum err error = resp_server_open(&config, &daemon->redis, detail);
+    if (error != ERR_OK)
+        return error;
+    uv_poll_init(&daemon->loop, &daemon->redis_poll, resp_server_fd(daemon->redis));
+    daemon->redis_poll.data = daemon;
+    uv_poll_start(&daemon->redis_poll, UV_READABLE, on_redis_ready);
+    return ERR_OK;
+}
+
+static void watch(struct daemon *daemon)
+{
+    static const int numbers[SIGNALS] = {SIGTERM, SIGINT};
+    uv_timer_init(&daemon->loop, &daemon->leave_timer);
+    daemon->leave_timer.data = daemon;
+    uv_prepare_init(&daemon->loop, &daemon->prepare);
+    daemon->prepare.data = daemon;
+    uv_prepare_start(&daemon->prepare, on_prepare);
+    for (int i = 0; i < SIGNALS; i++) {
+        uv_signal_init(&daemon->loop, &daemon->signals[i]);
+        daemon->signals[i].data = daemon;
+        uv_signal_start(&daemon->signals[i], on_signal, numbers[i]);
+    }
+    uv_signal_init(&daemon->loop, &daemon->reload_signal);
+    daemon->reload_signal.data = daemon;
+    uv_signal_start(&daemon->reload_signal, on_reload, SIGHUP);
+}
+
+static enum err start(struct daemon *daemon, struct errmsg *detail)
+{
+    uv_async_init(&daemon->loop, &daemon->stores_ended, on_stores_ended);
+    daemon->stores_ended.data = daemon;
+    daemon->clock = clock_os_open(&daemon->loop, on_wake, daemon);
+    const struct daemon_options *options = daemon->options;
+    enum err error = ERR_OK;
+    // First: with files that cannot be used nothing is made.
+    if (options->https_certificate != NULL)
+        error = certificate_load(options->https_certificate, options->https_key, detail);
+    if (error == ERR_OK)
+        error = open_stores(daemon, detail);
+    if (error == ERR_OK)
+        error = author_key_open(daemon->options->data_directory, &daemon->author, detail);
+    if (error == ERR_OK)
+        error = open_host(daemon, detail);
+    if (error == ERR_OK)
+        error = open_http(daemon, detail);
+    if (error == ERR_OK)
+        error = open_redis(daemon, detail);
+    if (error == ERR_OK)
+        watch(daemon);
+    if (error == ERR_OK)
+        tell_ready(daemon);
+    return error;
+}
+
+static void close_stores(struct daemon *daemon)
+{
+    host_free(daemon->host);
+    store_logged_close(daemon->data);
+    store_lmdb_close(daemon->voter);
+    certificate_release();
+}
+
+// Each client and peer takes a file descriptor: as many as the system lets this user have.
+static void raise_open_files(rlim_t enough)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= enough)
+        return;
+    limit.rlim_cur = limit.rlim_max < enough ? limit.rlim_max : enough;
+    if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
+        log_line(LOG_WARNING, "cannot raise the limit of open files: %s", strerror(errno));
+}
+
+static int run(const struct daemon_options *options)
+{
+    log_set_level(options->log_level);
+    log_set_format(options->log_format);
+    bool has_redis = options->redis_listen != NULL || options->redis_cluster_listen != NULL;
+    raise_open_files(has_redis ? OPEN_FILES_ENOUGH_WITH_REDIS : OPEN_FILES_ENOUGH);
+    struct daemon daemon = {.options = options, .status = EXIT_SUCCESS};
+    struct errmsg detail = {""};
+    CHECK(uv_loop_init(&daemon.loop) == 0);
+    enum err error = start(&daemon, &detail);
+    if (error != ERR_OK) {
+        log_line(LOG_ERROR, "cannot start: %s",
+                 detail.text[0] != '\0' ? detail.text : err_sentence(error));
+        daemon.status = EXIT_FAILURE;
+        stop(&daemon);
+    }
+    uv_run(&daemon.loop, UV_RUN_DEFAULT);
+    close_stores(&daemon);
+    uv_loop_close(&daemon.loop);
+    return daemon.status;
+}
+
+int main(int count, char **arguments)
+{
+    struct daemon_options options;
+    int status = EXIT_SUCCESS;
+    enum options_outcome outcome = daemon_options_read(count, arguments, &options);
+    if (outcome == OPTIONS_BAD)
+        status = 2;
+    if (outcome == OPTIONS_RUN)
+        status = run(&options);
+    daemon_options_release(&options);
+    return status;
+}

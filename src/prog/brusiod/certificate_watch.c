@@ -1,0 +1,22 @@
+#include "prog/brusiod/certificate_watch.h"
+
+#include "adapter/tls/certificate.h"
+#include "base/log.h"
+
+#include <inttypes.h>
+
+enum { DAY_S = 24 * 3600 };
+
+void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms)
+{
+    int64_t now_s = (int64_t)(wall_ms / 1000);
+    int64_t left_s = certificate_end_s() - now_s;
+    if (certificate_end_s() == 0 || now_s < watch->look_s)
+        return;
+    watch->look_s = now_s + DAY_S;
+    if (left_s <= 0)
+        log_line(LOG_ERROR, "the certificate has ended: no client trusts it; renew it and reload");
+    else if (left_s < CERTIFICATE_SOON_DAYS * DAY_S)
+        log_line(LOG_WARNING, "the certificate ends in %" PRId64 " days: renew it and reload",
+                 left_s / DAY_S);
+}

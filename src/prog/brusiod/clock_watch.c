@@ -1,0 +1,66 @@
+#include "prog/brusiod/clock_watch.h"
+
+#include "base/log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { LOOK_INTERVAL_MS = 1000, LINE_BYTES = 384 };
+
+#define ADVICE "look at its time synchronization (timedatectl, chronyc tracking)"
+
+static const char *put_apart(const struct clocks_view *view, char text[LINE_BYTES])
+{
+    uint64_t apart_s = (uint64_t)(view->ahead_ms < 0 ? -view->ahead_ms : view->ahead_ms) / 1000;
+    const char *way = view->ahead_ms < 0 ? "behind" : "ahead of";
+    if (view->is_outvoted)
+        snprintf(text, LINE_BYTES,
+                 "the clock of this machine is %" PRIu64
+                 " s %s those of most others (%u were asked), so lifetimes go by theirs: " ADVICE,
+                 apart_s, way, view->others);
+    else
+        snprintf(text, LINE_BYTES,
+                 "the clock of this machine is %" PRIu64
+                 " s %s others, and as many say this as that: what has expired is kept until all "
+                 "agree; " ADVICE ", and at that of the others ('brusio peers')",
+                 apart_s, way);
+    return text;
+}
+
+static const char *put_jump(int64_t jump_ms, char text[LINE_BYTES])
+{
+    snprintf(text, LINE_BYTES,
+             "the clock of this machine jumped by %+" PRId64
+             " s, and there is no other to compare it with: what has expired is removed only once "
+             "it has run on for an hour; if it is wrong, " ADVICE,
+             jump_ms / 1000);
+    return text;
+}
+
+// The line that is to be logged now; NULL for none. Borrows `text`.
+static const char *judge(struct clock_watch *watch, const struct clocks *clocks, uint64_t now_us,
+                         char text[LINE_BYTES])
+{
+    struct clocks_view view = clocks_compare(clocks, now_us);
+    bool was_wrong = watch->is_wrong;
+    bool jumped = watch->jump_ms != clocks->jump_ms;
+    watch->is_wrong = view.ahead_ms != 0;
+    watch->jump_ms = clocks->jump_ms;
+    if (watch->is_wrong)
+        return was_wrong ? NULL : put_apart(&view, text);
+    if (jumped && view.others == 0)
+        return put_jump(clocks->jump_ms, text);
+    return was_wrong ? "the clock of this machine agrees with most others again" : NULL;
+}
+
+void clock_watch_look(struct clock_watch *watch, const struct host *host, uint64_t now_ms)
+{
+    char text[LINE_BYTES];
+    const struct gossip *gossip = host_gossip(host);
+    if (gossip == NULL || now_ms < watch->look_ms)
+        return;
+    watch->look_ms = now_ms + LOOK_INTERVAL_MS;
+    const char *line = judge(watch, &gossip->clocks, gossip->now_us, text);
+    if (line != NULL)
+        log_line(watch->is_wrong || line == text ? LOG_WARNING : LOG_INFO, "%s", line);
+}

@@ -1,0 +1,93 @@
+#include "prog/brusiod/daemon_addresses.h"
+
+#include "base/check.h"
+#include "core/node/node.h"
+
+#include <stdio.h>
+#include <string.h>
+
+bool option_refuse(const char *option, const char *why)
+{
+    fprintf(stderr, "brusiod: %s: %s; see brusiod --help\n", option, why);
+    return false;
+}
+
+// The address with what may be left out of it.
+static void complete(enum address_use use, const char *text, char out[NET_ADDRESS_TEXT_BYTES])
+{
+    const char *colon = strrchr(text, ':');
+    int host_bytes = colon != NULL ? (int)(colon - text) : 0;
+    bool is_bare_v6 = colon != NULL && text[0] != '[' && strchr(text, ':') != colon;
+    if (use == ADDRESS_FOR_CLIENTS && colon == text)
+        snprintf(out, NET_ADDRESS_TEXT_BYTES, "[::]%s", text);
+    else if (use == ADDRESS_FOR_CLIENTS && is_bare_v6)
+        snprintf(out, NET_ADDRESS_TEXT_BYTES, "[%.*s]%s", host_bytes, text, colon);
+    else if (use == ADDRESS_CLIENTS_USE && (colon == NULL || text[strlen(text) - 1] == ']'))
+        snprintf(out, NET_ADDRESS_TEXT_BYTES, "%s:80", text);
+    else
+        snprintf(out, NET_ADDRESS_TEXT_BYTES, "%s", text);
+}
+
+bool address_is_good(enum address_use use, const char *option, const char *text)
+{
+    char whole[NET_ADDRESS_TEXT_BYTES];
+    struct net_address address;
+    struct errmsg why;
+    if (strlen(text) > ADDRESS_BYTES_MAX)
+        return option_refuse(option, "an address has 255 bytes at most");
+    complete(use, text, whole);
+    return net_address_parse(whole, &address) == ERR_OK ||
+           net_address_check(text, &address, &why) == ERR_OK || option_refuse(option, why.text);
+}
+
+void address_reach(const char *listen, const char *const *others, size_t count,
+                   char out[NET_ADDRESS_TEXT_BYTES])
+{
+    char whole[NET_ADDRESS_TEXT_BYTES];
+    struct net_address own;
+    struct net_address other;
+    complete(ADDRESS_FOR_CLIENTS, listen, whole);
+    CHECK(net_address_parse(whole, &own) == ERR_OK);
+    for (size_t i = 0; i < count && net_address_is_wildcard(&own); i++) {
+        if (others[i] == NULL)
+            continue;
+        complete(ADDRESS_CLIENTS_USE, others[i], whole);
+        if (net_address_parse(whole, &other) == ERR_OK)
+            memcpy(own.host, other.host, sizeof own.host);
+    }
+    net_address_write(&own, out);
+}
+
+static bool add_one(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
+{
+    size_t length = strlen(seeds);
+    unsigned count = length > 0;
+    if (!address_is_good(ADDRESS_OF_NODE, "--join", text))
+        return false;
+    if (strcmp(strrchr(text, ':'), ":0") == 0)
+        return option_refuse("--join", "nobody listens at port 0");
+    for (const char *at = seeds; *at != '\0'; at++)
+        count += *at == ',';
+    if (count == JOIN_ADDRESSES_MAX)
+        return option_refuse("--join", "too many addresses");
+    snprintf(seeds + length, NET_SEEDS_BYTES_MAX - length, "%s%s", length > 0 ? "," : "", text);
+    return true;
+}
+
+bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
+{
+    char one[ADDRESS_BYTES_MAX + 2]; // one byte more, so that what is too long is seen to be
+    for (;; text++) {
+        text += strspn(text, " \t");
+        size_t length = strcspn(text, ", \t");
+        snprintf(one, sizeof one, "%.*s", (int)length, text);
+        if (!add_one(seeds, one))
+            return false;
+        text += length;
+        text += strspn(text, " \t");
+        if (*text == '\0')
+            return true;
+        if (*text != ',')
+            return option_refuse("--join", "addresses are separated by commas");
+    }
+}

@@ -1,0 +1,18 @@
+// What a node measures outside of its core, for /metrics: its process, its disk, its log, its
+// connections to other nodes.
+#ifndef BRUSIO_PROG_BRUSIOD_DAEMON_METRICS_H
+#define BRUSIO_PROG_BRUSIOD_DAEMON_METRICS_H
+
+#include "adapter/net/net_tcp.h"
+#include "store/engine/store_logged.h"
+#include "base/buf.h"
+
+struct daemon_metrics {
+    const char *directory;
+    const struct store_logged *data;
+    const struct net_tcp *net;
+};
+
+void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out);
+
+#endif

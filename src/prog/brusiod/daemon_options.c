@@ -1,0 +1,522 @@
+#include "prog/brusiod/daemon_options.h"
+
+#include "adapter/net/beacon.h"
+#include "base/charset.h"
+#include "base/manual.h"
+#include "base/option_spec.h"
+#include "prog/brusiod/daemon_addresses.h"
+#include "model/cluster_map.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+enum {
+    REPAIR_DELAY_S_DEFAULT = 60,
+    REPAIR_DELAY_S_MAX = 86400,
+    SYNC_MIB_PER_S_DEFAULT = 64,
+    SYNC_MIB_PER_S_MAX = 65536,
+    GOSSIP_KIB_PER_S_MAX = 65536 * 1024
+};
+
+enum {
+    OPTION_DATA,
+    OPTION_HTTP,
+    OPTION_REDIS,
+    OPTION_REDIS_CLUSTER,
+    OPTION_LISTEN,
+    OPTION_TOKEN_FILE,
+    OPTION_KEY_FILE,
+    OPTION_HTTPS_CERTIFICATE,
+    OPTION_HTTPS_KEY,
+    OPTION_REDIS_TLS,
+    OPTION_INIT,
+    OPTION_JOIN,
+    OPTION_TRUST_STORE,
+    OPTION_REBUILD,
+    OPTION_PEER,
+    OPTION_KEYSPACE,
+    OPTION_BEACON,
+    OPTION_BEACON_ADDRESS,
+    OPTION_GOSSIP_RATE,
+    OPTION_ADVERTISE_HTTP,
+    OPTION_ADVERTISE_PEER,
+    OPTION_ADVERTISE_REDIS,
+    OPTION_PLAIN_PEERS,
+    OPTION_STRATEGY,
+    OPTION_FACTOR,
+    OPTION_DURABILITY,
+    OPTION_SYNC_RATE,
+    OPTION_REPAIR_DELAY,
+    OPTION_LEASE,
+    OPTION_STORE_BYTES,
+    OPTION_LOG_LEVEL,
+    OPTION_LOG_FORMAT,
+    // The others stand on the command line only.
+    OPTION_CONFIG,
+    OPTION_CHECK_CONFIG,
+    OPTION_HELP,
+    OPTION_MANUAL,
+    OPTION_VERSION,
+    OPTION_COUNT
+};
+
+// The choices are in the order of their enums.
+static const struct option_spec specs[OPTION_COUNT] = {
+    [OPTION_DATA] = SPEC_TEXT("data", "DIR", "where the node keeps its records, and its votes"),
+    [OPTION_HTTP] =
+        SPEC_TEXT("http", "HOST:PORT", "where it listens for clients; :PORT for every\naddress"),
+    [OPTION_REDIS] = SPEC_TEXT("redis", "HOST:PORT",
+                               "where it listens for Redis clients, whose password is the\n"
+                               "token; without it, nowhere"),
+    [OPTION_REDIS_CLUSTER] = SPEC_TEXT("redis-cluster", "HOST:PORT",
+                                       "the same for clients that speak to a Redis Cluster, and\n"
+                                       "so find each key's node themselves"),
+    [OPTION_LISTEN] = SPEC_TEXT("listen", "HOST:PORT", "where it listens for other nodes"),
+    [OPTION_TOKEN_FILE] = SPEC_TEXT("token-file", "FILE", "the token that clients must show"),
+    [OPTION_KEY_FILE] = SPEC_TEXT(
+        "key-file", "FILE", "the cluster key that nodes must prove to know (16\nbytes or more)"),
+    [OPTION_HTTPS_CERTIFICATE] =
+        SPEC_TEXT("https-certificate", "FILE",
+                  "speak HTTPS at --http, with this certificate (PEM, and\n"
+                  "those that vouch for it behind)"),
+    [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "the private key of that certificate"),
+    [OPTION_REDIS_TLS] =
+        SPEC_FLAG("redis-tls", "speak TLS at --redis and --redis-cluster, with the\n"
+                               "certificate of HTTPS"),
+    [OPTION_INIT] = SPEC_FLAG("init", "begin a new cluster, on an empty directory; with\n"
+                                      "--join only once all who are there have said that\n"
+                                      "they are in none, so that both may stand there at\n"
+                                      "every start, and for every node"),
+    [OPTION_JOIN] = SPEC_TEXT("join", "HOST:PORT[,...]",
+                              "look for others there: to join their cluster, and at\n"
+                              "later starts to find them again; up to 15 addresses,\n"
+                              "this node's own may be among them; may be repeated"),
+    [OPTION_TRUST_STORE] =
+        SPEC_FLAG("trust-store", "after a loss of power, or on an older copy of the\n"
+                                 "directory: what this node has is to count, though it\n"
+                                 "may lack acknowledged writes; only when no other\n"
+                                 "replica has them, and others that might have them\n"
+                                 "will not come back"),
+    [OPTION_REBUILD] = SPEC_FLAG("rebuild", "with --join: set the node's damaged stores aside,\n"
+                                            "join anew, and fetch its data from the others, which\n"
+                                            "must be most of the voters; the old node leaves"),
+    [OPTION_PEER] = SPEC_FLAG("peer", "be a roaming peer: in no map, keeping optimistic\n"
+                                      "keyspaces only, also while it reaches nobody; --join\n"
+                                      "names any nodes or peers. Nobody need be able to\n"
+                                      "connect to it: what it asks is answered over the\n"
+                                      "connections that it makes"),
+    [OPTION_KEYSPACE] = SPEC_TEXT("keyspace", "NAME",
+                                  "with --peer: keep this keyspace, or channel of one\n"
+                                  "(family/channel); may be repeated; without it, all\n"
+                                  "keyspaces, and the channels that are subscribed to"),
+    [OPTION_BEACON] = SPEC_NUMBER("beacon", "[PORT]", 1, UINT16_MAX,
+                                  "every 5 seconds, say by a broadcast on this UDP port\n"
+                                  "(default 5099) where this node is, and listen for\n"
+                                  "others: roaming peers of one network find each other,\n"
+                                  "and a new one needs no --join. Whoever hears it can\n"
+                                  "try guesses of the key: use a random one"),
+    [OPTION_BEACON_ADDRESS] = SPEC_TEXT("beacon-address", "IP",
+                                        "where to broadcast to (default: in every network that\n"
+                                        "the machine is in)"),
+    [OPTION_GOSSIP_RATE] = SPEC_NUMBER("gossip-rate", "N", 1, GOSSIP_KIB_PER_S_MAX,
+                                       "KiB that it sends each second of optimistic\n"
+                                       "keyspaces, at most (default: no bound)"),
+    [OPTION_ADVERTISE_HTTP] = SPEC_TEXT("advertise-http", "HOST[:PORT]",
+                                        "where clients reach this node, if not where it listens;\n"
+                                        "one that listens on every address is reached at the\n"
+                                        "host of --advertise-peer"),
+    [OPTION_ADVERTISE_PEER] = SPEC_TEXT("advertise-peer", "HOST:PORT",
+                                        "where nodes reach this node, if not where it listens;\n"
+                                        "needed by a member that listens on every address\n"
+                                        "(0.0.0.0 or [::])"),
+    [OPTION_ADVERTISE_REDIS] = SPEC_TEXT("advertise-redis", "HOST:PORT",
+                                         "where clients reach --redis-cluster, if not where it\n"
+                                         "listens, or at this port of the host of the other two"),
+    [OPTION_PLAIN_PEERS] =
+        SPEC_FLAG("plain-peers", "encrypt nothing between this node and others: takes less\n"
+                                 "processor time, in a network that nobody else reads"),
+    [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",
+                                    "placement of keyspace `default` (full), with --init"),
+    [OPTION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, NODES_MAX,
+                                  "copies of each key under `consistent`, once there are\n"
+                                  "so many nodes (default 3), with --init"),
+    [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
+                                      "commit (default): synced before a write is\n"
+                                      "acknowledged; interval: synced every second"),
+    [OPTION_SYNC_RATE] = SPEC_NUMBER("sync-rate", "N", 1, SYNC_MIB_PER_S_MAX,
+                                     "MiB that the node fetches each second, at most, to\n"
+                                     "come in sync (default 64)"),
+    [OPTION_REPAIR_DELAY] = SPEC_NUMBER("repair-delay", "S", 1, REPAIR_DELAY_S_MAX,
+                                        "seconds that a node is down before others take its\n"
+                                        "place (default 60)"),
+    [OPTION_LEASE] = SPEC_NUMBER("lease-ms", "L", LEASE_MS_LEAST, LEASE_MS_MOST,
+                                 "milliseconds after which a silent node is taken for\n"
+                                 "dead, 200 to 60000, with --init (default 1000): more\n"
+                                 "than twice the longest round trip between nodes"),
+    [OPTION_STORE_BYTES] = SPEC_NUMBER("store-bytes-max", "N", UINT64_C(1) << 20, UINT64_C(1) << 46,
+                                       "size limit of the store (default 64 GiB; the file\n"
+                                       "grows as needed)"),
+    [OPTION_LOG_LEVEL] =
+        SPEC_CHOICE("log-level", "debug|info|warning|error", "how much it says (info)"),
+    [OPTION_LOG_FORMAT] =
+        SPEC_CHOICE("log-format", "text|logfmt|json", "how it writes that (text)"),
+    [OPTION_CONFIG] = SPEC_TEXT("config", "FILE",
+                                "more settings: lines such as `http = :5000`, named as\n"
+                                "these options"),
+    [OPTION_CHECK_CONFIG] =
+        SPEC_FLAG("check-config", "show the settings that count, as such a file, and\n"
+                                  "where each was made; start nothing"),
+    [OPTION_HELP] = SPEC_FLAG("help", "show this"),
+    [OPTION_MANUAL] = SPEC_FLAG("manual", "show this as a manual page, for `man -l -`"),
+    [OPTION_VERSION] = SPEC_FLAG("version", "show the version"),
+};
+
+static const struct settings_table table = {.specs = specs,
+                                            .count = OPTION_COUNT,
+                                            .shared_count = OPTION_CONFIG,
+                                            .config = OPTION_CONFIG,
+                                            .alone = OPTION_HELP,
+                                            .program = "brusiod",
+                                            .prefix = "BRUSIOD_"};
+
+static const char usage[] =
+    "brusiod --data DIR --http HOST:PORT --listen HOST:PORT\n"
+    "               --token-file FILE --key-file FILE\n"
+    "               [--init] [--join ADDRESSES [--rebuild]] [--peer] [--beacon] [options]\n";
+
+static const char purpose[] =
+    "Runs one node of a brusio cluster. An IPv6 address stands in brackets: [::1]:5100.\n";
+
+static const char notes[] =
+    "Each setting may also be a variable, as BRUSIOD_HTTP=:5000. What the command line says\n"
+    "counts before that, and both before the file.\n"
+    "\n"
+    "SIGTERM or SIGINT stops it, once others have taken over (a second one: at once).\n"
+    "SIGHUP: the settings are read again. The token, rates, the repair delay and the log's\n"
+    "level and format count at once, others after the next start.\n"
+    "Exit status: 0 stopped; 1 it could not start or had to stop; 2 usage.\n";
+
+static void print_help(void)
+{
+    printf("Usage: %s\n%s\n", usage, purpose);
+    for (unsigned i = 0; i < OPTION_COUNT; i++)
+        option_spec_print(&specs[i]);
+    printf("\n%s", notes);
+}
+
+static void print_manual(void)
+{
+    manual_begin("brusiod(8)", BRUSIO_VERSION, "one node of a brusio cluster");
+    manual_heading("SYNOPSIS");
+    manual_lines(usage);
+    manual_heading("DESCRIPTION");
+    manual_text(purpose);
+    manual_heading("OPTIONS");
+    for (unsigned i = 0; i < OPTION_COUNT; i++)
+        manual_option(&specs[i]);
+    manual_heading("NOTES");
+    manual_lines(notes);
+    manual_heading("SEE ALSO");
+    manual_text("brusio(1)");
+}
+
+static void answer(size_t option)
+{
+    if (option == OPTION_HELP)
+        print_help();
+    else if (option == OPTION_MANUAL)
+        print_manual();
+    else
+        puts("brusiod " BRUSIO_VERSION);
+}
+
+static bool take_word(const char *path, struct slice bytes, char out[SECRET_BYTES_MAX + 1])
+{
+    struct buf room;
+    struct slice word;
+    struct errmsg why;
+    buf_init(&room, SECRET_BYTES_MAX);
+    enum err error = charset_read_word(bytes, &room, &word, &why);
+    if (error == ERR_OK) {
+        memcpy(out, word.bytes, word.length);
+        out[word.length] = '\0';
+    } else {
+        fprintf(stderr, "brusiod: %s cannot be used: %s\n", path, why.text);
+    }
+    buf_release(&room);
+    return error == ERR_OK;
+}
+
+// The first line of a file, without blanks around.
+static bool read_secret(const char *path, char out[SECRET_BYTES_MAX + 1])
+{
+    char bytes[SECRET_BYTES_MAX];
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        fprintf(stderr, "brusiod: cannot read %s: %s\n", path, strerror(errno));
+        return false;
+    }
+    size_t length = fread(bytes, 1, sizeof bytes, file);
+    fclose(file);
+    return take_word(path, slice_of(bytes, length), out);
+}
+
+static bool take_keyspace(const char *name, struct daemon_options *out)
+{
+    if (!keyspace_name_is_valid(slice_of_text(name)))
+        return option_refuse("no name of a keyspace", name);
+    if (out->keyspace_count == DAEMON_KEYSPACES_MAX)
+        return option_refuse("too many keyspaces", name);
+    out->keyspaces[out->keyspace_count++] = name;
+    return true;
+}
+
+static bool take_address(enum address_use use, const char *option, const char *text,
+                         const char **out)
+{
+    *out = text;
+    return address_is_good(use, option, text);
+}
+
+static bool take_addresses(size_t option, const char *text, struct daemon_options *out)
+{
+    switch (option) {
+    case OPTION_HTTP:
+        return take_address(ADDRESS_FOR_CLIENTS, "--http", text, &out->http_listen);
+    case OPTION_REDIS:
+        return take_address(ADDRESS_FOR_CLIENTS, "--redis", text, &out->redis_listen);
+    case OPTION_REDIS_CLUSTER:
+        return take_address(ADDRESS_FOR_CLIENTS, "--redis-cluster", text,
+                            &out->redis_cluster_listen);
+    case OPTION_LISTEN:
+        return take_address(ADDRESS_OF_NODE, "--listen", text, &out->peer_listen);
+    case OPTION_JOIN:
+        return addresses_add(out->join, text);
+    case OPTION_BEACON_ADDRESS:
+        out->beacon_address = text;
+        return true;
+    case OPTION_ADVERTISE_HTTP:
+        return take_address(ADDRESS_CLIENTS_USE, "--advertise-http", text, &out->http_advertised);
+    case OPTION_ADVERTISE_REDIS:
+        return take_address(ADDRESS_OF_NODE, "--advertise-redis", text, &out->redis_advertised);
+    default:
+        return take_address(ADDRESS_OF_NODE, "--advertise-peer", text, &out->peer_advertised);
+    }
+}
+
+static void take_number(size_t option, uint64_t number, struct daemon_options *out)
+{
+    switch (option) {
+    case OPTION_STRATEGY:
+        out->strategy = (enum strategy)number;
+        break;
+    case OPTION_FACTOR:
+        out->replication_factor = (uint8_t)number;
+        break;
+    case OPTION_DURABILITY:
+        out->durability = (enum durability)number;
+        break;
+    case OPTION_SYNC_RATE:
+        out->sync_bytes_per_s = number << 20;
+        break;
+    case OPTION_REPAIR_DELAY:
+        out->repair_delay_ms = number * 1000;
+        break;
+    case OPTION_LEASE:
+        out->lease_ms = (uint32_t)number;
+        break;
+    case OPTION_GOSSIP_RATE:
+        out->gossip_bytes_per_s = number << 10;
+        break;
+    case OPTION_BEACON:
+        out->beacon_port = (uint16_t)number;
+        break;
+    case OPTION_STORE_BYTES:
+        out->store_bytes_max = number;
+        break;
+    case OPTION_LOG_FORMAT:
+        out->log_format = (enum log_format)number;
+        break;
+    default:
+        out->log_level = (enum log_level)number;
+    }
+}
+
+static bool take_text(size_t option, const char *text, struct daemon_options *out)
+{
+    switch (option) {
+    case OPTION_DATA:
+        out->data_directory = text;
+        return true;
+    case OPTION_TOKEN_FILE:
+        return read_secret(text, out->token);
+    case OPTION_KEY_FILE:
+        return read_secret(text, out->key);
+    case OPTION_HTTPS_CERTIFICATE:
+        out->https_certificate = text;
+        return true;
+    case OPTION_HTTPS_KEY:
+        out->https_key = text;
+        return true;
+    case OPTION_KEYSPACE:
+        return take_keyspace(text, out);
+    default:
+        return take_addresses(option, text, out);
+    }
+}
+
+static bool take(size_t option, const char *value, struct daemon_options *out)
+{
+    struct errmsg detail;
+    uint64_t number = BEACON_PORT_DEFAULT; // the only one that may be left out
+    out->init |= option == OPTION_INIT;
+    out->rebuild |= option == OPTION_REBUILD;
+    out->trust_store |= option == OPTION_TRUST_STORE;
+    out->roams |= option == OPTION_PEER;
+    out->plain_peers |= option == OPTION_PLAIN_PEERS;
+    out->redis_tls |= option == OPTION_REDIS_TLS;
+    if (specs[option].kind == OPTION_KIND_FLAG)
+        return true;
+    if (specs[option].kind == OPTION_KIND_TEXT)
+        return take_text(option, value, out);
+    if (value != NULL && option_spec_take(&specs[option], value, &number, &detail) != ERR_OK) {
+        fprintf(stderr, "brusiod: %s; see brusiod --help\n", detail.text);
+        return false;
+    }
+    take_number(option, number, out);
+    return true;
+}
+
+static bool is_wildcard(const char *text)
+{
+    struct net_address address;
+    return text != NULL && net_address_parse(text, &address) == ERR_OK &&
+           net_address_is_wildcard(&address);
+}
+
+// Whether the address that a member says of itself, and that stands in the map, can be one. A
+// roaming peer needs none: it connects to others.
+static bool is_found(const struct daemon_options *options)
+{
+    if (options->roams || !is_wildcard(options->peer_advertised))
+        return true;
+    fprintf(stderr,
+            "brusiod: no other node can reach this one at %s: add --advertise-peer HOST:PORT, with "
+            "an address of this machine; see brusiod --help\n",
+            options->peer_advertised);
+    return false;
+}
+
+static bool is_whole(const struct daemon_options *options)
+{
+    if (options->data_directory == NULL || options->http_listen == NULL ||
+        options->peer_listen == NULL || options->token[0] == '\0' || options->key[0] == '\0')
+        return option_refuse("missing",
+                             "--data, --http, --listen, --token-file and --key-file are needed");
+    if ((options->https_certificate != NULL) != (options->https_key != NULL))
+        return option_refuse("missing", "--https-certificate and --https-key belong together");
+    bool has_redis = options->redis_listen != NULL || options->redis_cluster_listen != NULL;
+    if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
+        return option_refuse("missing", "--redis-tls needs --redis and --https-certificate");
+    if (options->init && options->rebuild)
+        return option_refuse("not both", "--init and --rebuild");
+    if (options->roams && (options->init || options->rebuild || options->trust_store))
+        return option_refuse("not with --peer",
+                             "--init, --rebuild and --trust-store are of members");
+    if (options->redis_advertised != NULL && strlen(options->redis_advertised) > ADDRESS_BYTES_MAX)
+        return option_refuse("too long", options->redis_advertised);
+    if (options->redis_advertised != NULL && options->redis_cluster_listen == NULL)
+        return option_refuse("only with --redis-cluster", "--advertise-redis");
+    if (options->roams && has_redis)
+        return option_refuse("not with --peer", "--redis: a roaming peer keeps no strong keyspace");
+    if (!options->roams && options->keyspace_count > 0)
+        return option_refuse("only with --peer", "--keyspace: a member keeps every keyspace");
+    if (options->beacon_address != NULL && options->beacon_port == 0)
+        return option_refuse("only with --beacon", "--beacon-address");
+    if (options->rebuild && options->join[0] == '\0')
+        return option_refuse("missing",
+                             "--rebuild needs --join HOST:PORT, of a node of the same cluster");
+    if (strlen(options->key) < 16)
+        return option_refuse("the cluster key is too short", "16 bytes at least");
+    return is_found(options);
+}
+
+// What follows from other options where it was not given.
+static void fill_in(struct daemon_options *out)
+{
+    if (out->peer_advertised == NULL)
+        out->peer_advertised = out->peer_listen;
+    if (out->http_advertised == NULL && out->http_listen != NULL) {
+        address_reach(out->http_listen, &out->peer_advertised, 1, out->http_reached);
+        out->http_advertised = out->http_reached;
+    }
+    if (out->redis_advertised == NULL && out->redis_cluster_listen != NULL) {
+        const char *const others[] = {out->http_advertised, out->peer_advertised};
+        address_reach(out->redis_cluster_listen, others, 2, out->redis_reached);
+        out->redis_advertised = out->redis_reached;
+    }
+    out->peer_named = out->roams && is_wildcard(out->peer_advertised) ? "" : out->peer_advertised;
+}
+
+static enum options_outcome take_all(struct daemon_options *out)
+{
+    const struct setting *setting;
+    bool only_checks = false;
+    for (size_t at = 0; (setting = settings_next(&out->settings, &at)) != NULL;) {
+        if (setting->option >= OPTION_HELP) {
+            answer(setting->option);
+            return OPTIONS_DONE;
+        }
+        only_checks |= setting->option == OPTION_CHECK_CONFIG;
+        if (setting->option < OPTION_CONFIG && !take(setting->option, setting->value, out)) {
+            settings_tell_place(&out->settings, setting);
+            return OPTIONS_BAD;
+        }
+    }
+    fill_in(out);
+    if (!is_whole(out))
+        return OPTIONS_BAD;
+    if (only_checks)
+        settings_print(&out->settings);
+    return only_checks ? OPTIONS_DONE : OPTIONS_RUN;
+}
+
+enum options_outcome daemon_options_read(int count, char **arguments, struct daemon_options *out)
+{
+    *out = (struct daemon_options){.replication_factor = REPLICATION_FACTOR_DEFAULT,
+                                   .sync_bytes_per_s = SYNC_MIB_PER_S_DEFAULT << 20,
+                                   .repair_delay_ms = REPAIR_DELAY_S_DEFAULT * 1000,
+                                   .log_level = LOG_INFO};
+    return settings_read(&table, count, arguments, &out->settings) ? take_all(out) : OPTIONS_BAD;
+}
+
+bool daemon_options_read_again(const struct daemon_options *running, struct daemon_options *out)
+{
+    const struct settings *settings = &running->settings;
+    return daemon_options_read(settings->argument_count, settings->arguments, out) == OPTIONS_RUN;
+}
+
+static bool counts_at_once(size_t option)
+{
+    return option == OPTION_TOKEN_FILE || option == OPTION_HTTPS_CERTIFICATE ||
+           option == OPTION_HTTPS_KEY || option == OPTION_LOG_LEVEL ||
+           option == OPTION_LOG_FORMAT || option == OPTION_SYNC_RATE ||
+           option == OPTION_GOSSIP_RATE || option == OPTION_REPAIR_DELAY;
+}
+
+void daemon_options_tell_waiting(const struct daemon_options *running,
+                                 const struct daemon_options *fresh)
+{
+    for (size_t i = 0; i < OPTION_CONFIG; i++) {
+        if (!counts_at_once(i) && !settings_agree(&running->settings, &fresh->settings, i))
+            log_line(LOG_WARNING, "the new setting of %s counts after the next start",
+                     specs[i].name);
+    }
+    if (strcmp(running->key, fresh->key) != 0)
+        log_line(LOG_WARNING, "the new cluster key counts after the next start");
+}
+
+void daemon_options_release(struct daemon_options *options)
+{
+    settings_release(&options->settings);
+}

@@ -1,0 +1,69 @@
+// What brusiod was told: by its command line, its environment and its file of settings.
+#ifndef BRUSIO_PROG_BRUSIOD_DAEMON_OPTIONS_H
+#define BRUSIO_PROG_BRUSIOD_DAEMON_OPTIONS_H
+
+#include "adapter/net/net_address.h"
+#include "base/log.h"
+#include "model/keyspace.h"
+#include "port/net.h"
+#include "port/store.h"
+#include "prog/brusiod/settings.h"
+
+#define SECRET_BYTES_MAX 1024
+#define DAEMON_KEYSPACES_MAX 256
+
+struct daemon_options {
+    const char *data_directory;
+    const char *http_listen;
+    const char *https_certificate; // NULL: HTTP
+    const char *https_key;
+    const char *redis_listen;         // NULL: no Redis clients
+    const char *redis_cluster_listen; // the same of those that find each key's node themselves
+    bool redis_tls;
+    const char *peer_listen;
+    bool roams;                                  // a roaming peer, no member
+    const char *keyspaces[DAEMON_KEYSPACES_MAX]; // that it keeps; none: all
+    unsigned keyspace_count;
+    uint64_t gossip_bytes_per_s; // 0: no bound
+    uint16_t beacon_port;        // of UDP; 0: no beacons
+    const char *beacon_address;  // to broadcast to; NULL: the usual one
+    const char *http_advertised;
+    char http_reached[NET_ADDRESS_TEXT_BYTES]; // the same if it was not given
+    const char *peer_advertised;
+    const char *redis_advertised;               // of the clients of redis_cluster_listen
+    char redis_reached[NET_ADDRESS_TEXT_BYTES]; // the same if it was not given
+    // The same, but empty for a roaming peer that listens on every address: what that is elsewhere
+    // others see from its beacons, if it sends any.
+    const char *peer_named;
+    char token[SECRET_BYTES_MAX + 1];
+    char key[SECRET_BYTES_MAX + 1]; // the cluster key
+    bool plain_peers;               // encrypt nothing that goes between nodes
+    bool init;
+    char join[NET_SEEDS_BYTES_MAX]; // all addresses to join through, separated by commas
+    bool rebuild;
+    enum strategy strategy;
+    uint8_t replication_factor;
+    enum durability durability;
+    bool trust_store;
+    uint64_t repair_delay_ms;
+    uint32_t lease_ms; // of a new cluster; 0: the usual length
+    uint64_t sync_bytes_per_s;
+    uint64_t store_bytes_max; // 0: the store's default
+    enum log_level log_level;
+    enum log_format log_format;
+    struct settings settings; // what all this was read from
+};
+
+enum options_outcome { OPTIONS_RUN, OPTIONS_DONE, OPTIONS_BAD };
+
+// Reads the settings (settings.h) and the files that they name; says what is wrong on standard
+// error. Text borrows from `arguments`, and from `out`, which is to be released in any case.
+enum options_outcome daemon_options_read(int count, char **arguments, struct daemon_options *out);
+// The same sources once more, while `running` counts. False when something is wrong.
+bool daemon_options_read_again(const struct daemon_options *running, struct daemon_options *out);
+// Logs which settings differ that only count at a start.
+void daemon_options_tell_waiting(const struct daemon_options *running,
+                                 const struct daemon_options *fresh);
+void daemon_options_release(struct daemon_options *options);
+
+#endif

@@ -1,0 +1,431 @@
+#include "prog/brusiod/settings.h"
+
+#include "base/charset.h"
+#include "base/check.h"
+#include "base/nearest.h"
+#include "base/text.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <getopt.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+enum { OPTIONS_MAX = 64, NAME_BYTES_MAX = 64 };
+
+extern char **environ;
+
+static bool add(struct settings *settings, struct setting setting)
+{
+    if (settings->count == SETTINGS_MAX) {
+        fprintf(stderr, "%s: more than %d settings\n", settings->table->program, SETTINGS_MAX);
+        return false;
+    }
+    settings->items[settings->count++] = setting;
+    return true;
+}
+
+// --- flags, and options whose value may be left out
+
+static bool is_one_of(const char *value, const char *const words[4])
+{
+    for (size_t i = 0; i < 4; i++) {
+        if (strcasecmp(value, words[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_no(const struct option_spec *spec, const char *value)
+{
+    static const char *const words[4] = {"no", "false", "off", "0"};
+    bool is_flag = spec->value_name == NULL;
+    if (value == NULL || (!is_flag && spec->value_name[0] != '['))
+        return false;
+    return is_one_of(value, words) && (is_flag || strcmp(value, "0") != 0);
+}
+
+// A flag or such an option with `yes` is one without a value.
+static bool take_yes(const struct option_spec *spec, const char **value)
+{
+    static const char *const words[4] = {"yes", "true", "on", "1"};
+    bool is_flag = spec->value_name == NULL;
+    if (*value == NULL)
+        return is_flag || spec->value_name[0] == '[';
+    if (is_no(spec, *value))
+        return true;
+    if (!is_flag && (spec->value_name[0] != '[' || isdigit((unsigned char)(*value)[0])))
+        return true;
+    if (!is_one_of(*value, words))
+        return false;
+    *value = NULL;
+    return true;
+}
+
+// --- the command line
+
+// After getopt_long has said what is wrong with `word`.
+static void tell_nearest_option(const struct settings_table *table, const char *word)
+{
+    if (strncmp(word, "--", 2) != 0)
+        return;
+    struct nearest nearest = nearest_to(slice_of(word + 2, strcspn(word + 2, "=")));
+    for (size_t i = 0; i < table->count; i++)
+        nearest_offer(&nearest, table->specs[i].name);
+    if (nearest.name != NULL && nearest.slips > 0)
+        fprintf(stderr, "%s: did you mean --%s?\n", table->program, nearest.name);
+}
+
+static bool read_arguments(struct settings *settings, int count, char **arguments)
+{
+    const struct settings_table *table = settings->table;
+    struct option list[OPTIONS_MAX + 1];
+    int option;
+    CHECK(table->count <= OPTIONS_MAX);
+    option_spec_list(table->specs, table->count, list);
+    optind = 0; // as it was before any call
+    while ((option = getopt_long(count, arguments, "", list, NULL)) != -1) {
+        if (option == '?') {
+            tell_nearest_option(table, arguments[optind - 1]);
+            return false;
+        }
+        const struct option_spec *spec = &table->specs[option];
+        const char *value = optarg;
+        // An optional value may also be a word of its own.
+        if (value == NULL && spec->value_name != NULL && optind < count &&
+            isdigit((unsigned char)arguments[optind][0]))
+            value = arguments[optind++];
+        if ((size_t)option == table->config)
+            settings->path = value;
+        if (!add(settings, (struct setting){.option = (size_t)option,
+                                            .value = value,
+                                            .source = SETTINGS_OF_COMMAND_LINE}))
+            return false;
+    }
+    if (optind < count) {
+        fprintf(stderr, "%s: unexpected: %s; see %s --help\n", table->program, arguments[optind],
+                table->program);
+        return false;
+    }
+    return true;
+}
+
+// --- the environment
+
+static void write_variable(const struct settings_table *table, size_t option,
+                           char name[NAME_BYTES_MAX])
+{
+    int length = snprintf(name, NAME_BYTES_MAX, "%s%s", table->prefix, table->specs[option].name);
+    CHECK(length > 0 && length < NAME_BYTES_MAX);
+    for (char *at = name; *at != '\0'; at++) {
+        if (*at == '-')
+            *at = '_';
+        else
+            *at = (char)toupper((unsigned char)*at);
+    }
+}
+
+// Others may set variables with the same beginning, so these are no errors.
+static void tell_misspelt(const struct settings_table *table, const char *variable)
+{
+    char names[OPTIONS_MAX][NAME_BYTES_MAX];
+    struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
+    nearest.slips = 3; // not a third of a name that begins like all others
+    for (size_t i = 0; i <= table->shared_count; i++) {
+        size_t option = i < table->shared_count ? i : table->config;
+        write_variable(table, option, names[i]);
+        nearest_offer(&nearest, names[i]);
+    }
+    if (nearest.name != NULL && nearest.slips > 0)
+        fprintf(stderr, "%s: the variable %.*s is no setting: did you mean %s?\n", table->program,
+                (int)nearest.word.length, (const char *)nearest.word.bytes, nearest.name);
+}
+
+static bool read_environment(struct settings *settings)
+{
+    const struct settings_table *table = settings->table;
+    char name[NAME_BYTES_MAX];
+    write_variable(table, table->config, name);
+    if (settings->path == NULL)
+        settings->path = getenv(name);
+    for (size_t i = 0; i < table->shared_count; i++) {
+        write_variable(table, i, name);
+        struct setting setting = {
+            .option = i, .value = getenv(name), .source = SETTINGS_OF_ENVIRONMENT};
+        if (setting.value == NULL || setting.value[0] == '\0')
+            continue;
+        if (!take_yes(&table->specs[i], &setting.value)) {
+            fprintf(stderr, "%s: %s is yes or no, not '%s'\n", table->program, name, setting.value);
+            return false;
+        }
+        if (!add(settings, setting))
+            return false;
+    }
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strncmp(*variable, table->prefix, strlen(table->prefix)) == 0)
+            tell_misspelt(table, *variable);
+    }
+    return true;
+}
+
+// --- the file
+
+static bool bad_line(const struct settings *settings, unsigned line, const char *what,
+                     const char *word)
+{
+    fprintf(stderr, "%s: %s, line %u: %s '%s'\n", settings->table->program, settings->path, line,
+            what, word);
+    return false;
+}
+
+// Appends the whole file to `out`, or says why it cannot be read.
+static enum err read_bytes(const char *path, struct buf *out, struct errmsg *why)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return errmsg_set(why, ERR_IO, "%s", strerror(errno));
+    uint8_t *into = buf_extend(out, SETTINGS_FILE_BYTES_MAX + 1);
+    out->length = fread(into, 1, SETTINGS_FILE_BYTES_MAX + 1, file);
+    enum err error = ferror(file) != 0 ? errmsg_set(why, ERR_IO, "%s", strerror(errno)) : ERR_OK;
+    fclose(file);
+    if (error == ERR_OK && out->length > SETTINGS_FILE_BYTES_MAX)
+        return errmsg_set(why, ERR_TOO_LARGE, "it has more than %d bytes", SETTINGS_FILE_BYTES_MAX);
+    return error;
+}
+
+static enum err read_text(const char *path, struct buf *bytes, struct buf *room, struct slice *text,
+                          struct errmsg *why)
+{
+    size_t at;
+    const char *reason;
+    enum err error = read_bytes(path, bytes, why);
+    if (error == ERR_OK)
+        error = charset_read(buf_slice(bytes), room, text, why);
+    if (error == ERR_OK && !text_is_clean(*text, "\t\r\n", &at, &reason))
+        error = errmsg_set(why, ERR_INVALID, "byte %zu: %s", at + 1, reason);
+    return error;
+}
+
+static bool load(struct settings *settings)
+{
+    struct buf bytes;
+    struct buf room;
+    struct slice text;
+    struct errmsg why = {""};
+    buf_init(&bytes, SETTINGS_FILE_BYTES_MAX + 1);
+    buf_init(&room, 2 * SETTINGS_FILE_BYTES_MAX);
+    enum err error = read_text(settings->path, &bytes, &room, &text, &why);
+    if (error == ERR_OK) {
+        settings->text = memory_zeroed(text.length + 1, 1);
+        if (text.length > 0)
+            memcpy(settings->text, text.bytes, text.length);
+    } else {
+        fprintf(stderr, "%s: cannot use %s: %s\n", settings->table->program, settings->path,
+                why.text);
+    }
+    buf_release(&bytes);
+    buf_release(&room);
+    return error == ERR_OK;
+}
+
+static char *trim(char *text)
+{
+    text += strspn(text, " \t\r");
+    size_t length = strlen(text);
+    while (length > 0 && strchr(" \t\r", text[length - 1]) != NULL)
+        length--;
+    text[length] = '\0';
+    return text;
+}
+
+// Without quotes around it, or a comment behind it.
+static char *clean_value(char *value)
+{
+    value = trim(value);
+    char *end = value[0] == '"' || value[0] == '\'' ? strchr(value + 1, value[0]) : NULL;
+    if (end != NULL && (end[1] == '\0' || strchr(" \t#", end[1]) != NULL)) {
+        *end = '\0';
+        return value + 1;
+    }
+    for (char *mark = strchr(value, '#'); mark != NULL; mark = strchr(mark + 1, '#')) {
+        if (mark == value || mark[-1] == ' ' || mark[-1] == '\t') {
+            *mark = '\0';
+            break;
+        }
+    }
+    return trim(value);
+}
+
+// As the table writes it.
+static char *clean_name(char *name)
+{
+    name = trim(name);
+    name += strncmp(name, "--", 2) == 0 ? 2 : 0;
+    for (char *at = name; *at != '\0'; at++) {
+        if (*at == '_')
+            *at = '-';
+        else
+            *at = (char)tolower((unsigned char)*at);
+    }
+    return name;
+}
+
+static bool find(const struct settings *settings, unsigned line, const char *name, size_t *option)
+{
+    const struct settings_table *table = settings->table;
+    struct nearest nearest = nearest_to(slice_of_text(name));
+    for (*option = 0; *option < table->shared_count; ++*option) {
+        if (strcmp(table->specs[*option].name, name) == 0)
+            return true;
+        nearest_offer(&nearest, table->specs[*option].name);
+    }
+    bad_line(settings, line, "there is no setting", name);
+    if (nearest.name != NULL)
+        fprintf(stderr, "%s: did you mean '%s'?\n", table->program, nearest.name);
+    return false;
+}
+
+static bool read_line(struct settings *settings, char *text, unsigned line)
+{
+    text = trim(text);
+    if (text[0] == '\0' || text[0] == '#' || text[0] == ';')
+        return true;
+    char *equals = strchr(text, '=');
+    struct setting setting = {.source = SETTINGS_OF_FILE, .line = line};
+    if (equals != NULL) {
+        *equals = '\0';
+        setting.value = clean_value(equals + 1);
+    } else {
+        text = clean_value(text);
+    }
+    char *name = clean_name(text);
+    if (!find(settings, line, name, &setting.option))
+        return false;
+    if (equals != NULL && setting.value[0] == '\0')
+        return bad_line(settings, line, "there is no value for", name);
+    if (!take_yes(&settings->table->specs[setting.option], &setting.value))
+        return equals == NULL ? bad_line(settings, line, "write NAME = VALUE for", name)
+                              : bad_line(settings, line, "yes or no is wanted, not", setting.value);
+    return add(settings, setting);
+}
+
+static bool read_file(struct settings *settings)
+{
+    if (settings->path == NULL || settings->path[0] == '\0')
+        return true;
+    if (!load(settings))
+        return false;
+    unsigned line = 1;
+    for (char *at = settings->text; at != NULL; line++) {
+        char *next = strchr(at, '\n');
+        if (next != NULL)
+            *next++ = '\0';
+        if (!read_line(settings, at, line))
+            return false;
+        at = next;
+    }
+    return true;
+}
+
+// --- all of them
+
+bool settings_read(const struct settings_table *table, int count, char **arguments,
+                   struct settings *out)
+{
+    *out = (struct settings){.table = table, .argument_count = count, .arguments = arguments};
+    if (!read_arguments(out, count, arguments))
+        return false;
+    for (size_t i = 0; i < out->count; i++) {
+        if (out->items[i].option >= table->alone)
+            return true;
+    }
+    return read_environment(out) && read_file(out);
+}
+
+void settings_release(struct settings *settings)
+{
+    free(settings->text);
+}
+
+static bool is_overruled(const struct settings *settings, const struct setting *setting)
+{
+    for (size_t i = 0; i < settings->count; i++) {
+        const struct setting *other = &settings->items[i];
+        if (other->option == setting->option && other->source > setting->source)
+            return true;
+    }
+    return false;
+}
+
+const struct setting *settings_next(const struct settings *settings, size_t *at)
+{
+    while (*at < settings->count) {
+        const struct setting *setting = &settings->items[(*at)++];
+        if (!is_overruled(settings, setting) &&
+            !is_no(&settings->table->specs[setting->option], setting->value))
+            return setting;
+    }
+    return NULL;
+}
+
+static const struct setting *next_of(const struct settings *settings, size_t option, size_t *at)
+{
+    const struct setting *setting;
+    do
+        setting = settings_next(settings, at);
+    while (setting != NULL && setting->option != option);
+    return setting;
+}
+
+bool settings_agree(const struct settings *a, const struct settings *b, size_t option)
+{
+    size_t at_a = 0;
+    size_t at_b = 0;
+    for (;;) {
+        const struct setting *left = next_of(a, option, &at_a);
+        const struct setting *right = next_of(b, option, &at_b);
+        if (left == NULL || right == NULL)
+            return left == right;
+        bool both = left->value != NULL && right->value != NULL;
+        if (both ? strcmp(left->value, right->value) != 0 : left->value != right->value)
+            return false;
+    }
+}
+
+static void print_place(FILE *out, const struct settings *settings, const struct setting *setting)
+{
+    char name[NAME_BYTES_MAX] = "the command line";
+    if (setting->source == SETTINGS_OF_ENVIRONMENT)
+        write_variable(settings->table, setting->option, name);
+    if (setting->source == SETTINGS_OF_FILE)
+        fprintf(out, "%s, line %u", settings->path, setting->line);
+    else
+        fputs(name, out);
+}
+
+void settings_tell_place(const struct settings *settings, const struct setting *setting)
+{
+    if (setting->source == SETTINGS_OF_COMMAND_LINE)
+        return;
+    fprintf(stderr, "%s: it stands in ", settings->table->program);
+    print_place(stderr, settings, setting);
+    fputc('\n', stderr);
+}
+
+void settings_print(const struct settings *settings)
+{
+    const struct setting *setting;
+    for (size_t at = 0; (setting = settings_next(settings, &at)) != NULL;) {
+        const struct option_spec *spec = &settings->table->specs[setting->option];
+        if (setting->option >= settings->table->shared_count)
+            continue;
+        const char *value = setting->value == NULL ? "yes" : setting->value;
+        const char *quote = strpbrk(value, " \t#'\"") == NULL ? ""
+                            : strchr(value, '"') == NULL      ? "\""
+                                                              : "'";
+        printf("%s = %s%s%s  # ", spec->name, quote, value, quote);
+        print_place(stdout, settings, setting);
+        putchar('\n');
+    }
+}

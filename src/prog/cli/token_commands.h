@@ -1,9 +1,0 @@
-// The commands about named tokens: tokens list, tokens create, tokens revoke.
-#ifndef BRUSIO_PROG_CLI_TOKEN_COMMANDS_H
-#define BRUSIO_PROG_CLI_TOKEN_COMMANDS_H
-
-#include "cli/session.h"
-
-command_run tokens_list_command, tokens_create_command, tokens_revoke_command;
-
-#endif

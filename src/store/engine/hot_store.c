@@ -1,0 +1,383 @@
+#include "store/engine/hot_store.h"
+
+#include "store/memtable/hot_merge.h"
+#include "store/engine/hot_store_parts.h"
+#include "store/common/store_suspicion.h"
+#include "base/check.h"
+#include "base/hash.h"
+
+#include <stdlib.h>
+
+// The log stays at a store's end when the tables have more than this part of what they may have.
+enum { LEFT_SHARE = 16 };
+
+// --- the port
+
+static void put(void *self, enum store_table table, struct slice key, struct slice value)
+{
+    struct hot_store *store = self;
+    CHECK(!store->visiting);
+    CHECK(table != STORE_META || !slice_equal(key, log_note_name()));
+    store_batch_put(&store->open_batch, table, key, value);
+}
+
+static void remove_key(void *self, enum store_table table, struct slice key)
+{
+    struct hot_store *store = self;
+    CHECK(!store->visiting);
+    CHECK(table != STORE_META || !slice_equal(key, log_note_name()));
+    store_batch_remove(&store->open_batch, table, key);
+}
+
+// A log whose file cannot grow has room again after it has turned.
+static enum err append(struct hot_store *store)
+{
+    struct slice ops = buf_slice(&store->open_batch.ops);
+    for (;;) {
+        enum err error = store_log_append(&store->log, store->sequence + 1, store->synced, ops);
+        if (error != ERR_FULL || store->lacks_room || store_log_bytes(&store->log) == 0)
+            return error;
+        if (store->has_frozen)
+            store->config.wait(store->config.context);
+        hot_store_fill_next(store);
+        if (store->failed != ERR_OK)
+            return store->failed;
+    }
+}
+
+static enum err apply(struct hot_store *store)
+{
+    hot_store_make_room(store, &store->open_batch);
+    if (store->failed != ERR_OK)
+        return store->failed;
+    if (store->open_batch.ops.length > 0 && hot_store_overflows(store, &store->open_batch))
+        return ERR_FULL;
+    enum err error = append(store);
+    if (error != ERR_OK)
+        return error;
+    store->sequence++;
+    store->applied = store->committed;
+    CHECK(store->sequence == store->origin + store->applied);
+    hot_store_add(store);
+    return ERR_OK;
+}
+
+static uint64_t commit(void *self)
+{
+    struct hot_store *store = self;
+    CHECK(!store->visiting);
+    store->committed++;
+    if (store->failed == ERR_OK) {
+        enum err error = apply(store);
+        if (error != ERR_OK)
+            hot_store_fail(store, error);
+    }
+    store_batch_clear(&store->open_batch);
+    if (hot_store_is_full(store))
+        hot_store_fill_next(store);
+    return store->committed;
+}
+
+static enum err read_base(struct hot_store *store, enum store_table table, struct slice key,
+                          struct slice *out)
+{
+    const struct store *base = &store->config.base;
+    uint64_t hash = hash64(key, store->config.seed);
+    if (read_cache_find(&store->cache, hash, table, key, out))
+        return ERR_OK;
+    enum err error = base->ops->get(base->self, table, key, out);
+    if (error == ERR_OK)
+        read_cache_keep(&store->cache, hash, table, key, *out);
+    return error;
+}
+
+// The newest that the tables say of a key, or NULL.
+static const struct hot_entry *find(struct hot_store *store, enum store_table table,
+                                    struct slice key)
+{
+    const struct hot_shelf *shelf = hot_shelves_find(&store->shelves, table, key);
+    const struct hot_entry *entry = hot_table_find(&shelf->table, table, key);
+    return entry == NULL && store->has_frozen ? hot_table_find(&store->frozen, table, key) : entry;
+}
+
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+{
+    struct hot_store *store = self;
+    CHECK(!store->visiting);
+    CHECK(table < STORE_TABLE_COUNT);
+    *out = slice_of(NULL, 0);
+    if (table == STORE_META && slice_equal(key, log_note_name()))
+        return ERR_NOT_FOUND;
+    const struct hot_entry *entry = find(store, table, key);
+    if (entry == NULL)
+        return read_base(store, table, key, out);
+    if (entry->removed)
+        return ERR_NOT_FOUND;
+    *out = hot_entry_value(entry);
+    return ERR_OK;
+}
+
+// What is in no table was perhaps read from the base before.
+static void expect(void *self, enum store_table table, const struct slice *keys, size_t count)
+{
+    struct hot_store *store = self;
+    const struct hot_table *tables[STORE_EXPECTED_MAX];
+    uint64_t hashes[STORE_EXPECTED_MAX];
+    CHECK(count <= STORE_EXPECTED_MAX);
+    for (size_t i = 0; i < count; i++) {
+        tables[i] = &hot_shelves_find(&store->shelves, table, keys[i])->table;
+        hashes[i] = hot_table_hash(tables[i], keys[i]);
+    }
+    for (int step = 0; step < HOT_FETCH_STEPS; step++)
+        for (size_t i = 0; i < count; i++)
+            if (!hot_table_fetch(tables[i], table, hashes[i], step))
+                read_cache_fetch(&store->cache, hashes[i], step);
+}
+
+struct scanning {
+    store_visit *visit;
+    void *context;
+    bool ended;
+};
+
+static bool visit_pair(void *context, struct slice key, struct slice value)
+{
+    struct scanning *scanning = context;
+    scanning->ended = !scanning->visit(scanning->context, key, value);
+    return !scanning->ended;
+}
+
+// Shelf by shelf.
+static enum err scan_shelves(struct hot_store *store, struct hot_range range, struct slice end,
+                             struct scanning *scanning)
+{
+    struct hot_shelf *shelf = hot_shelves_find(&store->shelves, range.table, range.first);
+    for (;; shelf++) {
+        struct slice shelf_end = hot_shelves_end(&store->shelves, shelf, range.table);
+        bool last = shelf_end.length == 0 || (end.length > 0 && slice_compare(shelf_end, end) >= 0);
+        range.end = last ? end : shelf_end;
+        if (range.table == STORE_MARKS)
+            hot_shelves_order(&store->shelves, shelf);
+        enum err error = hot_merge_scan(&shelf->table, &store->frozen, &store->config.base, &range,
+                                        visit_pair, scanning);
+        if (error != ERR_OK || scanning->ended || last)
+            return error;
+        range.first = shelf_end;
+    }
+}
+
+static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
+                     store_visit *visit, void *context)
+{
+    struct hot_store *store = self;
+    CHECK(!store->visiting);
+    CHECK(table < STORE_TABLE_COUNT);
+    struct hot_range range = {.table = table, .first = first};
+    struct scanning scanning = {.visit = visit, .context = context};
+    if (table == STORE_META)
+        range.hidden = log_note_name();
+    store->visiting = true;
+    enum err error = scan_shelves(store, range, end, &scanning);
+    store->visiting = false;
+    return error;
+}
+
+static enum store_room room(void *self)
+{
+    struct hot_store *store = self;
+    const struct hot_store_config *config = &store->config;
+    struct store_load load = hot_store_load(store);
+    if (store->failed != ERR_OK)
+        return STORE_ROOM_NONE;
+    store_load_join(&load, &store->open_batch.load);
+    if (config->base_budget != NULL)
+        store->budget = config->base_budget(config->context);
+    enum store_room left = store_budget_room(&store->budget, &load);
+    return left == STORE_ROOM_PLENTY && store->lacks_room ? STORE_ROOM_LOW : left;
+}
+
+static struct store_lack lack(void *self)
+{
+    const struct hot_store *store = self;
+    struct store_load load = hot_store_load(store);
+    store_load_join(&load, &store->open_batch.load);
+    return store_budget_lack(&store->budget, &load);
+}
+
+static const struct store_ops ops = {.put = put,
+                                     .remove = remove_key,
+                                     .commit = commit,
+                                     .get = get,
+                                     .expect = expect,
+                                     .scan = scan,
+                                     .room = room,
+                                     .lack = lack};
+
+struct store hot_store_port(struct hot_store *store)
+{
+    return (struct store){.ops = &ops, .self = store};
+}
+
+struct hot_store *hot_store_new(const struct hot_store_config *config)
+{
+    CHECK(config->done != NULL && config->wait != NULL && config->base_fill != NULL);
+    struct hot_store *store = memory_zeroed(1, sizeof *store);
+    store->config = *config;
+    store->log_due = UINT64_MAX; // while a former log is read back
+    store->budget =
+        config->base_budget != NULL ? config->base_budget(config->context) : store_budget_endless();
+    hot_shelves_init(&store->shelves, config->seed, 0);
+    hot_table_init(&store->frozen, config->seed);
+    store_batch_init(&store->open_batch);
+    read_cache_init(&store->cache, config->table_bytes_max);
+    return store;
+}
+
+// --- the life of an open store
+
+void hot_store_sync_failed(struct hot_store *store, enum err error)
+{
+    if (store->sync_failed)
+        return;
+    store->sync_failed = true;
+    hot_store_fail(store, error);
+    if (store->config.durability != DURABILITY_INTERVAL)
+        return;
+    if (store->applied > store->reported)
+        store->applied = store->reported;
+    (void)!store_suspicion_raise(&store->config.files);
+}
+
+// The last batch that may be reported as good.
+static uint64_t good_of(const struct hot_store *store)
+{
+    uint64_t synced = store->synced - store->origin;
+    bool syncs = store->config.durability == DURABILITY_COMMIT;
+    return syncs && synced < store->applied ? synced : store->applied;
+}
+
+// The base does not keep up.
+static bool is_crowded(const struct hot_store *store)
+{
+    return store->has_frozen && !store->lacks_room &&
+           store->shelves.bytes >=
+               hot_store_table_max(store) + HOT_CROWDED * store->config.table_bytes_max;
+}
+
+void hot_store_poll(struct hot_store *store)
+{
+    CHECK(!store->visiting);
+    if (store->stored < store->wanted || hot_store_is_full(store))
+        hot_store_fill_next(store);
+    enum err failed = store->failed;
+    if (failed == ERR_OK && is_crowded(store))
+        return;
+    uint64_t reported = store->reported;
+    uint64_t good = good_of(store);
+    uint64_t committed = store->committed;
+    store->reported =
+        failed == ERR_OK ? good : committed; // what `done` commits is for the next poll
+    if (good > reported)
+        store->config.done(store->config.context, good, ERR_OK);
+    if (failed != ERR_OK && committed > good && committed > reported)
+        store->config.done(store->config.context, committed, failed);
+}
+
+bool hot_store_has(struct hot_store *store, enum store_table table, struct slice key)
+{
+    return find(store, table, key) != NULL;
+}
+
+struct hot_position hot_store_position(const struct hot_store *store)
+{
+    return (struct hot_position){.sequence = store->sequence, .file = store->log.latest};
+}
+
+uint64_t hot_store_changes(const struct hot_store *store)
+{
+    return store->open_batch.load.ops;
+}
+
+void hot_store_log_files(const struct hot_store *store, struct file *out[LOG_FILES])
+{
+    for (int i = 0; i < LOG_FILES; i++)
+        out[i] = store->log.logs[i].file;
+}
+
+size_t hot_store_bytes(const struct hot_store *store)
+{
+    return store->shelves.bytes + store->frozen.bytes;
+}
+
+bool hot_store_is_behind(const struct hot_store *store)
+{
+    return store->sequence > store->stored;
+}
+
+bool hot_store_suspect(const struct hot_store *store)
+{
+    return store->suspect;
+}
+
+enum err hot_store_trust(struct hot_store *store)
+{
+    enum err error = store->suspect ? store_suspicion_drop(&store->config.files) : ERR_OK;
+    if (error == ERR_OK)
+        store->suspect = false;
+    return error;
+}
+
+// On whichever thread calls: the store is at its end.
+static enum err sync_log(struct hot_store *store)
+{
+    const struct files *files = &store->config.files;
+    enum err error = ERR_OK;
+    for (int i = 0; i < LOG_FILES && error == ERR_OK; i++)
+        error = files->ops->sync(files->self, store->log.logs[i].file);
+    if (error != ERR_OK)
+        hot_store_sync_failed(store, error);
+    else
+        store->synced = store->sequence;
+    return error;
+}
+
+// Filling the base with large tables takes longer than whoever stops a process waits, and reading
+// them back does not. A log that is synced to its end is as good as one whose reports waited for
+// that.
+static bool leave_log(struct hot_store *store)
+{
+    if (hot_store_bytes(store) <= store->config.table_bytes_max / LEFT_SHARE)
+        return false;
+    while (store->fill_batch > 0)
+        store->config.wait(store->config.context);
+    return store->failed == ERR_OK && store_log_leave(&store->log) == ERR_OK;
+}
+
+enum err hot_store_settle(struct hot_store *store)
+{
+    enum err error = store->failed;
+    store->lacks_room = false;
+    if (error == ERR_OK && hot_store_is_behind(store))
+        error = sync_log(store);
+    if (error == ERR_OK && leave_log(store))
+        return ERR_OK;
+    if (error == ERR_OK)
+        error = hot_store_fill_all(store);
+    if (error == ERR_OK)
+        error = hot_store_note_log(store, false);
+    if (error == ERR_OK)
+        store_log_remove(&store->log);
+    return error;
+}
+
+void hot_store_free(struct hot_store *store)
+{
+    if (store == NULL)
+        return;
+    store_log_close(&store->log);
+    hot_shelves_release(&store->shelves);
+    hot_table_clear(&store->frozen);
+    store_batch_release(&store->open_batch);
+    read_cache_release(&store->cache);
+    free(store);
+}

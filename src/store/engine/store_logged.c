@@ -1,0 +1,361 @@
+#include "store/engine/store_logged.h"
+
+#include "adapter/os/boot_id.h"
+#include "adapter/os/file_os.h"
+#include "store/engine/hot_store.h"
+#include "store/wal/log_syncer.h"
+#include "store/lmdb/store_lmdb.h"
+#include "base/check.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+// The log takes its room in parts of a table's size.
+enum { LOG_ROOM_SHARE = 64 };
+
+_Static_assert(LOG_FILES == LOG_SYNCER_FILES, "the syncer has all files");
+_Static_assert(LOG_MARK_BOOT_BYTES == BOOT_ID_BYTES, "the mark holds a boot's id");
+
+struct store_logged {
+    struct store_logged_config config;
+    struct store_lmdb *lmdb;
+    sem_t news; // of LMDB's thread, or of the log's
+    struct file_os directory;
+    struct hot_store *hot;
+    struct log_syncer *syncer;
+    _Atomic bool ticked;
+    uint64_t last_at_tick; // record
+    unsigned idle_ticks;
+};
+
+// --- LMDB, behind
+
+static void tell(struct store_logged *store)
+{
+    CHECK(sem_post(&store->news) == 0);
+    store->config.notify(store->config.context);
+}
+
+// On LMDB's thread.
+static void on_base_ended(void *context)
+{
+    tell(context);
+}
+
+// On the log's thread.
+static void on_synced(void *context, bool ticks)
+{
+    struct store_logged *store = context;
+    if (ticks)
+        store->ticked = true;
+    tell(store);
+}
+
+// Within store_lmdb_poll.
+static void on_base_done(void *context, uint64_t batch, enum err error)
+{
+    struct store_logged *store = context;
+    hot_store_base_done(store->hot, batch, error);
+}
+
+// Within hot_store_poll.
+static void on_hot_done(void *context, uint64_t batch, enum err error)
+{
+    struct store_logged *store = context;
+    store->config.done(store->config.context, batch, error);
+}
+
+static bool covers(void *context, enum store_table table, struct slice key)
+{
+    const struct store_logged *store = context;
+    return store->hot != NULL && hot_store_has(store->hot, table, key);
+}
+
+static uint64_t fill_base(void *context, const struct hot_table *table, struct slice note_key,
+                          struct slice note_value)
+{
+    struct store_logged *store = context;
+    return store_lmdb_fill(store->lmdb, table, note_key, note_value);
+}
+
+static struct store_budget budget_of_base(void *context)
+{
+    struct store_logged *store = context;
+    return store_lmdb_budget(store->lmdb);
+}
+
+// Takes over what the threads have done.
+static void catch_up(struct store_logged *store)
+{
+    while (sem_trywait(&store->news) == 0)
+        continue;
+    store_lmdb_poll(store->lmdb);
+    if (store->syncer == NULL)
+        return;
+    // The error first: what was synced before it counts.
+    enum err error = log_syncer_error(store->syncer);
+    hot_store_synced(store->hot, log_syncer_synced(store->syncer));
+    if (error != ERR_OK)
+        hot_store_sync_failed(store->hot, error);
+}
+
+static void hurry(struct store_logged *store)
+{
+    if (store->syncer != NULL && hot_store_awaits_sync(store->hot))
+        log_syncer_hurry(store->syncer);
+}
+
+static void wait_for_news(void *context)
+{
+    struct store_logged *store = context;
+    hurry(store);
+    while (sem_wait(&store->news) != 0)
+        CHECK(errno == EINTR);
+    catch_up(store);
+}
+
+// --- the port: the hot store's, with the threads told
+
+static struct store hot_of(void *self)
+{
+    return hot_store_port(((struct store_logged *)self)->hot);
+}
+
+static void put(void *self, enum store_table table, struct slice key, struct slice value)
+{
+    struct store hot = hot_of(self);
+    hot.ops->put(hot.self, table, key, value);
+}
+
+static void remove_key(void *self, enum store_table table, struct slice key)
+{
+    struct store hot = hot_of(self);
+    hot.ops->remove(hot.self, table, key);
+}
+
+static uint64_t commit(void *self)
+{
+    struct store_logged *store = self;
+    struct store hot = hot_of(self);
+    struct hot_position former = hot_store_position(store->hot);
+    uint64_t changes = hot_store_changes(store->hot);
+    uint64_t batch = hot.ops->commit(hot.self);
+    struct hot_position position = hot_store_position(store->hot);
+    bool logged = position.sequence > former.sequence;
+    if (logged)
+        log_syncer_appended(store->syncer, position.file, position.sequence, changes);
+    hurry(store);
+    if (!logged || store->config.durability == DURABILITY_INTERVAL)
+        store->config.notify(store->config.context);
+    return batch;
+}
+
+static enum err get(void *self, enum store_table table, struct slice key, struct slice *out)
+{
+    struct store hot = hot_of(self);
+    return hot.ops->get(hot.self, table, key, out);
+}
+
+static void expect(void *self, enum store_table table, const struct slice *keys, size_t count)
+{
+    struct store hot = hot_of(self);
+    hot.ops->expect(hot.self, table, keys, count);
+}
+
+static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
+                     store_visit *visit, void *context)
+{
+    struct store hot = hot_of(self);
+    return hot.ops->scan(hot.self, table, first, end, visit, context);
+}
+
+static enum store_room room(void *self)
+{
+    struct store hot = hot_of(self);
+    return hot.ops->room(hot.self);
+}
+
+static struct store_lack lack(void *self)
+{
+    struct store hot = hot_of(self);
+    return hot.ops->lack(hot.self);
+}
+
+static const struct store_ops ops = {.put = put,
+                                     .remove = remove_key,
+                                     .commit = commit,
+                                     .get = get,
+                                     .expect = expect,
+                                     .scan = scan,
+                                     .room = room,
+                                     .lack = lack};
+
+struct store store_logged_port(struct store_logged *store)
+{
+    return (struct store){.ops = &ops, .self = store};
+}
+
+// --- opening
+
+static enum err open_base(struct store_logged *store, struct errmsg *detail)
+{
+    const struct store_logged_config *config = &store->config;
+    struct store_lmdb_config base = {.directory = config->directory,
+                                     .size_bytes_max = config->size_bytes_max,
+                                     .covers = covers,
+                                     .notify = on_base_ended,
+                                     .done = on_base_done,
+                                     .context = store};
+    return store_lmdb_open(&base, &store->lmdb, detail);
+}
+
+static void choose_sizes(const struct store_logged_config *config, struct hot_store_config *out)
+{
+    uint64_t limit =
+        config->size_bytes_max > 0 ? config->size_bytes_max : STORE_LMDB_SIZE_BYTES_DEFAULT;
+    uint64_t share = limit / STORE_LOGGED_TABLE_SHARE;
+    out->table_bytes_max =
+        share < STORE_LOGGED_TABLE_BYTES_MAX ? (size_t)share : STORE_LOGGED_TABLE_BYTES_MAX;
+    out->log_bytes_max =
+        out->table_bytes_max * (STORE_LOGGED_LOG_BYTES_MAX / STORE_LOGGED_TABLE_BYTES_MAX);
+    out->log_room_bytes = log_record_align(out->table_bytes_max / LOG_ROOM_SHARE);
+}
+
+static enum err open_hot(struct store_logged *store, struct errmsg *detail)
+{
+    const char *path = store->config.directory;
+    struct hot_store_config config = {.files = file_os_port(&store->directory),
+                                      .durability = store->config.durability,
+                                      .base = store_lmdb_port(store->lmdb),
+                                      .base_fill = fill_base,
+                                      .base_budget = budget_of_base,
+                                      .wait = wait_for_news,
+                                      .done = on_hot_done,
+                                      .context = store};
+    choose_sizes(&store->config, &config);
+    (void)boot_id_read(config.boot); // zeros when it cannot be read
+    store->directory.directory_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (store->directory.directory_fd < 0)
+        return errmsg_set(detail, ERR_IO, "cannot open %s: %s", path, strerror(errno));
+    if (getrandom(&config.seed, sizeof config.seed, 0) != (ssize_t)sizeof config.seed)
+        return errmsg_set(detail, ERR_IO, "the system gives no random bytes");
+    store->hot = hot_store_new(&config);
+    return hot_store_recover(store->hot, path, detail);
+}
+
+static enum err start_syncer(struct store_logged *store, struct errmsg *detail)
+{
+    struct log_syncer_config config = {.files = file_os_port(&store->directory),
+                                       .last = hot_store_position(store->hot).sequence,
+                                       .tick_ms = STORE_LOGGED_TICK_MS,
+                                       .notify = on_synced,
+                                       .context = store};
+    if (store->config.durability == DURABILITY_INTERVAL)
+        config.sync_ms = STORE_LOGGED_SYNC_INTERVAL_MS;
+    hot_store_log_files(store->hot, config.synced);
+    return log_syncer_start(&config, &store->syncer, detail);
+}
+
+enum err store_logged_open(const struct store_logged_config *config, struct store_logged **out,
+                           struct errmsg *detail)
+{
+    CHECK(config->notify != NULL && config->done != NULL);
+    struct store_logged *store = memory_zeroed(1, sizeof *store);
+    store->config = *config;
+    store->directory.directory_fd = -1;
+    CHECK(sem_init(&store->news, 0, 0) == 0);
+    enum err error = open_base(store, detail);
+    if (error == ERR_OK)
+        error = open_hot(store, detail);
+    if (error == ERR_OK)
+        error = start_syncer(store, detail);
+    if (error != ERR_OK) {
+        store_logged_close(store);
+        return error;
+    }
+    *out = store;
+    return ERR_OK;
+}
+
+// --- the life of an open store
+
+void store_logged_flush(struct store_logged *store)
+{
+    hot_store_fill(store->hot);
+    hurry(store);
+}
+
+static void tick(struct store_logged *store)
+{
+    uint64_t last = hot_store_position(store->hot).sequence;
+    bool has_rested = store->idle_ticks >= STORE_LOGGED_IDLE_TICKS;
+    store->idle_ticks = last == store->last_at_tick ? store->idle_ticks + 1 : 0;
+    store->last_at_tick = last;
+    hot_store_retry(store->hot);
+    if (store->idle_ticks >= STORE_LOGGED_IDLE_TICKS)
+        store_logged_flush(store);
+    else if (has_rested)
+        hot_store_fill_no_more(store->hot);
+    if (!hot_store_is_behind(store->hot))
+        log_syncer_rest(store->syncer);
+}
+
+void store_logged_poll(struct store_logged *store)
+{
+    catch_up(store);
+    if (atomic_exchange(&store->ticked, false))
+        tick(store);
+    hot_store_poll(store->hot);
+    hurry(store);
+}
+
+size_t store_logged_backlog_bytes(const struct store_logged *store)
+{
+    return hot_store_bytes(store->hot);
+}
+
+uint64_t store_logged_spare_bytes(const struct store_logged *store)
+{
+    struct store_budget budget = store_lmdb_budget(store->lmdb);
+    return store_budget_spare(&budget);
+}
+
+struct log_syncer_counters store_logged_syncs(const struct store_logged *store)
+{
+    return log_syncer_counters(store->syncer);
+}
+
+bool store_logged_suspect(const struct store_logged *store)
+{
+    return hot_store_suspect(store->hot);
+}
+
+enum err store_logged_trust(struct store_logged *store)
+{
+    return hot_store_trust(store->hot);
+}
+
+void store_logged_close(struct store_logged *store)
+{
+    if (store == NULL)
+        return;
+    if (store->syncer != NULL)
+        catch_up(store);
+    enum err synced = log_syncer_stop(store->syncer);
+    store->syncer = NULL;
+    if (synced != ERR_OK)
+        hot_store_sync_failed(store->hot, synced);
+    if (store->hot != NULL)
+        (void)!hot_store_settle(store->hot); // after an error the log stays
+    store_lmdb_close(store->lmdb);
+    hot_store_free(store->hot);
+    if (store->directory.directory_fd >= 0)
+        close(store->directory.directory_fd);
+    sem_destroy(&store->news);
+    free(store);
+}

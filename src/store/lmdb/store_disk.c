@@ -1,0 +1,73 @@
+#include "store/lmdb/store_disk.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum {
+    BLOCK_BYTES = 512, // the unit of st_blocks, whatever the file system's own
+    STEP_SHARE = 16,   // less than this part of the room is not worth a call
+    LEAST_BYTES = 1 << 16
+};
+
+enum err store_disk_measure(int fd, struct store_budget *budget)
+{
+    struct stat file;
+    struct statvfs disk;
+    if (fstat(fd, &file) != 0 || fstatvfs(fd, &disk) != 0)
+        return ERR_IO;
+    budget->disk_bytes =
+        (uint64_t)file.st_blocks * BLOCK_BYTES + (uint64_t)disk.f_bavail * disk.f_frsize;
+    return ERR_OK;
+}
+
+// Three quarters: users are refused while the last one is still to be had, that is, at once when
+// others take what is left of the disk.
+static uint64_t ahead_of(const struct store_budget *budget)
+{
+    return budget->disk_reserve_bytes / 4 * 3;
+}
+
+// The file's length stays, for what is behind it was never written.
+static bool take(int fd, uint64_t from, uint64_t to)
+{
+    int result;
+    do
+        result = fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from));
+    while (result != 0 && errno == EINTR);
+    return result == 0 || errno != ENOSPC; // others will not pass with less
+}
+
+void store_disk_reserve(int fd, const struct store_budget *budget)
+{
+    struct stat file;
+    if (fstat(fd, &file) != 0)
+        return;
+    uint64_t length = (uint64_t)file.st_size;
+    uint64_t present = (uint64_t)file.st_blocks * BLOCK_BYTES;
+    uint64_t wanted = budget->used_bytes + ahead_of(budget);
+    uint64_t most = budget->file_bytes_max;
+    // What is present begins at the file's start, unless a copy left holes.
+    uint64_t from = present < length ? present : length;
+    uint64_t until = present < length ? length : present;
+    uint64_t missing = wanted > present ? wanted - present : 0;
+    if (missing <= ahead_of(budget) / STEP_SHARE)
+        return;
+    if (until + missing > most)
+        missing = most > until ? most - until : 0;
+    while (missing >= LEAST_BYTES && !take(fd, from, until + missing))
+        missing /= 2;
+}
+
+bool store_disk_is_full(int fd)
+{
+    struct stat file;
+    if (fstat(fd, &file) != 0)
+        return false;
+    if (fallocate(fd, 0, file.st_size, LEAST_BYTES) != 0)
+        return errno == ENOSPC || errno == EDQUOT || errno == EFBIG;
+    (void)!ftruncate(fd, file.st_size); // a longer file is as good
+    return false;
+}

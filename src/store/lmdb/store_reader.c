@@ -1,0 +1,165 @@
+#include "store/lmdb/store_reader.h"
+
+#include "adapter/os/page_guard.h"
+#include "store/lmdb/store_pieces.h"
+#include "base/check.h"
+
+// One read, done under guard. Of a scan: the pair at `key` or behind it, or the next one.
+struct reading {
+    struct store_reader *reader;
+    enum store_table table;
+    enum { READ_KEY, READ_FIRST, READ_NEXT } what;
+    struct slice key;
+    struct slice end; // of a scan; empty: the table's
+    struct slice found;
+    enum err error;
+};
+
+int store_reader_open(struct store_reader *reader, struct store_env *env)
+{
+    *reader = (struct store_reader){.env = env};
+    buf_init(&reader->value, STORE_VALUE_BYTES_MAX);
+    int result = mdb_txn_begin(env->lmdb, NULL, MDB_RDONLY, &reader->txn);
+    for (int i = 0; i < STORE_ENV_TABLES && result == MDB_SUCCESS; i++)
+        result = mdb_cursor_open(reader->txn, env->tables[i], &reader->cursors[i]);
+    if (result == MDB_SUCCESS)
+        mdb_txn_reset(reader->txn);
+    return result;
+}
+
+void store_reader_close(struct store_reader *reader)
+{
+    for (int i = 0; i < STORE_ENV_TABLES; i++)
+        if (reader->cursors[i] != NULL)
+            mdb_cursor_close(reader->cursors[i]);
+    if (reader->txn != NULL)
+        mdb_txn_abort(reader->txn);
+    reader->txn = NULL;
+    buf_release(&reader->value);
+}
+
+void store_reader_let_go(struct store_reader *reader)
+{
+    if (reader->live)
+        mdb_txn_reset(reader->txn);
+    reader->live = false;
+}
+
+// --- under guard
+
+static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out)
+{
+    *out = reader->cursors[table];
+    return mdb_cursor_renew(reader->txn, *out);
+}
+
+// Copies the value of what is stored under `key` to the reader.
+static enum err open_value(struct store_reader *reader, enum store_table table, struct slice key,
+                           MDB_val stored)
+{
+    struct store_head head;
+    struct slice value;
+    struct slice sealed = slice_of(stored.mv_data, stored.mv_size);
+    buf_clear(&reader->value);
+    enum err error = store_sum_open(table, key, sealed, &value);
+    if (error == ERR_OK) {
+        buf_append_slice(&reader->value, value);
+        return ERR_OK;
+    }
+    if (!store_head_open(table, key, sealed, &head))
+        return error;
+    MDB_cursor *pieces = NULL;
+    int result = renew_cursor(reader, STORE_ENV_PIECES, &pieces);
+    return result == MDB_SUCCESS ? store_pieces_read(pieces, table, key, head, &reader->value)
+                                 : store_env_error(result);
+}
+
+static int find(struct reading *reading, MDB_val *key, MDB_val *stored)
+{
+    struct store_reader *reader = reading->reader;
+    MDB_cursor *cursor = reader->cursors[reading->table];
+    *key =
+        (MDB_val){.mv_size = reading->key.length, .mv_data = (void *)(uintptr_t)reading->key.bytes};
+    if (reading->what == READ_KEY)
+        return mdb_get(reader->txn, reader->env->tables[reading->table], key, stored);
+    if (reading->what == READ_NEXT)
+        return mdb_cursor_get(cursor, key, stored, MDB_NEXT);
+    int result = renew_cursor(reader, (int)reading->table, &cursor);
+    if (result != MDB_SUCCESS)
+        return result;
+    return mdb_cursor_get(cursor, key, stored, key->mv_size > 0 ? MDB_SET_RANGE : MDB_FIRST);
+}
+
+static void read_pair(void *context)
+{
+    struct reading *reading = context;
+    struct store_reader *reader = reading->reader;
+    MDB_val key;
+    MDB_val stored = {0};
+    reading->found = slice_of(NULL, 0);
+    int result = reader->live ? MDB_SUCCESS : mdb_txn_renew(reader->txn);
+    if (result == MDB_SUCCESS) {
+        reader->live = true;
+        result = find(reading, &key, &stored);
+    }
+    reading->error = store_env_error(result);
+    if (result != MDB_SUCCESS)
+        return;
+    reading->found = slice_of(key.mv_data, key.mv_size);
+    if (reading->what != READ_KEY) {
+        bool ends = reading->end.length > 0 && slice_compare(reading->found, reading->end) >= 0;
+        reading->error = ends                               ? ERR_NOT_FOUND
+                         : key.mv_size > sizeof reader->key ? ERR_CORRUPT
+                                                            : ERR_OK;
+        if (reading->error != ERR_OK)
+            return;
+        memcpy(reader->key, key.mv_data, key.mv_size);
+        reading->found = slice_of(reader->key, key.mv_size);
+    }
+    reading->error = open_value(reader, reading->table, reading->found, stored);
+}
+
+// ---
+
+static enum err read_guarded(struct reading *reading)
+{
+    struct store_reader *reader = reading->reader;
+    if (page_guard_run(read_pair, reading))
+        return reading->error;
+    store_env_lost_page(reader->env);
+    store_reader_let_go(reader);
+    return ERR_IO;
+}
+
+enum err store_reader_get(struct store_reader *reader, enum store_table table, struct slice key,
+                          struct slice *out)
+{
+    struct reading reading = {.reader = reader, .table = table, .what = READ_KEY, .key = key};
+    enum err error = read_guarded(&reading);
+    *out = error == ERR_OK ? buf_slice(&reader->value) : slice_of(NULL, 0);
+    return error;
+}
+
+static enum err read_for_scan(struct reading *reading)
+{
+    struct store_reader *reader = reading->reader;
+    enum err error = read_guarded(reading);
+    if (error != ERR_CORRUPT || reading->found.length == 0 || reader->covers == NULL ||
+        !reader->covers(reader->context, reading->table, reading->found))
+        return error;
+    buf_clear(&reader->value);
+    return ERR_OK;
+}
+
+enum err store_reader_scan(struct store_reader *reader, enum store_table table, struct slice first,
+                           struct slice end, store_visit *visit, void *context)
+{
+    struct reading reading = {
+        .reader = reader, .table = table, .what = READ_FIRST, .key = first, .end = end};
+    enum err error = read_for_scan(&reading);
+    while (error == ERR_OK && visit(context, reading.found, buf_slice(&reader->value))) {
+        reading.what = READ_NEXT;
+        error = read_for_scan(&reading);
+    }
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}

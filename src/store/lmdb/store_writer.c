@@ -1,0 +1,398 @@
+#include "store/lmdb/store_writer.h"
+
+#include "adapter/os/page_guard.h"
+#include "store/lmdb/store_disk.h"
+#include "store/lmdb/store_fill.h"
+#include "base/check.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <time.h>
+
+// Emptied batches that are kept for the next turns, so that steady work allocates nothing.
+enum { SPARE_COUNT_MAX = 4, SPARE_BYTES_MAX = 1 << 20 };
+
+// What finds no free page is tried so often, with so long a pause: the loop's reader may hold pages
+// that were replaced, until it hears of it.
+enum { TRIES_MAX = 10, PAUSE_MS = 10 };
+
+struct store_writer {
+    struct store_writer_config config;
+    pthread_t thread;
+
+    // The thread's own.
+    enum err failed; // the first error, for ever
+    struct store_budget budget;
+    time_t readers_checked_s;
+
+    pthread_mutex_t mutex; // guards what follows
+    pthread_cond_t work;   // something waits, or `stopping`
+    pthread_cond_t room;   // the backlog shrank
+    struct list waiting;
+    struct list spares;
+    size_t spare_count;
+    size_t backlog_bytes;
+    struct store_writer_room room_left;
+    struct store_progress progress;
+    bool stopping;
+};
+
+static struct store_batch *batch_of(struct list *link)
+{
+    return LIST_ITEM(link, struct store_batch, link);
+}
+
+// What a batch weighs in the backlog; an empty one too, for it takes memory.
+static size_t weight_of(const struct store_batch *batch)
+{
+    return sizeof *batch + batch->ops.length;
+}
+
+static void free_batch(struct store_batch *batch)
+{
+    store_batch_release(batch);
+    free(batch);
+}
+
+static time_t now_s(void)
+{
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_MONOTONIC_COARSE, &now) == 0);
+    return now.tv_sec;
+}
+
+// A tool that was killed while it read would hold all pages that are replaced from then on.
+static void forget_dead_readers(struct store_writer *writer)
+{
+    (void)!mdb_reader_check(writer->config.env->lmdb, NULL);
+    writer->readers_checked_s = now_s();
+}
+
+// A disk that cannot be asked is as it was: writing will tell.
+static void look_after_disk(struct store_writer *writer)
+{
+    (void)!store_disk_measure(writer->config.env->fd, &writer->budget);
+    store_disk_reserve(writer->config.env->fd, &writer->budget);
+    if (now_s() != writer->readers_checked_s)
+        forget_dead_readers(writer);
+}
+
+static enum err error_of(const struct store_writer *writer, int result)
+{
+    if (result == EIO && store_disk_is_full(writer->config.env->fd))
+        return ERR_FULL;
+    return store_env_error(result == MDB_NOTFOUND ? MDB_CORRUPTED : result);
+}
+
+// One transaction: the next one of a fill, or a whole batch.
+struct transaction {
+    struct store_writer *writer;
+    struct store_fill *fill;
+    const struct store_batch *batch;
+    struct store_change change;
+    int result;
+};
+
+static int write_batch(struct transaction *transaction)
+{
+    struct store_writer *writer = transaction->writer;
+    struct store_change *change = &transaction->change;
+    int result = store_change_begin(change, writer->config.env, SIZE_MAX);
+    if (result != MDB_SUCCESS)
+        return result;
+    result = store_change_batch(change, transaction->batch);
+    if (result == MDB_SUCCESS)
+        return store_change_commit(change, &writer->budget);
+    store_change_abort(change);
+    return result;
+}
+
+static void write_transaction(void *context)
+{
+    struct transaction *transaction = context;
+    struct store_writer *writer = transaction->writer;
+    transaction->result = transaction->fill != NULL
+                              ? store_fill_step(transaction->fill, &transaction->change,
+                                                writer->config.env, &writer->budget)
+                              : write_batch(transaction);
+}
+
+static enum err write_guarded(struct store_writer *writer, struct store_fill *fill,
+                              const struct store_batch *batch)
+{
+    struct transaction transaction = {.writer = writer, .fill = fill, .batch = batch};
+    if (page_guard_run(write_transaction, &transaction))
+        return error_of(writer, transaction.result);
+    store_env_lost_page(writer->config.env);
+    store_change_abort(&transaction.change);
+    return ERR_IO;
+}
+
+// Lets the loop see what was written, and let go of the pages that it replaced.
+static void publish_state(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    writer->room_left.budget = writer->budget;
+    writer->progress.states++;
+    pthread_mutex_unlock(&writer->mutex);
+    writer->config.notify(writer->config.context);
+}
+
+static void pause_for_reader(void)
+{
+    struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
+    (void)!nanosleep(&pause, NULL);
+}
+
+// What finds no free page is tried again some times, in the smallest steps: others may let go of
+// some.
+static enum err write_patiently(struct store_writer *writer, struct store_fill *fill,
+                                const struct store_batch *batch)
+{
+    for (unsigned tries = 1;; tries++) {
+        enum err error = write_guarded(writer, fill, batch);
+        if (error != ERR_FULL || tries == TRIES_MAX)
+            return error;
+        if (fill != NULL)
+            fill->pages_max = STORE_FILL_PAGES_LEAST;
+        forget_dead_readers(writer);
+        publish_state(writer);
+        pause_for_reader();
+    }
+}
+
+static enum err write_fill(struct store_writer *writer, const struct store_batch *batch)
+{
+    struct store_fill fill;
+    store_fill_init(&fill, batch->fill, batch);
+    while (!fill.ended) {
+        enum err error = write_patiently(writer, &fill, NULL);
+        if (error != ERR_OK)
+            return error;
+        look_after_disk(writer);
+        if (!fill.ended)
+            publish_state(writer);
+    }
+    return ERR_OK;
+}
+
+// A fill that lacks room can be begun anew, and is no failure of the store.
+static enum err write_next(struct store_writer *writer, const struct store_batch *batch)
+{
+    if (writer->failed != ERR_OK)
+        return writer->failed;
+    enum err error = ERR_OK;
+    if (batch->fill != NULL)
+        error = write_fill(writer, batch);
+    else if (batch->ops.length > 0)
+        error = write_patiently(writer, NULL, batch);
+    if (error != ERR_OK && (error != ERR_FULL || batch->fill == NULL))
+        writer->failed = error;
+    return error;
+}
+
+static void spare(struct store_writer *writer, struct store_batch *batch)
+{
+    if (writer->spare_count == SPARE_COUNT_MAX || batch->ops.capacity > SPARE_BYTES_MAX) {
+        free_batch(batch);
+        return;
+    }
+    store_batch_clear(batch);
+    list_append(&writer->spares, &batch->link);
+    writer->spare_count++;
+}
+
+static void note_room(struct store_writer *writer)
+{
+    writer->room_left.failed = writer->failed != ERR_OK;
+    writer->room_left.budget = writer->budget;
+}
+
+static void end_batch(struct store_writer *writer, struct store_batch *batch, enum err error)
+{
+    CHECK(batch->number > writer->progress.ended);
+    note_room(writer);
+    writer->progress.ended = batch->number;
+    writer->progress.error = error;
+    writer->progress.states++;
+    if (error == ERR_OK)
+        writer->progress.durable = batch->number;
+    writer->backlog_bytes -= weight_of(batch);
+    store_load_part(&writer->room_left.waiting, &batch->load);
+    spare(writer, batch);
+    pthread_cond_broadcast(&writer->room);
+}
+
+// At most until the disk is to be asked again.
+static void wait_for_work(struct store_writer *writer)
+{
+    struct timespec until;
+    CHECK(clock_gettime(CLOCK_MONOTONIC, &until) == 0);
+    until.tv_sec += STORE_ROOM_STALE_MS / 1000;
+    pthread_cond_timedwait(&writer->work, &writer->mutex, &until);
+}
+
+static void *run(void *argument)
+{
+    struct store_writer *writer = argument;
+    pthread_mutex_lock(&writer->mutex);
+    while (!writer->stopping || !list_empty(&writer->waiting)) {
+        if (list_empty(&writer->waiting))
+            wait_for_work(writer);
+        struct list *next = list_take_first(&writer->waiting);
+        pthread_mutex_unlock(&writer->mutex);
+        enum err error = next != NULL ? write_next(writer, batch_of(next)) : ERR_OK;
+        look_after_disk(writer);
+        pthread_mutex_lock(&writer->mutex);
+        if (next == NULL) {
+            note_room(writer);
+            continue;
+        }
+        end_batch(writer, batch_of(next), error);
+        pthread_mutex_unlock(&writer->mutex);
+        writer->config.notify(writer->config.context);
+        pthread_mutex_lock(&writer->mutex);
+    }
+    pthread_mutex_unlock(&writer->mutex);
+    return NULL;
+}
+
+static void init_synchronisation(struct store_writer *writer)
+{
+    pthread_condattr_t attributes;
+    CHECK(pthread_mutex_init(&writer->mutex, NULL) == 0);
+    CHECK(pthread_condattr_init(&attributes) == 0);
+    CHECK(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
+    CHECK(pthread_cond_init(&writer->work, &attributes) == 0);
+    CHECK(pthread_cond_init(&writer->room, &attributes) == 0);
+    pthread_condattr_destroy(&attributes);
+}
+
+static void free_writer(struct store_writer *writer)
+{
+    CHECK(list_empty(&writer->waiting));
+    while (!list_empty(&writer->spares))
+        free_batch(batch_of(list_take_first(&writer->spares)));
+    pthread_cond_destroy(&writer->work);
+    pthread_cond_destroy(&writer->room);
+    pthread_mutex_destroy(&writer->mutex);
+    free(writer);
+}
+
+static enum err measure_first(struct store_writer *writer, struct errmsg *detail)
+{
+    MDB_txn *txn = NULL;
+    writer->budget = store_budget_endless();
+    writer->budget.size_bytes_max = writer->config.size_bytes_max;
+    writer->budget.file_bytes_max = writer->config.env->file_bytes_max;
+    writer->budget.disk_reserve_bytes = writer->config.disk_reserve_bytes;
+    int result = mdb_txn_begin(writer->config.env->lmdb, NULL, MDB_RDONLY, &txn);
+    if (result == MDB_SUCCESS)
+        result = store_env_measure(writer->config.env, txn, &writer->budget);
+    if (txn != NULL)
+        mdb_txn_abort(txn);
+    look_after_disk(writer);
+    writer->room_left.budget = writer->budget;
+    return errmsg_set(result != MDB_SUCCESS ? detail : NULL, store_env_error(result),
+                      "cannot measure the store: %s", mdb_strerror(result));
+}
+
+enum err store_writer_start(const struct store_writer_config *config, struct store_writer **out,
+                            struct errmsg *detail)
+{
+    struct store_writer *writer = memory_zeroed(1, sizeof *writer);
+    writer->config = *config;
+    list_init(&writer->waiting);
+    list_init(&writer->spares);
+    init_synchronisation(writer);
+    enum err error = measure_first(writer, detail);
+    if (error != ERR_OK) {
+        free_writer(writer);
+        return error;
+    }
+
+    // Signals are for the loop's thread, but for what this one does itself.
+    sigset_t all;
+    sigset_t former;
+    sigfillset(&all);
+    sigdelset(&all, SIGBUS);
+    pthread_sigmask(SIG_SETMASK, &all, &former);
+    int result = pthread_create(&writer->thread, NULL, run, writer);
+    pthread_sigmask(SIG_SETMASK, &former, NULL);
+    if (result != 0) {
+        free_writer(writer);
+        return errmsg_set(detail, ERR_IO, "cannot start the store's commit thread: %s",
+                          strerror(result));
+    }
+    *out = writer;
+    return ERR_OK;
+}
+
+static struct store_batch *take_spare(struct store_writer *writer)
+{
+    struct list *link = list_take_first(&writer->spares);
+    if (link == NULL)
+        return NULL;
+    writer->spare_count--;
+    return batch_of(link);
+}
+
+struct store_batch *store_writer_give(struct store_writer *writer, struct store_batch *batch)
+{
+    CHECK(batch->number > 0);
+    size_t weight = weight_of(batch);
+    pthread_mutex_lock(&writer->mutex);
+    while (writer->backlog_bytes > 0 &&
+           writer->backlog_bytes + weight > writer->config.backlog_bytes_max)
+        pthread_cond_wait(&writer->room, &writer->mutex);
+    writer->backlog_bytes += weight;
+    store_load_join(&writer->room_left.waiting, &batch->load);
+    list_append(&writer->waiting, &batch->link);
+    struct store_batch *empty = take_spare(writer);
+    pthread_mutex_unlock(&writer->mutex);
+    // After the unlock: a thread that wakes up only to wait for the mutex costs two switches more.
+    pthread_cond_signal(&writer->work);
+    if (empty == NULL) {
+        empty = memory_new(sizeof *empty);
+        store_batch_init(empty);
+    }
+    return empty;
+}
+
+struct store_progress store_writer_progress(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    struct store_progress progress = writer->progress;
+    pthread_mutex_unlock(&writer->mutex);
+    return progress;
+}
+
+size_t store_writer_backlog_bytes(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    size_t bytes = writer->backlog_bytes;
+    pthread_mutex_unlock(&writer->mutex);
+    return bytes;
+}
+
+struct store_writer_room store_writer_room(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    struct store_writer_room room = writer->room_left;
+    pthread_mutex_unlock(&writer->mutex);
+    return room;
+}
+
+enum err store_writer_stop(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    writer->stopping = true;
+    pthread_cond_signal(&writer->work);
+    pthread_mutex_unlock(&writer->mutex);
+    CHECK(pthread_join(writer->thread, NULL) == 0);
+    enum err failed = writer->failed;
+    free_writer(writer);
+    return failed;
+}

@@ -1,0 +1,71 @@
+// The thread that writes a store on disk.
+//
+// Promise
+//  1. Batches are written in the order given, each wholly in one transaction; but a batch with a
+//     table to fill in takes many (store_fill).
+//  2. After the first error nothing more is written: all later batches end with the same error.
+//     But a table that finds no room (ERR_FULL) is no failure: it can be given again.
+//  3. `notify` is called after every advance of the progress, from the thread, which holds no lock
+//     then.
+//
+// Invariants
+//  1. durable <= ended <= given.
+//  2. The bytes of batches given and not ended stay within backlog_bytes_max, or are one batch:
+//     store_writer_give waits.
+//
+// It reports nothing itself: the loop's thread reads the progress.
+#ifndef BRUSIO_STORE_LMDB_STORE_WRITER_H
+#define BRUSIO_STORE_LMDB_STORE_WRITER_H
+
+#include "store/common/store_batch.h"
+#include "store/lmdb/store_env.h"
+
+struct store_writer_config {
+    struct store_env *env;
+    uint64_t size_bytes_max; // of pages in use
+    uint64_t disk_reserve_bytes;
+    size_t backlog_bytes_max;
+    void (*notify)(void *context);
+    void *context;
+};
+
+// What is left, and what waits to take of it.
+struct store_writer_room {
+    struct store_budget budget;
+    struct store_load waiting; // of the batches given and not ended
+    bool failed;
+};
+
+// Every batch up to number `durable` ended well; those after it, up to number `ended`, with
+// `error`.
+struct store_progress {
+    uint64_t durable;
+    uint64_t ended;
+    enum err error;
+    uint64_t states; // counts what a new reader may see that an older one does not
+};
+
+struct store_writer;
+
+// Borrows what `config` points to. Gives a running writer; ERR_IO when no thread can be started, or
+// an error of measuring what is left.
+WARN_UNUSED enum err store_writer_start(const struct store_writer_config *config,
+                                        struct store_writer **out, struct errmsg *detail);
+
+// Takes `batch`, whose number is set, and gives an empty one in return. Waits while too much is
+// waiting.
+struct store_batch *store_writer_give(struct store_writer *writer, struct store_batch *batch);
+
+struct store_progress store_writer_progress(struct store_writer *writer);
+
+// The bytes of the batches given and not ended.
+size_t store_writer_backlog_bytes(struct store_writer *writer);
+
+// As of the last transaction; the disk as of at most STORE_ROOM_STALE_MS before.
+struct store_writer_room store_writer_room(struct store_writer *writer);
+
+// Ends what was given and then the thread, and frees the writer; returns the error that stopped
+// writing, if any.
+enum err store_writer_stop(struct store_writer *writer);
+
+#endif

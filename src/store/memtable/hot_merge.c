@@ -1,0 +1,81 @@
+#include "store/memtable/hot_merge.h"
+
+// Where the walks through both tables stand.
+struct merge {
+    struct hot_cursor newer;
+    struct hot_cursor older;
+    struct slice hidden;
+    bool ended; // by the visitor
+    store_visit *visit;
+    void *context;
+};
+
+// How the newer table's next key stands to the older one's.
+static int order_of(const struct merge *merge)
+{
+    const struct hot_entry *newer = hot_cursor_entry(&merge->newer);
+    const struct hot_entry *older = hot_cursor_entry(&merge->older);
+    if (newer == NULL || older == NULL)
+        return (newer == NULL) - (older == NULL);
+    return slice_compare(hot_entry_key(newer), hot_entry_key(older));
+}
+
+// The next entry that counts, or NULL.
+static const struct hot_entry *next_of(const struct merge *merge)
+{
+    return hot_cursor_entry(order_of(merge) <= 0 ? &merge->newer : &merge->older);
+}
+
+static bool visit_next(struct merge *merge)
+{
+    int order = order_of(merge);
+    const struct hot_entry *entry = hot_cursor_entry(order <= 0 ? &merge->newer : &merge->older);
+    if (order <= 0)
+        hot_cursor_next(&merge->newer);
+    if (order >= 0)
+        hot_cursor_next(&merge->older);
+    merge->ended = !entry->removed &&
+                   !merge->visit(merge->context, hot_entry_key(entry), hot_entry_value(entry));
+    return !merge->ended;
+}
+
+// A pair of the base: before it comes what the hot tables have before it, and instead of it what
+// they have of it.
+static bool visit_pair(void *context, struct slice key, struct slice value)
+{
+    struct merge *merge = context;
+    for (const struct hot_entry *next; (next = next_of(merge)) != NULL;) {
+        int order = slice_compare(hot_entry_key(next), key);
+        if (order > 0)
+            break;
+        if (!visit_next(merge))
+            return false;
+        if (order == 0)
+            return true;
+    }
+    if (merge->hidden.length > 0 && slice_equal(key, merge->hidden))
+        return true;
+    merge->ended = !merge->visit(merge->context, key, value);
+    return !merge->ended;
+}
+
+enum err hot_merge_scan(const struct hot_table *newer, const struct hot_table *older,
+                        const struct store *base, const struct hot_range *range, store_visit *visit,
+                        void *context)
+{
+    struct merge merge = {.newer = hot_table_seek(newer, range->table, range->first),
+                          .older = hot_table_seek(older, range->table, range->first),
+                          .hidden = range->hidden,
+                          .visit = visit,
+                          .context = context};
+    enum err error =
+        base->ops->scan(base->self, range->table, range->first, range->end, visit_pair, &merge);
+    while (error == ERR_OK && !merge.ended) {
+        const struct hot_entry *next = next_of(&merge);
+        if (next == NULL ||
+            (range->end.length > 0 && slice_compare(hot_entry_key(next), range->end) >= 0))
+            break;
+        (void)visit_next(&merge);
+    }
+    return error;
+}

@@ -1,0 +1,203 @@
+#include "store/memtable/hot_table.h"
+
+#include "adapter/os/fetch.h"
+#include "adapter/os/large.h"
+#include "base/check.h"
+#include "base/hash.h"
+
+enum { ALIGNMENT = 8, BLOCK_BYTES_LEAST = 16 << 10 };
+
+// What is fetched of a key and of a value: the rest comes by itself, as memory that is read in
+// order does.
+enum { KEY_USUAL = 32, VALUE_USUAL = 256 };
+
+_Static_assert(STORE_KEY_BYTES_MAX <= UINT16_MAX, "a key's length fits its field");
+_Static_assert(STORE_VALUE_BYTES_MAX <= UINT32_MAX, "a value's length fits its field");
+
+struct hot_block {
+    struct hot_block *next;
+    size_t length; // of all of it
+    uint64_t bytes[];
+};
+
+void hot_table_init(struct hot_table *hot, uint64_t seed)
+{
+    *hot = (struct hot_table){.seed = seed};
+}
+
+void hot_table_clear(struct hot_table *hot)
+{
+    while (hot->blocks != NULL) {
+        struct hot_block *next = hot->blocks->next;
+        large_free(hot->blocks, hot->blocks->length);
+        hot->blocks = next;
+    }
+    for (unsigned i = 0; i < STORE_TABLE_COUNT; i++)
+        hot_names_release(&hot->names[i]);
+    hot_table_init(hot, hot->seed);
+}
+
+// Blocks are as large as all that is there before them.
+static size_t next_block(const struct hot_table *hot)
+{
+    if (hot->bytes >= LARGE_PAGE_BYTES)
+        return LARGE_PAGE_BYTES;
+    return hot->bytes > BLOCK_BYTES_LEAST ? hot->bytes : BLOCK_BYTES_LEAST;
+}
+
+// Memory until the table is cleared. Blocks are filled from their end.
+static void *take(void *context, size_t length)
+{
+    struct hot_table *hot = context;
+    length = (length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+    if (length > hot->block_left) {
+        size_t usual = next_block(hot);
+        size_t least = sizeof(struct hot_block) + length;
+        size_t room = (least > usual ? least : usual) / ALIGNMENT * ALIGNMENT;
+        struct hot_block *block = large_new(room);
+        *block = (struct hot_block){.next = hot->blocks, .length = room};
+        hot->blocks = block;
+        hot->block_left = room - sizeof *block;
+    }
+    hot->block_left -= length;
+    hot->bytes += length;
+    return hot->blocks->bytes + hot->block_left / sizeof hot->blocks->bytes[0];
+}
+
+// A forgotten entry has, where its key was, the one that was forgotten before.
+struct spare {
+    struct hot_entry *next;
+};
+
+static struct spare *spare_of(struct hot_entry *entry)
+{
+    return (struct spare *)(void *)entry->key;
+}
+
+static struct hot_entry *entry_new(struct hot_table *hot, struct slice key)
+{
+    struct hot_entry *entry = hot->spare;
+    if (entry != NULL && entry->key_room >= key.length) {
+        hot->spare = spare_of(entry)->next;
+    } else {
+        size_t room = key.length > sizeof(struct spare) ? key.length : sizeof(struct spare);
+        entry = take(hot, sizeof *entry + room);
+        *entry = (struct hot_entry){.key = (uint8_t *)(entry + 1), .key_room = (uint16_t)room};
+    }
+    entry->key_length = (uint16_t)key.length;
+    memcpy(entry->key, key.bytes, key.length);
+    return entry;
+}
+
+static void set_value(struct hot_table *hot, struct hot_entry *entry, struct slice value)
+{
+    if (value.length > entry->value_room) {
+        entry->value = take(hot, value.length);
+        entry->value_room = (uint32_t)value.length;
+    }
+    if (value.length > 0)
+        memcpy(entry->value, value.bytes, value.length);
+    entry->value_length = (uint32_t)value.length;
+}
+
+uint64_t hot_table_hash(const struct hot_table *hot, struct slice key)
+{
+    return hash64(key, hot->seed);
+}
+
+bool hot_table_fetch(const struct hot_table *hot, enum store_table table, uint64_t hash, int step)
+{
+    if (step == 0) {
+        hot_names_fetch(&hot->names[table], hash);
+        return false;
+    }
+    const struct hot_entry *entry = hot_names_guess(&hot->names[table], hash);
+    if (entry == NULL)
+        return false;
+    if (step == 1) {
+        __builtin_prefetch(entry);
+        __builtin_prefetch((const uint8_t *)(entry + 1) + KEY_USUAL);
+        return true;
+    }
+    size_t length = entry->value_length < VALUE_USUAL ? entry->value_length : VALUE_USUAL;
+    fetch(entry->value, length);
+    return true;
+}
+
+struct hot_descent hot_table_descent(const struct hot_table *hot, enum store_table table)
+{
+    return table == STORE_MARKS ? (struct hot_descent){0} : hot_index_descent(&hot->indexes[table]);
+}
+
+void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t hash)
+{
+    struct hot_entry *entry = hot_names_find(&hot->names[op->table], hash, op->key);
+    if (entry == NULL) {
+        entry = entry_new(hot, op->key);
+        entry->loose = op->table == STORE_MARKS;
+        if (entry->loose)
+            hot->loose++;
+        else
+            hot_index_insert(&hot->indexes[op->table], entry, take, hot);
+        hot->bytes += hot_names_add(&hot->names[op->table], hash, entry);
+    } else {
+        struct store_load former = store_load_of(entry->key_length, entry->value_length);
+        store_load_part(&hot->load, &former);
+    }
+    struct store_load load = store_load_of(op->key.length, op->value.length);
+    store_load_join(&hot->load, &load);
+    set_value(hot, entry, op->value);
+    entry->removed = op->removes;
+}
+
+void hot_table_add(struct hot_table *hot, const struct store_batch *batch)
+{
+    struct store_op op;
+    for (size_t position = 0; store_batch_next(batch, &position, &op);)
+        hot_table_apply(hot, &op, hot_table_hash(hot, op.key));
+}
+
+void hot_table_forget(struct hot_table *hot, enum store_table table, struct slice key,
+                      uint64_t hash)
+{
+    struct hot_entry *entry = hot_names_find(&hot->names[table], hash, key);
+    if (entry == NULL)
+        return;
+    struct store_load load = store_load_of(entry->key_length, entry->value_length);
+    store_load_part(&hot->load, &load);
+    hot_names_remove(&hot->names[table], hash, entry);
+    if (entry->loose)
+        hot->loose--;
+    else
+        hot_index_remove(&hot->indexes[table], key);
+    if (entry->parts)
+        return;
+    spare_of(entry)->next = hot->spare;
+    hot->spare = entry;
+}
+
+void hot_table_order(struct hot_table *hot)
+{
+    for (size_t position = 0; hot->loose > 0;) {
+        struct hot_entry *mark = hot_names_next(&hot->names[STORE_MARKS], &position);
+        CHECK(mark != NULL);
+        if (!mark->loose)
+            continue;
+        hot_index_insert(&hot->indexes[STORE_MARKS], mark, take, hot);
+        mark->loose = false;
+        hot->loose--;
+    }
+}
+
+struct hot_cursor hot_table_seek(const struct hot_table *hot, enum store_table table,
+                                 struct slice key)
+{
+    CHECK(table != STORE_MARKS || hot->loose == 0);
+    return hot_index_seek(&hot->indexes[table], key);
+}
+
+const struct hot_entry *hot_table_find(const struct hot_table *hot, enum store_table table,
+                                       struct slice key)
+{
+    return hot_names_find(&hot->names[table], hot_table_hash(hot, key), key);
+}

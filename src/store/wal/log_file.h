@@ -1,0 +1,48 @@
+// One file of a write-ahead log.
+//
+// Its room is taken before records are written into it, and kept: the next records are written over
+// those of a former round, which their numbers tell apart. So a sync changes nothing in the file
+// system's own data, and a full disk still takes what the file has room for.
+//
+// Promise: after log_file_append failed the file has at most a torn record at its end, and the next
+// append would write over it.
+//
+// Invariants
+//  1. `end` is behind whole records only, and not behind `length`.
+//
+// It does not sync: whoever needs that has the file.
+#ifndef BRUSIO_STORE_WAL_LOG_FILE_H
+#define BRUSIO_STORE_WAL_LOG_FILE_H
+
+#include "store/wal/log_record.h"
+#include "port/file.h"
+
+// What is read back at most; a longer file is no log of ours.
+#define LOG_FILE_BYTES_MAX ((size_t)4 << 30)
+
+struct log_file {
+    struct files files;
+    struct file *file; // NULL: not open
+    uint64_t length;
+    uint64_t end;  // where the next record goes
+    uint64_t last; // the number of the one before, or 0
+};
+
+// Opens the file `name`. A missing one is made, empty, when `create`; otherwise ERR_NOT_FOUND.
+// ERR_FULL or ERR_IO, as below.
+WARN_UNUSED enum err log_file_open(const struct files *files, const char *name, bool create,
+                                   struct log_file *out);
+void log_file_close(struct log_file *log);
+
+// Gives all bytes of the file in `*out`, to be freed, with their number in `*out_length`. Also
+// ERR_CORRUPT (too long).
+WARN_UNUSED enum err log_file_read(const struct log_file *log, uint8_t **out, size_t *out_length);
+
+// Makes the file at least `length` bytes long.
+WARN_UNUSED enum err log_file_reserve(struct log_file *log, uint64_t length);
+
+// `head` is that of `ops`. ERR_FULL: nothing was written.
+WARN_UNUSED enum err log_file_append(struct log_file *log, const struct log_head *head,
+                                     struct slice ops);
+
+#endif

@@ -1,0 +1,191 @@
+// How the cluster does, and what happened to it, over HTTP.
+#include "front/status/chronicle.h"
+#include "http_testbed.h"
+#include "testing.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+static json_t *ask(struct testbed *t, const char *target)
+{
+    assert_int_equal(testbed_ask(t, target, "", NULL), 200);
+    json_t *answer = json_loads(t->body, 0, NULL);
+    assert_non_null(answer);
+    return answer;
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    return json_string_value(json_object_get(object, name));
+}
+
+static int64_t number_of(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+static void set_state(struct testbed *t, node_id node, enum node_state state)
+{
+    t->host.map.nodes[node - 1].state = state;
+    t->host.map.epoch++;
+}
+
+TEST_WITH(test_cluster__says_how_it_does, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.map.voters = 7;
+    json_t *answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "degraded");
+    assert_string_equal(text_of(answer, "sentence"),
+                        "2 of 3 nodes are up; node 3 is not. One more node may fail.");
+    assert_int_equal(number_of(answer, "may_fail"), 1);
+    json_t *node = json_array_get(json_object_get(answer, "nodes"), 2);
+    assert_string_equal(text_of(node, "state"), "failed");
+    json_t *keyspace = json_array_get(json_object_get(answer, "keyspaces"), 0);
+    assert_string_equal(text_of(keyspace, "reason"),
+                        "2 of 3 copies in sync; one more node may fail");
+    json_decref(answer);
+    set_state(t, 3, NODE_UP);
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "degraded");
+    assert_int_equal(number_of(json_object_get(answer, "progress"), "total"), 2 * SLOTS);
+    node = json_array_get(json_object_get(answer, "nodes"), 2);
+    assert_string_equal(text_of(node, "state"), "syncing");
+    assert_string_equal(text_of(node, "reason"), "it fetches what it lacks: 0 % is there");
+    json_decref(answer);
+    for (unsigned i = 0; i < 2; i++)
+        t->host.map.keyspaces[i].sets[0].in_sync = 7;
+    t->host.map.epoch++;
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "healthy");
+    assert_string_equal(text_of(answer, "sentence"), "All 3 nodes are up. One more node may fail.");
+    json_decref(answer);
+    set_state(t, 2, NODE_DOWN);
+    set_state(t, 3, NODE_DOWN);
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "critical");
+    assert_string_equal(text_of(answer, "sentence"),
+                        "1 of 3 nodes is up; nodes 2 and 3 are not. Only 1 of 3 voters are up, and "
+                        "nothing is served without most.");
+    json_decref(answer);
+    t->host.status.cut_off_us = 5;
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "cut_off");
+    json_decref(answer);
+}
+
+// It talks to some members only, and that is no fault of the others.
+TEST_WITH(test_cluster__is_told_by_roaming_peers_too, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.map.voters = 7;
+    t->host.status.roams = true;
+    t->host.status.unheard = 2;
+    json_t *answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(
+        text_of(answer, "sentence"),
+        "This node roams, and tells what it heard last of its cluster: 2 of 3 nodes "
+        "are up; node 3 is not. One more node may fail.");
+    assert_string_equal(text_of(json_array_get(json_object_get(answer, "nodes"), 1), "state"),
+                        "up");
+    json_decref(answer);
+}
+
+static void expect_event(const json_t *events, size_t index, const char *kind, const char *text)
+{
+    const json_t *event = json_array_get(events, index);
+    assert_string_equal(text_of(event, "kind"), kind);
+    assert_string_equal(text_of(event, "sentence"), text);
+}
+
+TEST_WITH(test_cluster__remembers_what_happened, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    json_decref(ask(t, "GET /v1/cluster/events"));
+    t->host.wall_ms += 1000;
+    set_state(t, 2, NODE_DOWN);
+    testbed_settle(t);
+    t->host.wall_ms += 1000;
+    set_state(t, 2, NODE_UP);
+    set_state(t, 3, NODE_UP);
+    t->host.map.lease_ms = 2000;
+    json_t *answer = ask(t, "GET /v1/cluster/events");
+    json_t *events = json_object_get(answer, "events");
+    assert_int_equal(json_array_size(events), 5);
+    expect_event(events, 0, "lease_changed", "A silent node is waited for 2000 ms now.");
+    expect_event(events, 1, "recovered", "Node 3 recovered.");
+    expect_event(events, 2, "up", "Node 2 is back.");
+    expect_event(events, 3, "down", "Node 2 is down: it stopped, or was not heard any more.");
+    expect_event(events, 4, "started", "Node 1 started, and began this list.");
+    assert_string_equal(text_of(json_array_get(events, 3), "time"), "2020-09-13T12:26:41.123Z");
+    assert_string_equal(text_of(json_array_get(events, 2), "time"), "2020-09-13T12:26:42.123Z");
+    json_decref(answer);
+    answer = ask(t, "GET /v1/cluster/events?limit=2");
+    assert_int_equal(json_array_size(json_object_get(answer, "events")), 2);
+    json_decref(answer);
+}
+
+TEST_WITH(test_cluster__forgets_the_oldest_events, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    testbed_ask(t, "GET /livez", "", NULL);
+    for (unsigned i = 0; i < CHRONICLE_MAX; i++) {
+        set_state(t, 2, i % 2 == 0 ? NODE_DOWN : NODE_UP);
+        testbed_ask(t, "GET /livez", "", NULL);
+    }
+    json_t *answer = ask(t, "GET /v1/cluster/events?limit=1000");
+    const json_t *events = json_object_get(answer, "events");
+    assert_int_equal(json_array_size(events), CHRONICLE_MAX);
+    expect_event(events, CHRONICLE_MAX - 1, "down",
+                 "Node 2 is down: it stopped, or was not heard any more.");
+    json_decref(answer);
+}
+
+TEST_WITH(test_cluster__says_what_a_change_would_do, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    static const struct {
+        const char *query;
+        const char *sentence;
+        bool possible;
+    } cases[] = {
+        {"fail=2",
+         "Node 2 will behave as dead until it is recovered; its data stay. No data has to move. "
+         "Then no more node may fail: some keys have one copy.",
+         true},
+        {"fail=3", "It is so already: nothing would change.", false},
+        {"keyspace=default&strategy=full", "It is so already: nothing would change.", false},
+        {"strategy=consistent&replication_factor=1",
+         "In keyspace \"default\" each key has 1 copy, which is lost with its disk then. No data "
+         "has to move. Then no more node may fail: some keys have one copy.",
+         true},
+    };
+    t->host.map.voters = 7;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char target[128];
+        snprintf(target, sizeof target, "GET /v1/cluster/plan?%s", cases[i].query);
+        json_t *answer = ask(t, target);
+        assert_string_equal(text_of(answer, "sentence"), cases[i].sentence);
+        assert_int_equal(json_is_true(json_object_get(answer, "possible")), cases[i].possible);
+        json_decref(answer);
+    }
+    assert_int_equal(t->host.request_count, 0);
+}
+
+TEST_WITH(test_cluster__plans_one_change_at_a_time, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    static const char *const bad[] = {"", "fail=2&remove=2", "fail=x", "strategy=x",
+                                      "strategy=full&replication_factor=x"};
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        char target[128];
+        snprintf(target, sizeof target, "GET /v1/cluster/plan?%s", bad[i]);
+        testbed_ask(t, target, "", NULL);
+        testbed_expect_error(t, 400, "invalid");
+    }
+    testbed_ask(t, "GET /v1/cluster/plan?fail=9", "", NULL);
+    testbed_expect_error(t, 404, "not_found");
+    testbed_ask(t, "GET /v1/cluster/plan?strategy=full&keyspace=diary", "", NULL);
+    testbed_expect_error(t, 409, "illegal");
+}

@@ -1,0 +1,166 @@
+// Values of the largest size in a cluster whose lines carry 100 Mbit/s, in virtual time: what
+// crosses them, what it costs those beside it, and that nobody is taken down for it.
+
+#include "base/check.h"
+#include "sim/cluster/cluster_sim.h"
+#include "testing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    SECOND_US = 1000000,
+    STEP_US = 1000,
+    WAIT_US_MAX = 60 * SECOND_US,
+    NODES = 3,
+    WRITERS = 4,
+    WRITERS_MAX = 8,
+    BYTES_PER_S = 12500000,
+    SMALL_US_MAX = 150 * 1000
+};
+
+struct load {
+    const char *key_format; // with the writer's number
+    unsigned writers;
+    uint64_t bytes_per_s; // of each line
+    uint32_t lease_ms;
+    uint64_t small_us_max; // for a small write beside the large ones
+};
+
+struct answer {
+    bool came;
+    enum err error;
+};
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct answer *answer = context;
+    answer->came = true;
+    answer->error = reply->error;
+}
+
+static void run_for(struct cluster_sim *cluster, uint64_t us)
+{
+    timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + us);
+}
+
+static bool is_at_rest(const struct cluster_sim *cluster)
+{
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    if (map == NULL || map->node_count != NODES)
+        return false;
+    for (unsigned i = 0; i < map->keyspaces[0].set_count; i++)
+        if (map->keyspaces[0].sets[i].in_sync != map->keyspaces[0].sets[i].target)
+            return false;
+    return true;
+}
+
+static void set_lease(struct cluster_sim *cluster, uint32_t lease_ms)
+{
+    struct answer answer = {0};
+    const struct request request = {.kind = REQUEST_CHANGE,
+                                    .change = {.kind = CHANGE_LEASE, .lease_ms = lease_ms}};
+    cluster_sim_request(&cluster->nodes[0], &request, on_reply, &answer);
+    while (!answer.came)
+        run_for(cluster, STEP_US);
+    assert_int_equal(answer.error, ERR_OK);
+}
+
+static void form(struct cluster_sim *cluster, const struct load *load)
+{
+    const struct net_sim_faults thin = {.delay = {.us_min = 50, .us_max = 300},
+                                        .bytes_per_s = load->bytes_per_s};
+    cluster_sim_init(cluster, 1, &thin);
+    for (unsigned i = 0; i < NODES; i++)
+        cluster_sim_add_node(cluster);
+    for (uint64_t us = 0; !is_at_rest(cluster) && us < WAIT_US_MAX; us += STEP_US)
+        run_for(cluster, STEP_US);
+    assert_true(is_at_rest(cluster));
+    run_for(cluster, SECOND_US);
+    set_lease(cluster, load->lease_ms);
+    run_for(cluster, SECOND_US);
+}
+
+static void put(struct cluster_sim *cluster, unsigned node, const char *key, struct slice value,
+                struct answer *answer)
+{
+    const struct request request = {.kind = REQUEST_PUT, .key = slice_of_text(key), .value = value};
+    *answer = (struct answer){0};
+    cluster_sim_request(&cluster->nodes[node], &request, on_reply, answer);
+}
+
+// The longest that a small write took while one of `writers` large ones had no answer yet.
+static uint64_t write_small_meanwhile(struct cluster_sim *cluster, const struct answer *large,
+                                      unsigned writers)
+{
+    uint64_t begun_us = timeline_now_us(cluster->timeline);
+    uint64_t longest_us = 0;
+    unsigned left = writers;
+    for (unsigned i = 0; left > 0; i++) {
+        char key[32];
+        struct answer small;
+        uint64_t since_us = timeline_now_us(cluster->timeline);
+        assert_true(since_us < begun_us + WAIT_US_MAX);
+        snprintf(key, sizeof key, "small-%u", i);
+        put(cluster, i % NODES, key, slice_of_text("value"), &small);
+        while (!small.came)
+            run_for(cluster, STEP_US);
+        assert_int_equal(small.error, ERR_OK);
+        uint64_t took_us = timeline_now_us(cluster->timeline) - since_us;
+        longest_us = took_us > longest_us ? took_us : longest_us;
+        left = 0;
+        for (unsigned writer = 0; writer < writers; writer++)
+            left += !large[writer].came;
+    }
+    return longest_us;
+}
+
+// Writes values of the largest size all at once: each crosses the lines once, nobody is refused,
+// waits long with a small write, or is taken down.
+static void write_large(const struct load *load)
+{
+    struct cluster_sim cluster;
+    struct answer large[WRITERS_MAX];
+    uint8_t *bytes = memory_zeroed(1, VALUE_BYTES_MAX);
+    form(&cluster, load);
+    // What a node learnt of its lines by a value before does not keep it from more.
+    put(&cluster, 0, "{one-slot}", slice_of(bytes, VALUE_BYTES_MAX), &large[0]);
+    write_small_meanwhile(&cluster, large, 1);
+    uint64_t epoch = cluster_sim_map(&cluster)->epoch;
+    uint64_t before = net_sim_bytes_sent(cluster.net);
+    for (unsigned i = 0; i < load->writers; i++) {
+        char key[32];
+        snprintf(key, sizeof key, load->key_format, i);
+        put(&cluster, i % NODES, key, slice_of(bytes, VALUE_BYTES_MAX), &large[i]);
+    }
+    uint64_t longest_us = write_small_meanwhile(&cluster, large, load->writers);
+    for (unsigned i = 0; i < load->writers; i++)
+        assert_int_equal(large[i].error, ERR_OK);
+    // From the gateway to the primary, and to two replicas.
+    uint64_t most = load->writers * UINT64_C(3) * VALUE_BYTES_MAX * 21 / 20;
+    assert_in_range(net_sim_bytes_sent(cluster.net) - before, 1, most);
+    assert_int_equal(cluster_sim_map(&cluster)->epoch, epoch);
+    assert_in_range(longest_us, 1, load->small_us_max);
+    assert_null(cluster.violation);
+    cluster_sim_release(&cluster);
+    free(bytes);
+}
+
+TEST(test_thin_lines__carry_large_values_once)
+{
+    write_large(&(struct load){.key_format = "large-%u",
+                               .writers = WRITERS,
+                               .bytes_per_s = BYTES_PER_S,
+                               .lease_ms = LEASE_MS_DEFAULT,
+                               .small_us_max = SMALL_US_MAX});
+}
+
+// One node sends them all to two others; who waits for it asks in time, however long leases are.
+TEST(test_thin_lines__carry_many_values_of_one_primary)
+{
+    write_large(&(struct load){.key_format = "{one-slot}-%u",
+                               .writers = WRITERS_MAX,
+                               .bytes_per_s = BYTES_PER_S / 3,
+                               .lease_ms = 30 * LEASE_MS_DEFAULT,
+                               .small_us_max = 3 * SMALL_US_MAX});
+}

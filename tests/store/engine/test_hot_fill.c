@@ -1,0 +1,135 @@
+// When the base is given what the tables of a hot store have, under random writes.
+#include "store/engine/hot_store.h"
+#include "base/check.h"
+#include "base/random.h"
+#include "sim/ports/file_sim.h"
+#include "sim/ports/store_sim.h"
+#include "testing.h"
+
+enum {
+    TABLE_BYTES = 1 << 18,
+    LOG_BYTES = 2 * TABLE_BYTES,
+    VALUE_BYTES = 100,
+    MARK_BYTES = 40,
+    ROUNDS = 4, // each writes as many bytes as the log's file may have
+};
+
+static struct file_sim *disk;
+static struct timeline *timeline;
+static struct store_sim *base;
+static struct store base_port;
+static struct hot_store *store;
+static size_t least_bytes; // that the tables had when the base was given some
+
+static void on_base_done(void *context, uint64_t batch, enum err error)
+{
+    (void)context;
+    hot_store_base_done(store, batch, error);
+}
+
+static void on_done(void *context, uint64_t batch, enum err error)
+{
+    (void)context;
+    (void)batch;
+    assert_int_equal(error, ERR_OK);
+}
+
+static uint64_t fill_base(void *context, const struct hot_table *table, struct slice note_key,
+                          struct slice note_value)
+{
+    (void)context;
+    struct hot_cursor at = hot_table_seek(table, STORE_RECORDS, slice_of(NULL, 0));
+    for (; hot_cursor_entry(&at) != NULL; hot_cursor_next(&at))
+        base_port.ops->put(base_port.self, STORE_RECORDS, hot_entry_key(hot_cursor_entry(&at)),
+                           hot_entry_value(hot_cursor_entry(&at)));
+    base_port.ops->put(base_port.self, STORE_META, note_key, note_value);
+    if (hot_store_bytes(store) < least_bytes)
+        least_bytes = hot_store_bytes(store);
+    return base_port.ops->commit(base_port.self);
+}
+
+static void sync_log(void)
+{
+    struct files files = file_sim_port(disk);
+    struct file *logs[LOG_FILES];
+    hot_store_log_files(store, logs);
+    for (int i = 0; i < LOG_FILES; i++)
+        assert_int_equal(files.ops->sync(files.self, logs[i]), ERR_OK);
+    hot_store_synced(store, hot_store_position(store).sequence);
+}
+
+static void wait_for_news(void *context)
+{
+    (void)context;
+    if (hot_store_awaits_sync(store))
+        sync_log();
+    else
+        assert_true(timeline_step(timeline));
+}
+
+static int open_store(void **state)
+{
+    (void)state;
+    static const struct delay base_sync = {.us_min = 1, .us_max = 50};
+    disk = file_sim_new(1);
+    timeline = timeline_new();
+    base = store_sim_new(timeline, 1, &base_sync);
+    base_port = store_sim_open(base, on_base_done, NULL);
+    store = hot_store_new(&(struct hot_store_config){.files = file_sim_port(disk),
+                                                     .boot = {1},
+                                                     .seed = 1,
+                                                     .durability = DURABILITY_INTERVAL,
+                                                     .table_bytes_max = TABLE_BYTES,
+                                                     .log_bytes_max = LOG_BYTES,
+                                                     .log_room_bytes = 4096,
+                                                     .base = base_port,
+                                                     .base_fill = fill_base,
+                                                     .wait = wait_for_news,
+                                                     .done = on_done});
+    return hot_store_recover(store, "the disk", NULL) == ERR_OK ? 0 : -1;
+}
+
+static int close_store(void **state)
+{
+    (void)state;
+    hot_store_free(store);
+    store_sim_free(base);
+    timeline_free(timeline);
+    file_sim_free(disk);
+    return 0;
+}
+
+// As a write that is told to others: a mark comes with it and goes, which only the log keeps.
+static void put(uint16_t number)
+{
+    static const uint8_t value[VALUE_BYTES];
+    struct store port = hot_store_port(store);
+    uint8_t key[] = {(uint8_t)(number >> 8), (uint8_t)number};
+    port.ops->put(port.self, STORE_RECORDS, slice_of(key, sizeof key),
+                  slice_of(value, sizeof value));
+    port.ops->put(port.self, STORE_MARKS, slice_of(key, sizeof key), slice_of(value, MARK_BYTES));
+    (void)port.ops->commit(port.self);
+    port.ops->remove(port.self, STORE_MARKS, slice_of(key, sizeof key));
+    (void)port.ops->commit(port.self);
+}
+
+// The log's file turns when the base had all ranges, which are given one after another while it
+// fills: not all that are left at its end, when the most of them have gathered little.
+TEST_WITH(test_hot_fill__tables_stay_full_whatever_the_log_has, open_store, close_store)
+{
+    struct rng rng;
+    rng_init(&rng, 1);
+    for (int round = 0; round < ROUNDS; round++) {
+        if (round == ROUNDS / 2)
+            least_bytes = SIZE_MAX;
+        for (int i = 0; i < LOG_BYTES / VALUE_BYTES; i++) {
+            put((uint16_t)rng_u64(&rng));
+            hot_store_poll(store);
+            if (hot_store_awaits_sync(store))
+                sync_log();
+            while (store_sim_unreported(base) > 0)
+                assert_true(timeline_step(timeline));
+        }
+    }
+    assert_true(least_bytes >= TABLE_BYTES * 3 / 4);
+}
