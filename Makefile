@@ -91,7 +91,7 @@ bench: ## measure brusio alone and beside Redis and etcd; BENCH_ARGUMENTS are th
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
 
 .PHONY: models
-models: ## check the models of the protocol with spin, by the wide bounds too (docs/models.md)
+models: ## check the models of the protocol with spin, by the wide bounds too (docs/internals/models.md)
 	@tools/install-deps test
 	@$(PYTHON) tools/run-models --wide --jobs $(JOBS)
 

@@ -1,4 +1,4 @@
-// Writes to one key of a strong keyspace (rules 13 to 25 of docs/strong.md): INV, ACK, VAL,
+// Writes to one key of a strong keyspace (rules 13 to 25 of docs/internals/strong.md): INV, ACK, VAL,
 // takeover, lazy shrink, restarts, joins, promotion and death certificates.
 //
 // Properties, for every client that could ask at any time: what was acknowledged or read is never

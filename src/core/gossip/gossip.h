@@ -4,7 +4,7 @@
 // Promise
 //  1. A write is answered once it is durable here, and never waits for anybody else.
 //  2. As long as peers meet now and then, directly or through others, all come to know the same,
-//     and then show the same (docs/optimistic.md).
+//     and then show the same (docs/internals/optimistic.md).
 //  3. What goes out is bounded: GOSSIP_SESSIONS_MAX sessions, and the bytes per second that the
 //     configuration names.
 //
