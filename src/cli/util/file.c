@@ -2,6 +2,7 @@
 
 #include "base/charset.h"
 #include "base/check.h"
+#include "cli/util/part_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,35 +50,16 @@ enum err file_read(struct buf *out, const char *path, struct errmsg *detail)
     return e;
 }
 
-static bool write_all(int descriptor, struct slice bytes)
-{
-    for (size_t done = 0; done < bytes.length;) {
-        ssize_t count = write(descriptor, bytes.bytes + done, bytes.length - done);
-        if (count < 0 && errno != EINTR)
-            return false;
-        done += count > 0 ? (size_t)count : 0;
-    }
-    return true;
-}
-
 enum err file_write(const char *path, struct slice bytes, mode_t mode, struct errmsg *detail)
 {
-    char beside[FILE_PATH_BYTES_MAX];
-    enum err e = file_path(beside, detail, "%s.new", path);
+    struct part_file file;
+    enum err e = part_file_begin_with_mode(&file, path, mode, detail);
     if (e != ERR_OK)
         return e;
-    // A file left behind by a crash may have other permissions: it goes first.
-    unlink(beside);
-    int descriptor = open(beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-    if (descriptor < 0)
-        return errmsg_set(detail, ERR_IO, "cannot create %s: %s", beside, strerror(errno));
-    bool written = write_all(descriptor, bytes) && fsync(descriptor) == 0;
-    written = close(descriptor) == 0 && written;
-    if (!written || rename(beside, path) != 0) {
-        e = errmsg_set(detail, ERR_IO, "cannot write %s: %s", path, strerror(errno));
-        unlink(beside);
-    }
-    return e;
+    // part_file_end reports a failed write.
+    if (bytes.length > 0)
+        fwrite(bytes.bytes, 1, bytes.length, file.stream);
+    return part_file_end(&file, ERR_OK, detail);
 }
 
 enum err file_read_secret(char secret[SECRET_BYTES_MAX], const char *path, struct errmsg *detail)
@@ -139,7 +121,7 @@ enum err file_path(char path[FILE_PATH_BYTES_MAX], struct errmsg *detail, const 
     int length = vsnprintf(path, FILE_PATH_BYTES_MAX, format, arguments);
     va_end(arguments);
     if (length < 0 || length >= FILE_PATH_BYTES_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "a path is longer than %d bytes",
+        return errmsg_set(detail, ERR_TOO_LARGE, "the path is too long: the limit is %d bytes",
                           FILE_PATH_BYTES_MAX - 1);
     return ERR_OK;
 }
@@ -149,7 +131,7 @@ enum err file_random_hex(char *hex, size_t bytes, struct errmsg *detail)
     uint8_t random[RANDOM_BYTES_MAX];
     CHECK(bytes <= sizeof random);
     if (getrandom(random, bytes, 0) != (ssize_t)bytes)
-        return errmsg_set(detail, ERR_IO, "the system gives no random bytes: %s", strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes: %s", strerror(errno));
     for (size_t i = 0; i < bytes; i++)
         snprintf(hex + 2 * i, 3, "%02x", random[i]);
     return ERR_OK;

@@ -19,7 +19,7 @@ WARN_UNUSED enum err file_read(struct buf *out, const char *path, struct errmsg 
 WARN_UNUSED enum err file_read_descriptor(struct buf *out, int descriptor, const char *name,
                                           struct errmsg *detail);
 
-// `mode` as chmod takes it. ERR_IO.
+// Writes `bytes` through part_file.h. `mode` as chmod takes it. ERR_IO.
 WARN_UNUSED enum err file_write(const char *path, struct slice bytes, mode_t mode,
                                 struct errmsg *detail);
 
