@@ -1,5 +1,7 @@
 #include "base/base64.h"
 
+#include "base/text.h"
+
 static const char STANDARD[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 static const char FOR_URLS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
@@ -80,4 +82,51 @@ enum err base64_read(struct buf *out, struct slice text)
     if (bytes == NULL)
         return ERR_TOO_LARGE;
     return decode(slice_of(text.bytes, text.length - padding), STANDARD, bytes, length, &length);
+}
+
+// Returns the value of a digit of either alphabet, or -1.
+static int digit_value(uint8_t byte)
+{
+    if (text_is_letter(byte))
+        return byte <= 'Z' ? byte - 'A' : byte - 'a' + 26;
+    if (text_is_digit(byte))
+        return byte - '0' + 52;
+    if (byte == '+' || byte == '-')
+        return 62;
+    return byte == '/' || byte == '_' ? 63 : -1;
+}
+
+enum err base64_read_lenient(struct buf *out, struct slice text)
+{
+    uint32_t bits = 0;
+    unsigned bit_count = 0;
+    size_t padding = 0;
+    bool has_digits = false;
+    bool after_space = false; // a space inside a line suggests prose, or a `+` lost in a URL
+    for (size_t i = 0; i < text.length; i++) {
+        uint8_t byte = text.bytes[i];
+        if (byte == '\r' || byte == '\n') {
+            has_digits = after_space = false;
+        } else if (byte == ' ' || byte == '\t') {
+            after_space = has_digits;
+        } else if (byte == '=') {
+            padding++;
+        } else {
+            int value = digit_value(byte);
+            if (value < 0 || padding > 0 || after_space)
+                return ERR_INVALID;
+            has_digits = true;
+            bits = bits << 6 | (uint32_t)value;
+            bit_count += 6;
+            if (bit_count >= 8) {
+                bit_count -= 8;
+                buf_append_u8(out, (uint8_t)(bits >> bit_count));
+                bits &= (1u << bit_count) - 1;
+            }
+        }
+    }
+    // Each padding character stands for two leftover bits.
+    if (bit_count >= 6 || bits != 0 || padding > bit_count / 2)
+        return ERR_INVALID;
+    return out->overflown ? ERR_TOO_LARGE : ERR_OK;
 }

@@ -11,6 +11,10 @@ void base64_append(struct buf *out, struct slice bytes);
 // ERR_TOO_LARGE.
 WARN_UNUSED enum err base64_read(struct buf *out, struct slice text);
 
+// Like base64_read, but accepts what other programs write: either alphabet, optional padding, and
+// line breaks or surrounding whitespace.
+WARN_UNUSED enum err base64_read_lenient(struct buf *out, struct slice text);
+
 // Section 5: `-`, `_` and no padding.
 void base64url_append(struct buf *out, struct slice bytes);
 

@@ -19,22 +19,43 @@ static uint32_t unit_at(struct slice text, size_t at, bool big_endian)
     return big_endian ? (uint32_t)first << 8 | second : (uint32_t)second << 8 | first;
 }
 
-static enum err read_utf16(struct slice text, bool big_endian, struct buf *out,
+enum charset charset_detect(struct slice start, size_t *mark_bytes)
+{
+    bool little = begins(start, "\xff\xfe", 2);
+    if (little || begins(start, "\xfe\xff", 2)) {
+        *mark_bytes = 2;
+        return little ? CHARSET_UTF16_LE : CHARSET_UTF16_BE;
+    }
+    *mark_bytes = begins(start, "\xef\xbb\xbf", 3) ? 3 : 0;
+    if (start.length >= 2 && (start.bytes[0] == 0) != (start.bytes[1] == 0))
+        return start.bytes[0] == 0 ? CHARSET_UTF16_BE : CHARSET_UTF16_LE;
+    return CHARSET_UTF8;
+}
+
+bool charset_convert_utf16(struct slice text, enum charset charset, struct buf *out, size_t *used)
+{
+    bool big_endian = charset == CHARSET_UTF16_BE;
+    for (*used = 0; *used + 2 <= text.length; *used += 2) {
+        uint32_t point = unit_at(text, *used, big_endian);
+        if (point >= 0xd800 && point < 0xe000) {
+            if (*used + 4 > text.length)
+                break;
+            uint32_t low = unit_at(text, *used + 2, big_endian);
+            if (point >= 0xdc00 || low < 0xdc00 || low >= 0xe000)
+                return false;
+            point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
+            *used += 2;
+        }
+        utf8_append(out, point);
+    }
+    return true;
+}
+
+static enum err read_utf16(struct slice text, enum charset charset, struct buf *out,
                            struct errmsg *problem)
 {
-    bool whole = text.length % 2 == 0;
-    for (size_t i = 0; whole && i < text.length; i += 2) {
-        uint32_t point = unit_at(text, i, big_endian);
-        if (point >= 0xd800 && point < 0xe000) {
-            i += 2;
-            uint32_t low = i < text.length ? unit_at(text, i, big_endian) : 0;
-            whole = point < 0xdc00 && low >= 0xdc00 && low < 0xe000;
-            point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
-        }
-        if (whole)
-            utf8_append(out, point);
-    }
-    if (!whole)
+    size_t used = 0;
+    if (!charset_convert_utf16(text, charset, out, &used) || used < text.length)
         return errmsg_set(problem, ERR_INVALID, "it looks like UTF-16 and is damaged: use UTF-8");
     if (out->overflown)
         return errmsg_set(problem, ERR_TOO_LARGE, "it is larger than %zu bytes", out->max);
@@ -44,13 +65,11 @@ static enum err read_utf16(struct slice text, bool big_endian, struct buf *out,
 enum err charset_read(struct slice bytes, struct buf *room, struct slice *out,
                       struct errmsg *problem)
 {
-    bool little = begins(bytes, "\xff\xfe", 2);
-    bool big = begins(bytes, "\xfe\xff", 2);
-    bool bare = bytes.length >= 2 && (bytes.bytes[0] == 0) != (bytes.bytes[1] == 0);
-    *out = begins(bytes, "\xef\xbb\xbf", 3) ? without(bytes, 3) : bytes;
-    if (little || big || bare) {
-        enum err error = read_utf16(without(bytes, little || big ? 2 : 0),
-                                    big || (bare && !little && bytes.bytes[0] == 0), room, problem);
+    size_t mark_bytes = 0;
+    enum charset charset = charset_detect(bytes, &mark_bytes);
+    *out = mark_bytes > 0 ? without(bytes, mark_bytes) : bytes;
+    if (charset != CHARSET_UTF8) {
+        enum err error = read_utf16(*out, charset, room, problem);
         *out = buf_slice(room);
         return error;
     }

@@ -1,26 +1,39 @@
-// Text as people's programs save it, made UTF-8: with a byte-order mark, or in UTF-16.
+// Converts text files to UTF-8: removes a byte-order mark and decodes UTF-16.
 //
-// Promise: total over any bytes. What is not UTF-8 or UTF-16 is refused by a sentence that says so;
-// a code page is never guessed.
+// Promise: any bytes are safe to pass. Text that is neither UTF-8 nor UTF-16 is rejected with a
+// message; a code page is never guessed.
 //
-// UTF-16 is known by its mark, or, without one, by a zero among the first two bytes: so begins
-// every text in it whose first character is one of ASCII, as in all JSON, tokens and links.
-// It changes nothing else: line ends and blanks stay.
+// UTF-16 is detected by its byte-order mark, or by exactly one zero among the first two bytes. The
+// second test works for any text that starts with an ASCII character, such as JSON, a token or a
+// URL. Line endings and whitespace are not changed.
 #ifndef BRUSIO_BASE_CHARSET_H
 #define BRUSIO_BASE_CHARSET_H
 
 #include "base/buf.h"
 
-// Gives the text in UTF-8, without a mark: borrowed from `bytes`, or from `room`, which is empty
-// and takes what had to be converted. ERR_INVALID, or ERR_TOO_LARGE when `room` is too small.
+enum charset { CHARSET_UTF8, CHARSET_UTF16_LE, CHARSET_UTF16_BE };
+
+#define CHARSET_MARK_BYTES_MAX 3
+
+// Detects the encoding from the first bytes of a file. Sets `mark_bytes` to the length of the
+// byte-order mark, or to 0 if there is none.
+enum charset charset_detect(struct slice start, size_t *mark_bytes);
+
+// Appends the complete characters of UTF-16 `text` to `out` as UTF-8, and sets `used` to the number
+// of bytes converted. Returns false if it stopped at an unpaired surrogate.
+bool charset_convert_utf16(struct slice text, enum charset charset, struct buf *out, size_t *used);
+
+// Sets `out` to the text as UTF-8 without a byte-order mark. It borrows from `bytes`, or from
+// `room` if the text had to be converted; `room` must be empty. Returns ERR_INVALID for another
+// encoding, and ERR_TOO_LARGE if `room` is too small.
 WARN_UNUSED enum err charset_read(struct slice bytes, struct buf *room, struct slice *out,
                                   struct errmsg *problem);
 
-// Without blanks and line ends at both ends.
+// Returns `text` without leading and trailing whitespace.
 struct slice charset_trim(struct slice text);
 
-// What a file holds that was written for one word, such as a token: its first line that is not
-// empty, read and trimmed as above. ERR_INVALID too when there is none.
+// Like charset_read, for a file that holds a single value such as a token. Sets `out` to the first
+// non-empty line, trimmed. Returns ERR_INVALID if there is no such line.
 WARN_UNUSED enum err charset_read_word(struct slice bytes, struct buf *room, struct slice *out,
                                        struct errmsg *problem);
 

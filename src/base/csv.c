@@ -1,9 +1,15 @@
 #include "base/csv.h"
 
-#include "base/charset.h"
 #include "base/text.h"
 
-enum { ROWS_BEFORE_MAX = 10 }; // a title, say
+enum { HEADER_ROWS_MAX = 10 };
+
+// The position of the parser within the bytes that are in memory.
+struct scan {
+    struct slice text;
+    size_t at;
+    size_t line_breaks; // inside the quoted cells of the row
+};
 
 void csv_init(struct csv *csv, struct slice text, char separator)
 {
@@ -11,36 +17,18 @@ void csv_init(struct csv *csv, struct slice text, char separator)
     buf_init(&csv->room, CSV_ROW_BYTES_MAX);
 }
 
+void csv_init_input(struct csv *csv, struct input *input, char separator)
+{
+    csv_init(csv, slice_of(NULL, 0), separator);
+    csv->input = input;
+}
+
 void csv_release(struct csv *csv)
 {
     buf_release(&csv->room);
 }
 
-static bool ends_cell(const struct csv *csv)
-{
-    return csv->at >= csv->text.length || csv->text.bytes[csv->at] == csv->separator ||
-           csv->text.bytes[csv->at] == '\n' || csv->text.bytes[csv->at] == '\r';
-}
-
-// What is between quotes; `at` is behind the first one.
-static void read_quoted(struct csv *csv)
-{
-    for (; csv->at < csv->text.length; csv->at++) {
-        uint8_t byte = csv->text.bytes[csv->at];
-        csv->line += byte == '\n';
-        if (byte != '"') {
-            buf_append_u8(&csv->room, byte);
-        } else if (csv->at + 1 < csv->text.length && csv->text.bytes[csv->at + 1] == '"') {
-            buf_append_u8(&csv->room, byte);
-            csv->at++;
-        } else {
-            csv->at++;
-            return;
-        }
-    }
-}
-
-// Behind any apostrophes, of which one was added.
+// Leading apostrophes are skipped, so that a cell which already looks guarded gets another guard.
 static bool is_formula(struct slice cell)
 {
     size_t first = 0;
@@ -50,60 +38,158 @@ static bool is_formula(struct slice cell)
            strchr("=+-@", cell.bytes[first]) != NULL;
 }
 
-static void read_cell(struct csv *csv)
+struct slice csv_without_guard(struct slice cell)
 {
-    size_t first = csv->at;
-    while (first < csv->text.length && csv->text.bytes[first] == ' ')
-        first++;
-    if (first < csv->text.length && csv->text.bytes[first] == '"') {
-        csv->at = first + 1;
-        read_quoted(csv);
-    }
-    for (; !ends_cell(csv); csv->at++)
-        buf_append_u8(&csv->room, csv->text.bytes[csv->at]);
+    bool guarded = is_formula(cell) && cell.bytes[0] == '\'';
+    return guarded ? slice_of(cell.bytes + 1, cell.length - 1) : cell;
 }
 
-static struct slice cell_at(const struct csv *csv, size_t from, size_t end)
+static bool take(struct scan *scan, uint8_t byte)
 {
-    if (from == end)
-        return slice_of(NULL, 0);
-    struct slice cell = slice_of(csv->room.bytes + from, end - from);
-    struct slice rest = slice_of(cell.bytes + 1, cell.length - 1);
-    return cell.bytes[0] == '\'' && is_formula(rest) ? rest : cell;
+    bool found = scan->at < scan->text.length && scan->text.bytes[scan->at] == byte;
+    scan->at += found;
+    return found;
+}
+
+static void skip_spaces(struct scan *scan)
+{
+    while (take(scan, ' '))
+        continue;
+}
+
+static bool at_cell_end(const struct csv *csv, const struct scan *scan)
+{
+    if (scan->at == scan->text.length)
+        return true;
+    uint8_t byte = scan->text.bytes[scan->at];
+    return byte == csv->separator || byte == '\n' || byte == '\r';
+}
+
+// Reads from after an opening quote to after the closing one. Returns false if there is none.
+static bool read_quoted(struct csv *csv, struct scan *scan)
+{
+    size_t from = scan->at;
+    while (scan->at < scan->text.length) {
+        uint8_t byte = scan->text.bytes[scan->at++];
+        scan->line_breaks += byte == '\n' || byte == '\r';
+        if (byte == '\r')
+            take(scan, '\n');
+        if (byte != '"')
+            continue;
+        buf_append(&csv->room, scan->text.bytes + from, scan->at - 1 - from);
+        from = scan->at; // the second of two quotes is data
+        if (!take(scan, '"'))
+            return true;
+    }
+    return false;
+}
+
+// Appends the next cell to `room`. Returns false if it opens a quote that is not closed properly.
+static bool read_cell(struct csv *csv, struct scan *scan, bool *quoted)
+{
+    struct scan start = *scan;
+    size_t room_length = csv->room.length;
+    skip_spaces(scan);
+    *quoted = take(scan, '"');
+    if (*quoted) {
+        if (!read_quoted(csv, scan))
+            return false;
+        skip_spaces(scan);
+        if (at_cell_end(csv, scan))
+            return true;
+        // Text follows the quote. On a later line, that quote most likely opens another cell.
+        if (scan->line_breaks > start.line_breaks)
+            return false;
+        *quoted = false;
+        csv->has_stray_quote = true;
+        csv->room.length = room_length;
+    }
+    while (!at_cell_end(csv, scan))
+        scan->at++;
+    buf_append(&csv->room, scan->text.bytes + start.at, scan->at - start.at);
+    return true;
+}
+
+static enum err read_row(struct csv *csv, struct scan *scan)
+{
+    size_t ends[CSV_CELLS_MAX];
+    size_t count = 0;
+    buf_clear(&csv->room);
+    csv->has_stray_quote = false;
+    do {
+        size_t from = csv->room.length;
+        bool quoted = false;
+        if (!read_cell(csv, scan, &quoted))
+            return errmsg_set(&csv->problem, ERR_INVALID,
+                              "a quote is not closed; close it, and write a quote inside a quoted "
+                              "cell as \"\"");
+        if (count < CSV_CELLS_MAX) {
+            csv->quoted[count] = quoted;
+            ends[count++] = csv->room.length;
+        } else if (csv->room.length > from) { // spreadsheets pad rows with empty cells
+            return errmsg_set(&csv->problem, ERR_TOO_LARGE,
+                              "the row has too many cells; the limit is %d", CSV_CELLS_MAX);
+        }
+    } while (take(scan, csv->separator));
+    take(scan, '\r');
+    take(scan, '\n');
+    csv->cell_count = count;
+    for (size_t i = 0, from = 0; i < count; from = ends[i++]) {
+        struct slice cell =
+            slice_of(ends[i] > from ? csv->room.bytes + from : NULL, ends[i] - from);
+        csv->cells[i] = csv->keeps_guards ? cell : csv_without_guard(cell);
+    }
+    return ERR_OK;
+}
+
+// Parses one row. If the parser reaches the end of the window, the row may continue, so it is
+// parsed again from a window twice as large.
+static enum err read_whole_row(struct csv *csv, struct scan *scan)
+{
+    for (size_t wanted = 1;; wanted = 2 * scan->text.length) {
+        wanted = wanted > CSV_ROW_BYTES_MAX ? CSV_ROW_BYTES_MAX + 1 : wanted;
+        *scan =
+            (struct scan){.text = csv->input != NULL ? input_peek(csv->input, wanted) : csv->text};
+        enum err error = scan->text.length > 0 ? read_row(csv, scan) : ERR_OK;
+        if (scan->at > CSV_ROW_BYTES_MAX)
+            return errmsg_set(&csv->problem, ERR_TOO_LARGE,
+                              "the row is longer than the limit of %zu MiB%s",
+                              CSV_ROW_BYTES_MAX >> 20,
+                              error == ERR_INVALID ? "; check it for an unclosed quote" : "");
+        if (scan->at < scan->text.length || csv->input == NULL)
+            return error;
+        if (scan->text.length < wanted) {
+            if (csv->input->error == ERR_OK)
+                return error;
+            csv->problem = csv->input->problem;
+            return csv->input->error;
+        }
+    }
 }
 
 bool csv_next(struct csv *csv)
 {
-    size_t ends[CSV_CELLS_MAX];
-    if (csv->at >= csv->text.length)
+    struct scan scan;
+    if (csv->error != ERR_OK)
         return false;
-    buf_clear(&csv->room);
     csv->row_line = csv->line;
-    csv->cell_count = 0;
-    for (;;) {
-        read_cell(csv);
-        if (csv->cell_count < CSV_CELLS_MAX)
-            ends[csv->cell_count++] = csv->room.length;
-        if (csv->at >= csv->text.length || csv->text.bytes[csv->at] != csv->separator)
-            break;
-        csv->at++;
-    }
-    if (csv->at < csv->text.length && csv->text.bytes[csv->at] == '\r')
-        csv->at++;
-    if (csv->at < csv->text.length && csv->text.bytes[csv->at] == '\n')
-        csv->at++;
-    csv->line++;
-    for (size_t i = 0, from = 0; i < csv->cell_count; from = ends[i++])
-        csv->cells[i] = cell_at(csv, from, ends[i]);
+    csv->error = read_whole_row(csv, &scan);
+    if (csv->error != ERR_OK || scan.at == 0)
+        return false;
+    csv->line += scan.line_breaks + 1;
+    if (csv->input != NULL)
+        input_skip(csv->input, scan.at);
+    else
+        csv->text = slice_of(csv->text.bytes + scan.at, csv->text.length - scan.at);
     return true;
 }
 
-bool csv_begin(struct csv *csv, struct slice text, csv_columns *take, size_t columns[])
+bool csv_begin(struct csv *csv, struct slice text, csv_columns *take_columns, size_t columns[])
 {
-    for (const char *separator = ",;\t"; *separator != '\0'; separator++) {
+    for (const char *separator = ",;\t|"; *separator != '\0'; separator++) {
         csv_init(csv, text, *separator);
-        for (size_t i = 0; i < ROWS_BEFORE_MAX && csv_next(csv); i++)
-            if (take(csv, columns))
+        for (size_t rows = 0; rows < HEADER_ROWS_MAX && csv_next(csv); rows += csv->room.length > 0)
+            if (take_columns(csv, columns))
                 return true;
         csv_release(csv);
     }
@@ -122,12 +208,18 @@ bool csv_is_named(struct slice cell, const char *name)
     return trimmed.length == length;
 }
 
+static bool needs_quotes(struct slice cell)
+{
+    for (size_t i = 0; i < cell.length; i++)
+        if (cell.bytes[i] < ' ' || cell.bytes[i] == '"' || cell.bytes[i] == ',' ||
+            cell.bytes[i] == ';')
+            return true;
+    return charset_trim(cell).length < cell.length;
+}
+
 void csv_append(struct buf *out, struct slice cell)
 {
-    bool is_plain = true;
-    for (size_t i = 0; i < cell.length; i++)
-        is_plain &= strchr("\",;\t\r\n", cell.bytes[i]) == NULL;
-    if (is_plain && !is_formula(cell)) {
+    if (!needs_quotes(cell) && !is_formula(cell)) {
         buf_append_slice(out, cell);
         return;
     }

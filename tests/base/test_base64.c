@@ -75,3 +75,19 @@ TEST(test_base64__refuses_other_texts)
         buf_release(&out);
     }
 }
+
+TEST(test_base64__lenient_reader_accepts_common_variants_only)
+{
+    static const char *const good[] = {"+/+/aGk=", "-_-_aGk", " +/+/\r\n aGk=\n"};
+    static const char *const bad[] = {"a", "aGk==", "aGk=aGk=", "aGl", "aGVs bG8", "aG*k", "="};
+    struct buf out;
+    buf_init(&out, 16);
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        buf_clear(&out);
+        assert_int_equal(base64_read_lenient(&out, slice_of_text(good[i])), ERR_OK);
+        assert_true(slice_equal(buf_slice(&out), slice_of_text("\xfb\xff\xbfhi")));
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        assert_int_equal(base64_read_lenient(&out, slice_of_text(bad[i])), ERR_INVALID);
+    buf_release(&out);
+}

@@ -96,3 +96,35 @@ TEST(test_utc_time__refuses_other_texts)
             fail_msg("%s: taken", bad[i]);
     }
 }
+
+TEST(test_utc_time__parses_any_rfc3339_time)
+{
+    static const char *const good[] = {
+        "2017-01-01T00:00:00.25Z",        "2017-01-01t00:00:00.250999999z",
+        "2016-12-31T23:59:60.250Z",       "2017-01-01T05:30:00.250+05:30",
+        "2016-12-31 16:00:00.250-08",     "2017-01-01 01:00:00.25 +0100",
+        "2017-01-01 00:00:00.250000 UTC",
+    };
+    static const char *const bad[] = {
+        "",
+        "2017-01-01",
+        "2017-01-01T00:00:00",
+        "2017-02-29T00:00:00Z",
+        "2017-00-10T00:00:00Z",
+        "2017-01-00T00:00:00Z",
+        "2017-01-01T24:00:00Z",
+        "2017-01-01T00:00:00.Z",
+        "2017-01-01T00:00:00+01:",
+        "2017-01-01T00:00:00Z ",
+        "1970-01-01T00:00:00+01:00",
+        "9999-12-31T23:59:59-01:00",
+    };
+    uint64_t time_ms = 0;
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
+        assert_int_equal(utc_time_parse_rfc3339(slice_of_text(good[i]), &time_ms), ERR_OK);
+        assert_int_equal(time_ms, UINT64_C(1483228800250));
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        if (utc_time_parse_rfc3339(slice_of_text(bad[i]), &time_ms) != ERR_INVALID)
+            fail_msg("accepted \"%s\"", bad[i]);
+}

@@ -1,0 +1,87 @@
+#include "base/input.h"
+
+#include "base/check.h"
+
+#include <errno.h>
+
+enum { CHUNK_BYTES = 64 << 10 };
+
+void input_init(struct input *input, FILE *stream)
+{
+    *input = (struct input){.stream = stream, .charset = CHARSET_UTF8};
+    buf_init(&input->buffer, SIZE_MAX);
+    buf_init(&input->undecoded, SIZE_MAX);
+}
+
+void input_init_slice(struct input *input, struct slice bytes)
+{
+    input_init(input, NULL);
+    input->window = bytes;
+}
+
+void input_release(struct input *input)
+{
+    buf_release(&input->buffer);
+    buf_release(&input->undecoded);
+}
+
+// Moves all complete characters from `undecoded` to `buffer`.
+static void decode(struct input *input)
+{
+    size_t used = 0;
+    bool valid =
+        charset_convert_utf16(buf_slice(&input->undecoded), input->charset, &input->buffer, &used);
+    buf_consume(&input->undecoded, used);
+    if (input->error == ERR_OK &&
+        (!valid || (input->stream == NULL && input->undecoded.length > 0))) {
+        input->error = errmsg_set(&input->problem, ERR_INVALID,
+                                  "the text is malformed UTF-16; save the file as UTF-8");
+        input->stream = NULL;
+    }
+}
+
+static void read_chunk(struct input *input)
+{
+    struct buf *target = input->charset == CHARSET_UTF8 ? &input->buffer : &input->undecoded;
+    size_t length = fread(buf_extend(target, CHUNK_BYTES), 1, CHUNK_BYTES, input->stream);
+    target->length -= CHUNK_BYTES - length;
+    input->bytes_read += length;
+    if (ferror(input->stream))
+        input->error =
+            errmsg_set(&input->problem, ERR_IO, "cannot read the file: %s", strerror(errno));
+    if (length < CHUNK_BYTES)
+        input->stream = NULL;
+    if (input->charset != CHARSET_UTF8)
+        decode(input);
+}
+
+struct slice input_peek(struct input *input, size_t length)
+{
+    if (input->window.length >= length || input->stream == NULL)
+        return input->window;
+    buf_consume(&input->buffer, input->buffer.length - input->window.length);
+    while (input->buffer.length < length && input->stream != NULL)
+        read_chunk(input);
+    input->window = buf_slice(&input->buffer);
+    return input->window;
+}
+
+void input_skip(struct input *input, size_t length)
+{
+    CHECK(length <= input->window.length);
+    if (length > 0)
+        input->window = slice_of(input->window.bytes + length, input->window.length - length);
+}
+
+void input_decode_text(struct input *input)
+{
+    size_t mark_bytes = 0;
+    input->charset = charset_detect(input_peek(input, CHARSET_MARK_BYTES_MAX), &mark_bytes);
+    input_skip(input, mark_bytes);
+    if (input->charset == CHARSET_UTF8)
+        return;
+    buf_append_slice(&input->undecoded, input->window);
+    buf_clear(&input->buffer);
+    decode(input);
+    input->window = buf_slice(&input->buffer);
+}

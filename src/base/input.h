@@ -1,0 +1,41 @@
+// A sliding window over a stream or a slice, for parsers of files that may not fit in memory.
+//
+// Promise: the window holds at most the bytes that the caller asked for plus two chunks, and
+// reading takes linear time. A failure looks like the end of the input and sets `error`, so callers
+// must check `error` when the input ends.
+//
+// It does not validate UTF-8, because only the parser knows which line to report.
+#ifndef BRUSIO_BASE_INPUT_H
+#define BRUSIO_BASE_INPUT_H
+
+#include "base/charset.h"
+
+#include <stdio.h>
+
+struct input {
+    FILE *stream;        // borrowed; NULL once it has ended, or if the input is a slice
+    struct slice window; // the unconsumed bytes; borrows from `buffer` or the caller's slice
+    struct buf buffer;
+    struct buf undecoded; // UTF-16 bytes of a character that the next chunk completes
+    enum charset charset;
+    uint64_t bytes_read; // from the stream, before decoding
+    enum err error;      // ERR_IO, or ERR_INVALID for malformed UTF-16
+    struct errmsg problem;
+};
+
+// Both functions borrow their source until input_release.
+void input_init(struct input *input, FILE *stream);
+void input_init_slice(struct input *input, struct slice bytes);
+void input_release(struct input *input);
+
+// Treats the rest of the input as text: skips a byte-order mark and converts UTF-16 to UTF-8.
+void input_decode_text(struct input *input);
+
+// Returns at least `length` unconsumed bytes, or fewer if the input ends first. The result borrows
+// from the input until the next call of input_peek or input_decode_text.
+struct slice input_peek(struct input *input, size_t length);
+
+// Consumes `length` bytes, which input_peek must have returned.
+void input_skip(struct input *input, size_t length);
+
+#endif
