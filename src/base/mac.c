@@ -1,5 +1,7 @@
 #include "base/mac.h"
 
+#include "base/nettle_compat.h"
+
 #include <nettle/hmac.h>
 #include <nettle/memops.h>
 
@@ -9,7 +11,7 @@ struct mac mac_of(struct slice key, struct slice message)
     struct mac mac;
     hmac_sha256_set_key(&context, key.length, key.bytes);
     hmac_sha256_update(&context, message.length, message.bytes);
-    hmac_sha256_digest(&context, MAC_BYTES, mac.bytes);
+    NETTLE_DIGEST(hmac_sha256_digest, &context, mac.bytes);
     return mac;
 }
 

@@ -1,5 +1,7 @@
 #include "base/sha256.h"
 
+#include "base/nettle_compat.h"
+
 #include <nettle/sha2.h>
 
 struct sha256 sha256_of_pieces(const struct slice *pieces, size_t count)
@@ -9,7 +11,7 @@ struct sha256 sha256_of_pieces(const struct slice *pieces, size_t count)
     sha256_init(&context);
     for (size_t i = 0; i < count; i++)
         sha256_update(&context, pieces[i].length, pieces[i].bytes);
-    sha256_digest(&context, SHA256_BYTES, sum.bytes);
+    NETTLE_DIGEST(sha256_digest, &context, sum.bytes);
     return sum;
 }
 
