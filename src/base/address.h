@@ -1,15 +1,15 @@
-// The two parts of "host:port", as addresses stand in maps, options and files.
+// Splits a "host:port" address into its host and its port.
 //
-// Does not judge the host: what is typed is checked where it is used (adapter/net/net_address.h).
+// These functions do not validate the host. adapter/net/net_address.h validates user input.
 #ifndef BRUSIO_BASE_ADDRESS_H
 #define BRUSIO_BASE_ADDRESS_H
 
 #include "base/slice.h"
 
-// Without the brackets of IPv6, as Redis writes it. Borrows from `address`.
+// Returns the host without IPv6 brackets, the form that Redis uses. Borrows from `address`.
 struct slice address_host(const char *address);
 
-// 0 when there is none.
+// Returns the port, or 0 if the address has no valid port.
 uint16_t address_port(const char *address);
 
 #endif

@@ -1,4 +1,4 @@
-// Searches in a list that is in ascending order of a number that each item has.
+// Exponential search in an array of structs that is sorted by a uint64_t field.
 #ifndef BRUSIO_BASE_ASCENDING_H
 #define BRUSIO_BASE_ASCENDING_H
 
@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-// Where a list has its numbers: how long an item is, and where in it the number stands.
+// The layout of the array: the size of an element and the offset of the sort key within it.
 struct ascending {
     size_t item_bytes;
     size_t offset;
@@ -14,9 +14,9 @@ struct ascending {
 
 #define ASCENDING(item, number) ((struct ascending){sizeof(item), offsetof(item, number)})
 
-// From item `start` on, the index of the first whose number is not less than `wanted`; `count`, if
-// there is none. By steps that double: walking over all costs linear time, and skipping many costs
-// the logarithm of how many.
+// Returns the index of the first element at or after `start` whose key is at least `wanted`, or
+// `count` if there is none. The cost is logarithmic in the distance from `start`, so a series of
+// seeks through the whole array takes linear time.
 static inline uint32_t ascending_seek(struct ascending of, const void *list, uint32_t count,
                                       uint32_t start, uint64_t wanted)
 {

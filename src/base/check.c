@@ -19,7 +19,7 @@ _Noreturn void check_failed(const char *condition, const char *file, int line)
 static void *not_null(void *memory)
 {
     if (memory == NULL)
-        check_failed("memory is left", __FILE__, __LINE__);
+        check_failed("out of memory", __FILE__, __LINE__);
     return memory;
 }
 

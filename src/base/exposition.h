@@ -1,7 +1,7 @@
-// Measurements as Prometheus reads them: its text format, version 0.0.4.
+// Writes metrics in the Prometheus text exposition format, version 0.0.4.
 //
-// Promise: what is written is well-formed when each family is begun once, with all its values
-// behind it. Labels' values may be any text.
+// The output is well-formed if the caller begins each metric family once and writes all of its
+// samples before it begins the next one. Label values may be any text; they are escaped.
 #ifndef BRUSIO_BASE_EXPOSITION_H
 #define BRUSIO_BASE_EXPOSITION_H
 
@@ -10,7 +10,7 @@
 #define EXPOSITION_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
 enum exposition_kind {
-    EXPOSITION_COUNTER, // only grows; its name ends in _total
+    EXPOSITION_COUNTER, // never decreases; its name ends in _total
     EXPOSITION_GAUGE,
     EXPOSITION_HISTOGRAM
 };
@@ -22,7 +22,7 @@ struct exposition_label {
 
 struct exposition {
     struct buf *out;
-    const char *name; // of the family
+    const char *name; // name of the metric family
 };
 
 void exposition_begin(struct exposition *family, struct buf *out, const char *name,
@@ -30,14 +30,14 @@ void exposition_begin(struct exposition *family, struct buf *out, const char *na
 void exposition_value(const struct exposition *family, const struct exposition_label *labels,
                       size_t label_count, double number);
 
-// A family of one value without labels.
+// Writes a metric family that has one sample and no labels.
 void exposition_add(struct buf *out, const char *name, enum exposition_kind kind, const char *help,
                     double number);
 
 struct exposition_histogram {
-    const double *bounds; // rising
+    const double *bounds; // upper bounds of the buckets, ascending
     size_t bound_count;
-    // how many fell up to each bound, but above the one before; and above all
+    // Observations per bucket, not cumulative. An extra last element counts those above all bounds.
     const uint64_t *counts;
     double sum;
 };

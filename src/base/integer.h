@@ -1,7 +1,7 @@
-// Integers of 64 bits in decimal text.
+// Converts between signed 64-bit integers and decimal text.
 //
-// Promise: reading takes the one form that writing gives, and nothing else: no plus, no blank, no
-// zero in front.
+// integer_read accepts only the canonical form that integer_write produces. It rejects a plus sign,
+// spaces and leading zeros.
 #ifndef BRUSIO_BASE_INTEGER_H
 #define BRUSIO_BASE_INTEGER_H
 
@@ -11,7 +11,7 @@
 
 bool integer_read(struct slice text, int64_t *out);
 
-// Returns the length.
+// Returns the number of bytes written. The text is not NUL-terminated.
 size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX]);
 
 #endif

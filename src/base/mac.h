@@ -1,7 +1,7 @@
-// HMAC with SHA-256 (RFC 2104), by which who has a secret knows its own words again. By nettle.
+// HMAC-SHA256 (RFC 2104), implemented by Nettle.
 //
-// Promise: only who has the key makes the code of a message, and a code does not tell the key,
-// unless that is so short that it can be guessed.
+// Only a holder of the key can compute the MAC of a message. A MAC does not reveal the key, unless
+// the key is short enough to guess.
 #ifndef BRUSIO_BASE_MAC_H
 #define BRUSIO_BASE_MAC_H
 
@@ -13,11 +13,11 @@ struct mac {
     uint8_t bytes[MAC_BYTES];
 };
 
-// Total: any lengths, 0 included.
+// The key and the message may have any length, including 0.
 struct mac mac_of(struct slice key, struct slice message);
 
-// Takes as long for each `a` of one length, so that answers do not leak how much of a guess was
-// right.
+// Compares in constant time for inputs of equal length, so that timing does not reveal how much of
+// a guess was correct.
 bool mac_text_equal(struct slice a, struct slice b);
 
 #endif

@@ -1,6 +1,6 @@
-// MD5 (RFC 1321), for protocols of others that demand it. By nettle.
+// MD5 (RFC 1321), implemented by Nettle, for third-party protocols that require it.
 //
-// It is broken: anybody finds two texts with one sum. Nothing of our own is to rest on it.
+// MD5 is not collision-resistant. Do not use it for anything else.
 #ifndef BRUSIO_BASE_MD5_H
 #define BRUSIO_BASE_MD5_H
 
@@ -11,7 +11,7 @@ struct md5 {
     uint8_t bytes[MD5_BYTES];
 };
 
-// Total: any length, 0 included.
+// The input may have any length, including 0.
 struct md5 md5_of(struct slice bytes);
 
 #endif

@@ -7,8 +7,8 @@ static size_t least(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-// The distance of Damerau and Levenshtein in which no pair is touched again after it was swapped.
-static size_t count_slips(struct slice word, struct slice name)
+// Returns the optimal string alignment distance (the restricted Damerau-Levenshtein distance).
+static size_t edit_distance(struct slice word, struct slice name)
 {
     size_t rows[3][NEAREST_BYTES_MAX + 1];
     for (size_t j = 0; j <= name.length; j++)
@@ -34,9 +34,9 @@ void nearest_offer(struct nearest *nearest, const char *name)
     struct slice text = slice_of_text(name);
     if (text.length > NEAREST_BYTES_MAX || nearest->word.length > NEAREST_BYTES_MAX)
         return;
-    size_t slips = count_slips(nearest->word, text);
-    if (slips < nearest->slips) {
-        nearest->slips = slips;
+    size_t distance = edit_distance(nearest->word, text);
+    if (distance < nearest->slips) {
+        nearest->slips = distance;
         nearest->name = name;
     }
 }

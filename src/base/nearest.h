@@ -1,19 +1,19 @@
-// Which of some names somebody meant who typed another word.
+// Finds the best "did you mean" suggestion for a mistyped word.
 //
-// Promise: of the names that were offered, the one that the fewest slips turn into the word: a
-// letter too many, one too few, another one, or two neighbours swapped. None when that takes more
-// than a third of the word's letters, for then it is a guess.
+// The result is the candidate with the smallest edit distance from the word. An edit inserts,
+// deletes or replaces a letter, or swaps two adjacent letters. There is no result if the distance
+// exceeds a third of the word's length.
 #ifndef BRUSIO_BASE_NEAREST_H
 #define BRUSIO_BASE_NEAREST_H
 
 #include "base/slice.h"
 
-enum { NEAREST_BYTES_MAX = 64 }; // of a word or name; longer ones have no neighbours
+enum { NEAREST_BYTES_MAX = 64 }; // longer words and candidates never match
 
 struct nearest {
     struct slice word; // borrowed
-    const char *name;  // borrowed; NULL: none yet
-    size_t slips;
+    const char *name;  // the best candidate so far, or NULL; borrowed
+    size_t slips;      // edit distance of `name`; a better candidate must be closer
 };
 
 static inline struct nearest nearest_to(struct slice word)
@@ -21,6 +21,7 @@ static inline struct nearest nearest_to(struct slice word)
     return (struct nearest){.word = word, .slips = word.length / 3 + 1};
 }
 
+// Considers `name` as a candidate.
 void nearest_offer(struct nearest *nearest, const char *name);
 
 #endif

@@ -1,29 +1,30 @@
-// What happened of late, for readers who follow: numbered entries of bytes.
+// A bounded ring buffer of numbered entries, which subscribers read at their own pace.
 //
-// Promise: a reader that comes back in time misses nothing, in the order in which it came; one that
-// comes too late is told so. What is kept is bounded: the oldest goes.
+// A reader that keeps up sees every entry in order. When the buffer is full, the oldest entry is
+// evicted, and a reader that still needed it gets an error.
 //
 // Invariants
-//  1. Numbers rise by one, from 1; the last `count_max` are kept, or fewer of `bytes_max`.
-//  2. Nothing is kept before somebody follows.
+//  1. Entries are numbered consecutively from 1. The buffer holds at most `count_max` entries, and
+//     evicts older ones to stay within `bytes_max`.
+//  2. Nothing is stored until recent_follow is called.
 #ifndef BRUSIO_BASE_RECENT_H
 #define BRUSIO_BASE_RECENT_H
 
 #include "base/buf.h"
 
 struct recent {
-    struct buf *ring;   // owned; NULL until somebody follows
-    uint32_t count_max; // both since then
+    struct buf *ring;   // owned; NULL until recent_follow is called
+    uint32_t count_max; // recent_follow sets both limits
     size_t bytes_max;
-    uint64_t last;      // the number of the newest one, 0 before the first
-    uint64_t forgotten; // up to this one their bytes are freed
+    uint64_t last;      // number of the newest entry, or 0 if there is none
+    uint64_t forgotten; // entries up to this number have been evicted
     size_t bytes;
 };
 
-// Zeroed: there was none. Ended by recent_release.
+// Frees all entries. A zeroed struct is a valid, disabled buffer.
 void recent_release(struct recent *recent);
 
-// From now on they are kept.
+// Enables the buffer. Does nothing if it is already enabled.
 void recent_follow(struct recent *recent, uint32_t count_max, size_t bytes_max);
 
 static inline bool recent_is_followed(const struct recent *recent)
@@ -31,12 +32,12 @@ static inline bool recent_is_followed(const struct recent *recent)
     return recent->ring != NULL;
 }
 
-// Adds an entry of `length` bytes, not 0, which the caller fills at once. NULL while nobody
-// follows.
+// Adds an entry of `length` bytes (at least 1) and returns its memory, which the caller must fill
+// immediately. Returns NULL if the buffer is not enabled.
 uint8_t *recent_add(struct recent *recent, size_t length);
 
-// The first one after number `after`, borrowed until the next is added. ERR_NOT_FOUND: there is
-// none yet; ERR_TOO_LARGE: some are not kept any more.
+// Returns entry number `after` + 1, borrowed until the next recent_add. Fails with ERR_NOT_FOUND if
+// that entry does not exist yet, and with ERR_TOO_LARGE if it has been evicted.
 WARN_UNUSED enum err recent_after(const struct recent *recent, uint64_t after, struct slice *out);
 
 #endif
