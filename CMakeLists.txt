@@ -13,9 +13,11 @@ option(BRUSIO_TESTS "build the tests" ON)
 option(BRUSIO_INSTALL "make what is installed beside the programs" OFF)
 option(BRUSIO_BENCH "build the benchmarks" OFF)
 option(BRUSIO_FUZZ "build the fuzz targets, and all else, with libFuzzer's instrumentation (clang only)" OFF)
+# A newer compiler may add warnings, so only the developers' builds treat them as errors.
+option(BRUSIO_WERROR "treat compiler warnings as errors" ${BRUSIO_SANITIZE})
 
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
-                    -Werror -fno-strict-aliasing)
+                    $<$<BOOL:${BRUSIO_WERROR}>:-Werror> -fno-strict-aliasing)
 add_compile_definitions(_GNU_SOURCE)
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo") # what users run
   add_compile_options(-fstack-protector-strong)
