@@ -19,13 +19,16 @@
     X(DONE_ONCE, "done-once")               /* a write that is tried again is not done again */    \
     X(WHOLE_GROUPS, "whole-groups")         /* what was written in one step is sent in one */      \
     X(TURNS, "turns")                       /* who waits for several keys is not overtaken */      \
-    X(JOIN_ID, "join-id")                   /* a promotion is of this very join */                 \
-    X(LEASE, "lease")                       /* a node serves only while it holds a lease */        \
-    X(LEASE_RAN_OUT, "lease-ran-out")       /* restricted only when the grants have run out */     \
-    X(WITHHOLD, "withhold")                 /* nothing is granted to who is restricted */          \
-    X(RESTART_WAIT, "restart-wait")         /* a restarted voter waits for one lease */            \
-    X(NEW_VOTER_WAIT, "new-voter-wait")     /* so does one of a changed set of voters */           \
-    X(RELEASE_EPOCH, "release-epoch")       /* a release is for one base epoch */                  \
+    X(COMMIT_ORDER, "commit-order") /* later writes commit after a transaction that read */        \
+    X(WATCH_ABSENT, "watch-absent") /* a watch notices a key that was created and deleted */       \
+    X(EXPIRY_WHOLE_LIST, "expiry-whole-list") /* expiry waits for down replicas to be dropped */   \
+    X(JOIN_ID, "join-id")                     /* a promotion is of this very join */               \
+    X(LEASE, "lease")                         /* a node serves only while it holds a lease */      \
+    X(LEASE_RAN_OUT, "lease-ran-out")         /* restricted only when the grants have run out */   \
+    X(WITHHOLD, "withhold")                   /* nothing is granted to who is restricted */        \
+    X(RESTART_WAIT, "restart-wait")           /* a restarted voter waits for one lease */          \
+    X(NEW_VOTER_WAIT, "new-voter-wait")       /* so does one of a changed set of voters */         \
+    X(RELEASE_EPOCH, "release-epoch")         /* a release is for one base epoch */                \
     X(LONGEST_PREFIX, "longest-prefix") /* of suspects the one with the greatest stamp counts */   \
     X(PREFIX_MARKS, "prefix-marks")     /* who was only joining has no prefix */                   \
     X(PREFIX_SWEPT, "prefix-swept")     /* a prefix reaches as far as the deletes swept from it */ \

@@ -113,6 +113,8 @@ struct request {
     uint32_t keyspace; // id
     struct slice key;
     struct slice value; // of a put: at most VALUE_BYTES_MAX
+    // CONDITION_ABSENT on a strong read watches the key: if the key is absent, the reply's stamp is
+    // a watermark, which a GROUP_GUARD passes back in `expected` (rule 47).
     enum condition condition;
 #ifdef BRUSIO_MUTANTS
     bool made_up; // says nothing, in words that no release knows

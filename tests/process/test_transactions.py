@@ -55,6 +55,29 @@ class TransactionsTest(test_redis.RedisTest):
             b"-ERR EXEC without MULTI", b"-ERR DISCARD without MULTI", b"+OK", b"+QUEUED", b"+OK", b"$-1",
             b"+OK", b"*0", b""])
 
+    def test_watch_notices_a_key_that_was_created_and_removed(self) -> None:
+        client, other = self.new_client(1), self.new_client(2)
+        for removal in (("DEL", "gift"), ("RENAME", "gift", "taken"), ("PEXPIRE", "gift", 1)):
+            with client.pipeline() as pipeline:
+                pipeline.watch("gift")
+                other.set("gift", 100)
+                other.execute_command(*removal)
+                cluster.wait_for("the key is removed", lambda: not other.exists("gift"))
+                pipeline.multi()
+                pipeline.set("spent", 100)
+                self.assertRaises(redis.WatchError, pipeline.execute)
+        self.assertIsNone(client.get("spent"))
+        client.transaction(lambda pipeline: pipeline.get("spent"), "gift")
+
+    def test_exec_aborts_after_a_failed_watch(self) -> None:
+        run = b"MULTI\r\nEXISTS never\r\nEXEC\r\n"
+        failed = b"*2\r\n$5\r\nWATCH\r\n$70000\r\n" + b"k" * 70000 + b"\r\n"
+        sent = b"AUTH " + self.cluster.token.encode() + b"\r\n" + failed + b"WATCH a\r\n" + run + run
+        replies = self.say(sent + failed + b"UNWATCH\r\n" + run).split(b"\r\n")
+        self.assertEqual([line.split(b" ")[0] for line in replies], [
+            b"+OK", b"-ERR", b"+OK", b"+OK", b"+QUEUED", b"-EXECABORT", b"+OK", b"+QUEUED", b"*1", b":0",
+            b"-ERR", b"+OK", b"+OK", b"+QUEUED", b"*1", b":0", b""])
+
     def test_a_watched_key_that_changed_ends_it(self) -> None:
         client, other = self.new_client(1), self.new_client(2)
         client.delete("watched", "absent")

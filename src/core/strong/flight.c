@@ -21,6 +21,7 @@ static void flight_free(struct flights *flights, struct flight *flight)
     list_remove(&flight->persist_link);
     list_remove(&flight->age_link);
     list_remove(&flight->group);
+    list_remove(&flight->commit_link);
     flights->bytes -= flight->key_length + flight->record.value.length;
     flights->kept_count -= flight->kept;
     free(flight->record_bytes);
@@ -75,6 +76,7 @@ struct flight *flights_add(struct flights *flights, uint32_t keyspace, uint16_t 
     list_init(&flight->waiting);
     list_init(&flight->age_link);
     list_init(&flight->group);
+    list_init(&flight->commit_link);
     list_append(&flights->by_age, &flight->age_link);
     flights->bytes += key.length;
     table_add(&flights->table, &flight->node, hash64(key, keyspace));

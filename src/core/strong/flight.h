@@ -31,6 +31,7 @@ struct flight {
     struct list writers;      // pending: answered when this record commits
     struct list waiting;      // pending: looked at when this record commits
     struct list group;        // a ring without a head: flights that were written in one step
+    struct list commit_link;  // in strong->commit_queue
     uint32_t keyspace;
     uint16_t slot;
     bool persisted;
@@ -38,6 +39,8 @@ struct flight {
     bool ordered;  // this node collects the ACKs
     bool ack_owed; // to the primary, once persisted
     bool kept;
+    bool is_barrier;     // records that were ordered later must not commit before it (rule 46)
+    bool spans_slots;    // its transaction may have read or written keys in other slots
     uint64_t epoch;      // in which the INV was taken or sent
     uint64_t token;      // of the queued write
     uint64_t touched_us; // when it was last looked at: INV, INV_AGAIN or CHECK went out

@@ -231,12 +231,24 @@ static enum err tell_again(struct group *group)
 
 // --- its parts
 
-// Of a guard or a test.
+// Returns whether an absent key has not existed since it was watched (rule 47). A condition without
+// a watermark refers only to the present.
+static bool stayed_absent(const struct group *group, const struct request *look,
+                          const struct order *order)
+{
+    if (stamp_is_zero(look->expected) || !RULE(WATCH_ABSENT))
+        return true;
+    bool has_just_expired = order->changed;
+    return !has_just_expired && slot_pasts_key_is_quiet(&group->strong->pasts, look->keyspace,
+                                                        look->key, look->expected);
+}
+
+// Evaluates the condition of a guard or a test.
 static bool holds(struct group *group, const struct request *look)
 {
     const struct order *order = &member_of(group, look->key)->order;
     if (look->condition == CONDITION_ABSENT)
-        return !order->present;
+        return !order->present && stayed_absent(group, look, order);
     return look->condition == CONDITION_STAMP && order->present &&
            stamp_compare(order->stamp, look->expected) == 0;
 }
@@ -357,17 +369,23 @@ static struct flight *launch(struct group *group, struct effects *effects)
     struct strong *strong = group->strong;
     uint32_t keyspace = group->request->keyspace;
     struct flight *first = NULL;
+    bool has_unwritten_key = false;
     for (struct member *member = group->first; member != NULL; member = member->next) {
+        has_unwritten_key |= !member->order.changed;
         if (!member->order.changed)
             continue;
         member->order.record.operation = group->request->operation;
         struct flight *flight = primary_begin_flight(
             strong, effects, keyspace, slot_of_key(member->key), member->key, &member->order);
         first = first == NULL ? flight : first;
+        flight->spans_slots = group->is_wide;
         flight_join(first, flight);
     }
-    if (first != NULL)
-        primary_send_inv(strong, effects, first, primary_owing(strong, first));
+    if (first == NULL)
+        return NULL;
+    if (has_unwritten_key)
+        primary_add_barrier(strong, first);
+    primary_send_inv(strong, effects, first, primary_owing(strong, first));
     return first;
 }
 
@@ -439,7 +457,7 @@ static bool has_wide_group(const struct strong *strong, uint32_t keyspace)
 {
     for (struct flight *flight = flights_next(&strong->flights, NULL); flight != NULL;
          flight = flights_next(&strong->flights, flight))
-        if (flight->keyspace == keyspace && flight_next_of_group(flight)->slot != flight->slot)
+        if (flight->keyspace == keyspace && flight->spans_slots && !flight->committed)
             return true;
     return false;
 }

@@ -56,6 +56,9 @@ struct reply primary_unavailable(const struct strong *strong, const struct repli
 // Keeps the request until the takeover is done, or for the next map.
 void primary_park(struct strong *strong, uint64_t now_us, uint64_t handle,
                   const struct request *request);
+// Makes every record that is ordered later commit after this one (rule 46). No flight that was
+// ordered after it may exist yet, except those of the same transaction.
+void primary_add_barrier(struct strong *strong, struct flight *flight);
 // Writes the ordered record, which is still to be sent.
 struct flight *primary_begin_flight(struct strong *strong, struct effects *effects,
                                     uint32_t keyspace, uint16_t slot, struct slice key,

@@ -1,6 +1,7 @@
 #include "core/strong/slot_past.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "model/stamp.h"
 
 #include <stdlib.h>
@@ -56,12 +57,46 @@ void slot_pasts_on_map(struct slot_pasts *pasts, const struct cluster_map *map, 
     }
 }
 
+static size_t bucket_of(struct slice key)
+{
+    return hash64(key, 0) % SLOTS;
+}
+
 void slot_pasts_note_delete(struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
                             struct stamp stamp)
 {
     struct slot_past *past = find(pasts, keyspace);
     if (past != NULL && stamp.counter > past->deleted[slot])
         past->deleted[slot] = stamp.counter;
+}
+
+void slot_pasts_note_key_delete(struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
+                                struct slice key, struct stamp stamp)
+{
+    struct slot_past *past = find(pasts, keyspace);
+    size_t bucket = bucket_of(key);
+    slot_pasts_note_delete(pasts, keyspace, slot, stamp);
+    if (past != NULL && stamp.counter > past->deleted_by_hash[bucket])
+        past->deleted_by_hash[bucket] = stamp.counter;
+}
+
+uint64_t slot_pasts_key_deleted(const struct slot_pasts *pasts, uint32_t keyspace, struct slice key)
+{
+    const struct slot_past *past = find(pasts, keyspace);
+    if (past == NULL)
+        return 0;
+    uint64_t by_slot = past->deleted[slot_of_key(key)];
+    uint64_t by_hash = past->deleted_by_hash[bucket_of(key)];
+    return by_slot < by_hash ? by_slot : by_hash;
+}
+
+bool slot_pasts_key_is_quiet(const struct slot_pasts *pasts, uint32_t keyspace, struct slice key,
+                             struct stamp watermark)
+{
+    const struct slot_past *past = find(pasts, keyspace);
+    uint32_t since = past != NULL ? past->since[slot_of_key(key)] : 0;
+    return since != 0 && since <= stamp_epoch(watermark) &&
+           slot_pasts_key_deleted(pasts, keyspace, key) <= watermark.counter;
 }
 
 uint64_t slot_pasts_deleted(const struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot)

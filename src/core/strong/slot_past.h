@@ -21,6 +21,8 @@ struct slot_past {
     uint32_t keyspace;
     uint32_t since[SLOTS];
     uint64_t deleted[SLOTS]; // a stamp's counter
+    // The same, indexed by a hash of the whole key, which separates keys that share a hash tag.
+    uint64_t deleted_by_hash[SLOTS];
 };
 
 struct slot_pasts {
@@ -36,9 +38,21 @@ void slot_pasts_on_map(struct slot_pasts *pasts, const struct cluster_map *map, 
 // A certificate of this stamp is retired.
 void slot_pasts_note_delete(struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
                             struct stamp stamp);
+// Like slot_pasts_note_delete, and also records the delete for slot_pasts_key_deleted.
+void slot_pasts_note_key_delete(struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot,
+                                struct slice key, struct stamp stamp);
 
 // The counter of the greatest stamp that was noted; 0: none was.
 uint64_t slot_pasts_deleted(const struct slot_pasts *pasts, uint32_t keyspace, uint16_t slot);
+
+// Returns an upper bound of the stamp counter of the key's last delete that this node retired. The
+// bound is exact unless later deletes hit both the key's slot and its hash bucket.
+uint64_t slot_pasts_key_deleted(const struct slot_pasts *pasts, uint32_t keyspace,
+                                struct slice key);
+
+// Returns true only if no delete of the key with a stamp above `watermark` has committed.
+bool slot_pasts_key_is_quiet(const struct slot_pasts *pasts, uint32_t keyspace, struct slice key,
+                             struct stamp watermark);
 
 // Whether nothing can have been deleted in the slot in `epoch` or later without this node's
 // knowing, and nothing was.

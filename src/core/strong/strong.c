@@ -64,6 +64,7 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     pendings_init(&strong->pendings);
     list_init(&strong->parked);
     turn_init(&strong->turn);
+    list_init(&strong->commit_queue);
     list_init(&strong->takeover_left);
     strong->clears = true;
     for (unsigned id = 0; id <= NODES_MAX; id++)
@@ -130,6 +131,7 @@ static void revise_flight(struct strong *strong, struct effects *effects, struct
     strong->ordered_count -= flight->ordered;
     flight->ordered = false;
     flight->ack_owed = false;
+    list_remove(&flight->commit_link);
     if (flight->kept) {
         // It remembers one join only: what came by INV before a later one is an older record like
         // any other.
@@ -250,6 +252,7 @@ static void read_in_flight(struct strong *strong, struct effects *effects, uint6
         return;
     }
     struct reply reply = strong_reply_of(&flight->record);
+    strong_add_watermark(strong, request, &reply);
     strong->answer(strong->answer_context, effects, handle, &reply);
 }
 

@@ -74,6 +74,8 @@ struct strong {
     struct list parked; // pending requests that wait for the takeover or the next map
     struct turn turn;   // of a group that others overtook
     unsigned ordered_count;
+    // Flights in stamp order, starting at the oldest barrier that has not committed (rule 46).
+    struct list commit_queue;
 
     node_set takeover_wanted; // peers whose in-flight records are still to come
     bool ready;               // the takeover is done, or nothing was to be taken over

@@ -53,6 +53,11 @@ static inline bool strong_is_due(const struct strong *strong, uint64_t expiry_ms
     return expiry_ms != 0 && expiry_ms <= strong->utc_ms;
 }
 
+// If `request` watches a key that `reply` reports as absent, sets the reply's stamp to a watermark
+// that every later delete of the key exceeds (rule 47).
+void strong_add_watermark(const struct strong *strong, const struct request *request,
+                          struct reply *reply);
+
 // Answers a pending and forgets it.
 void strong_answer(struct strong *strong, struct effects *effects, struct pending *pending,
                    const struct reply *reply);

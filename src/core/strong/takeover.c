@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
-#include "core/strong/strong_parts.h"
+#include "core/strong/order.h"
 
 #include <stdlib.h>
 
@@ -45,19 +45,33 @@ static void send_again(struct strong *strong, struct effects *effects)
         effects_wake(effects, effects->now_us);
 }
 
-// Everything is collected: what is in flight in this node's slots goes out again.
+static int compare_stamps(const void *left, const void *right)
+{
+    return stamp_compare((*(struct flight *const *)left)->record.stamp,
+                         (*(struct flight *const *)right)->record.stamp);
+}
+
+// Everything is collected: what is in flight in this node's slots goes out again. The keys that its
+// transactions read are unknown here, so every such record is a barrier (rule 46).
 static void finish(struct strong *strong, struct effects *effects)
 {
+    struct flight **adopted = memory_new((strong->flights.table.count + 1) * sizeof *adopted);
+    size_t count = 0;
     strong->ready = true;
     strong->wants_changed = true;
     // Committing can end flights and begin others: first all are put in a row.
     for (struct flight *flight = flights_next(&strong->flights, NULL); flight != NULL;
-         flight = flights_next(&strong->flights, flight)) {
-        if (!flight->kept && !flight->committed && is_mine(strong, flight)) {
-            list_remove(&flight->age_link);
-            list_append(&strong->takeover_left, &flight->age_link);
-        }
+         flight = flights_next(&strong->flights, flight))
+        if (!flight->kept && !flight->committed && is_mine(strong, flight))
+            adopted[count++] = flight;
+    qsort(adopted, count, sizeof(struct flight *), compare_stamps);
+    for (size_t i = 0; i < count; i++) {
+        adopted[i]->spans_slots = true;
+        primary_add_barrier(strong, adopted[i]);
+        list_remove(&adopted[i]->age_link);
+        list_append(&strong->takeover_left, &adopted[i]->age_link);
     }
+    free(adopted);
     send_again(strong, effects);
     strong->look_at_parked = true;
 }
@@ -184,8 +198,16 @@ void takeover_on_want(struct strong *strong, struct effects *effects, node_id fr
     buf_init(&records, MESSAGE_RECORDS_BYTES_MAX);
     size_t i = 0;
     strong->told_count++;
-    for (; i < count && (i <= want->whole || records.length < TAKEOVER_BYTES); i++)
+    for (; i < count && (i <= want->whole || records.length < TAKEOVER_BYTES); i++) {
+        size_t length = records.length;
         tell(strong, &records, told[i], want, i == 0 && want->whole);
+        if (records.overflown) {
+            // One record or transaction always fits. This one starts the next message.
+            CHECK(i > 0);
+            records.length = length;
+            break;
+        }
+    }
     struct message message = {.kind = MESSAGE_TAKEOVER,
                               .takeover = {.after = want->after,
                                            .whole = want->whole,

@@ -98,6 +98,18 @@ void strong_answer_error(struct strong *strong, struct effects *effects, struct 
     strong_answer(strong, effects, pending, &(struct reply){.error = error});
 }
 
+void strong_add_watermark(const struct strong *strong, const struct request *request,
+                          struct reply *reply)
+{
+    if (request->condition != CONDITION_ABSENT || reply->error != ERR_NOT_FOUND)
+        return;
+    uint64_t epoch_start = stamp_make(strong_epoch(strong), 0, strong->self).counter;
+    uint64_t deleted = slot_pasts_key_deleted(&strong->pasts, request->keyspace, request->key);
+    if (reply->stamp.counter > deleted)
+        deleted = reply->stamp.counter;
+    reply->stamp = (struct stamp){.counter = deleted > epoch_start ? deleted : epoch_start};
+}
+
 static void read_here(const struct strong *strong, const struct request *request, uint16_t slot,
                       struct reply *reply)
 {
@@ -124,6 +136,7 @@ bool strong_read_now(const struct strong *strong, const struct request *request,
             return false;
     }
     read_here(strong, request, slot, reply);
+    strong_add_watermark(strong, request, reply);
     if (!strong_is_due(strong, reply->expiry_ms))
         return true;
     // Whoever asks for no more than this node has is shown nothing that has expired here.

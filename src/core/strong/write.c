@@ -44,17 +44,18 @@ static void answer_writers(struct strong *strong, struct effects *effects, struc
 static void answer_reads(struct strong *strong, struct effects *effects, struct list *waiting,
                          const struct flight *flight)
 {
-    struct reply found = strong_reply_of(&flight->record);
     struct list others;
     struct list *link;
     list_init(&others);
     bool serves = strong_serves(strong, flight->keyspace, flight->slot);
     while ((link = list_take_first(waiting)) != NULL) {
         struct pending *pending = LIST_ITEM(link, struct pending, link);
+        struct reply found = strong_reply_of(&flight->record);
         // Reads of a record that is due are looked at again: it has to end first.
         bool reads =
             pending->request.kind == REQUEST_READ && !strong_is_due(strong, found.expiry_ms);
         if (reads && serves && !effects_over_budget(effects)) {
+            strong_add_watermark(strong, &pending->request, &found);
             strong_answer(strong, effects, pending, &found);
         } else if (reads) {
             list_append(&strong->parked, &pending->link);
@@ -84,8 +85,8 @@ static void retire_flight(struct strong *strong, struct effects *effects, struct
 {
     CHECK(flight->persisted && flight->committed);
     if (flight->record.dead)
-        slot_pasts_note_delete(&strong->pasts, flight->keyspace, flight->slot,
-                               flight->record.stamp);
+        slot_pasts_note_key_delete(&strong->pasts, flight->keyspace, flight->slot,
+                                   flight_key(flight), flight->record.stamp);
     if (certificate_may_go(strong, flight)) {
         struct store_key name;
         store_key_make(&name, flight->keyspace, flight->slot, flight_key(flight));
@@ -477,7 +478,16 @@ struct flight *primary_begin_flight(struct strong *strong, struct effects *effec
     flight->former = former;
     strong_write(strong, effects, flight, order->stored_expiry_ms, &order->record);
     collect_acks(strong, flight, effects->now_us);
+    if (!list_empty(&strong->commit_queue))
+        list_append(&strong->commit_queue, &flight->commit_link);
     return flight;
+}
+
+void primary_add_barrier(struct strong *strong, struct flight *flight)
+{
+    flight->is_barrier = RULE(COMMIT_ORDER);
+    if (flight->is_barrier && list_empty(&flight->commit_link))
+        list_append(&strong->commit_queue, &flight->commit_link);
 }
 
 // Writes the ordered record and sends it out; `decided` are those whose answers rest on it.
@@ -518,7 +528,7 @@ static bool misses_somebody(const struct strong *strong, const struct replica_se
 {
     const struct cluster_map *map = &strong->agreement->map;
     return cluster_map_speaks(map, LEVEL_TRANSACTIONS) && RULE(WHOLE_LIST) &&
-           (set->in_sync & ~cluster_map_live(map)) != 0;
+           ((set->in_sync | set->joining) & ~cluster_map_live(map)) != 0;
 }
 
 enum err primary_may_order(const struct strong *strong, const struct replica_set *set,
@@ -697,11 +707,11 @@ enum err primary_end_due(struct strong *strong, struct effects *effects, uint32_
     list_init(&nobody);
     const struct replica_set *set = strong_slot(strong, keyspace, slot);
     enum err error = primary_may_order(strong, set, keyspace);
+    // No client is promised min_in_sync copies of an expiry, but rule 42 still applies to it.
+    if (error == ERR_UNAVAILABLE)
+        error = misses_somebody(strong, set) && RULE(EXPIRY_WHOLE_LIST) ? ERR_BUSY : ERR_OK;
     if (error == ERR_BUSY)
         want_shrink_if_due(strong, keyspace, slot);
-    // It may go with fewer replicas than writers are promised: nobody rests on it.
-    if (error == ERR_UNAVAILABLE)
-        error = ERR_OK;
     if (error == ERR_OK)
         error = order_read(strong, keyspace, slot, key, false, &order);
     if (error == ERR_OK)
@@ -723,10 +733,11 @@ static void send_val(struct strong *strong, struct effects *effects, const struc
     agreement_send_all(strong->agreement, effects, (set->in_sync | set->joining) & live, &message);
 }
 
-static void try_commit(struct strong *strong, struct effects *effects, struct flight *flight)
+// Returns whether every replica has the record durably. Requests a shrink if one of them is down.
+static bool is_replicated(struct strong *strong, const struct flight *flight)
 {
     if (!flight->ordered || !flight->persisted)
-        return;
+        return false;
     const struct replica_set *set = strong_slot(strong, flight->keyspace, flight->slot);
     node_set live = cluster_map_live(&strong->agreement->map);
     node_set held = flight->acked | node_bit(strong->self);
@@ -735,10 +746,38 @@ static void try_commit(struct strong *strong, struct effects *effects, struct fl
         needed &= live;
     if ((needed & ~live) != 0)
         want_shrink(strong, flight->keyspace, flight->slot);
-    else if ((needed & ~held) == 0) {
-        send_val(strong, effects, flight);
-        commit_flight(strong, effects, flight);
+    return (needed & ~(held & live)) == 0;
+}
+
+static void commit_everywhere(struct strong *strong, struct effects *effects, struct flight *flight)
+{
+    send_val(strong, effects, flight);
+    commit_flight(strong, effects, flight);
+}
+
+// Removes flights from the commit queue up to the first barrier that cannot commit yet, and commits
+// those that are replicated. The others commit when their last ACK arrives.
+static void drain_commit_queue(struct strong *strong, struct effects *effects)
+{
+    while (!list_empty(&strong->commit_queue)) {
+        struct flight *first = LIST_ITEM(strong->commit_queue.next, struct flight, commit_link);
+        bool replicated = is_replicated(strong, first);
+        if (first->is_barrier && !replicated)
+            return;
+        list_remove(&first->commit_link);
+        if (replicated)
+            commit_everywhere(strong, effects, first);
     }
+}
+
+static void try_commit(struct strong *strong, struct effects *effects, struct flight *flight)
+{
+    if (!is_replicated(strong, flight))
+        return;
+    if (list_empty(&flight->commit_link))
+        commit_everywhere(strong, effects, flight);
+    else
+        drain_commit_queue(strong, effects);
 }
 
 void primary_on_ack(struct strong *strong, struct effects *effects, node_id from,

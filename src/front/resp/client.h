@@ -59,6 +59,7 @@ struct client {
     struct transaction *transaction; // owned; NULL: none has begun
     unsigned singles;                // so many commands that come next are not to join others
     struct buf watched;              // guards of the keys that it watches (model/group.h)
+    unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
 
     struct buf in;
     size_t taken; // bytes of `in` whose commands are done

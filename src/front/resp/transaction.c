@@ -39,10 +39,16 @@ static struct transaction *transaction_new(void)
     return transaction;
 }
 
+static void unwatch(struct client *client)
+{
+    buf_release(&client->watched);
+    client->failed_watches = 0;
+}
+
 void transaction_end(struct client *client)
 {
     struct transaction *transaction = client->transaction;
-    buf_release(&client->watched);
+    unwatch(client);
     client->transaction = NULL;
     if (transaction == NULL)
         return;
@@ -286,7 +292,7 @@ void handle_exec(struct client *client)
         writer_error(&client->out, "ERR EXEC without MULTI");
         return;
     }
-    if (transaction->is_broken) {
+    if (transaction->is_broken || client->failed_watches > 0) {
         writer_error(&client->out, "EXECABORT Transaction discarded because of previous errors.");
         transaction_end(client);
         return;
@@ -345,7 +351,7 @@ static bool may_join(const struct client *client)
 {
     const struct host *host = client->resp->host;
     struct database database;
-    return client->watched.length == 0 &&
+    return client->watched.length == 0 && client->failed_watches == 0 &&
            client->in.length > client->taken + client->reader.length && commands_may_join(client) &&
            cluster_map_speaks(host_map(host), LEVEL_GROUPS) &&
            database_find(host, client->database, &database) && database.has_one_primary;
@@ -393,18 +399,19 @@ static void respond_watch(struct client *client, unsigned place, const struct re
     }
     (void)client_key(client, watching->base + place, &guard.request);
     guard.request.condition = is_there ? CONDITION_STAMP : CONDITION_ABSENT;
-    guard.request.expected = is_there ? reply->stamp : (struct stamp){0};
+    guard.request.expected = reply->stamp;
     group_part_append(&client->watched, &guard);
 }
 
 static void watch_some(struct client *client)
 {
     struct watching *watching = client->work;
-    struct request request = {.kind = REQUEST_READ};
+    struct request request = {.kind = REQUEST_READ, .condition = CONDITION_ABSENT};
     size_t count = client_argument_count(client);
     if (client->watched.overflown)
         watching->error = ERR_TOO_LARGE;
     if (watching->error != ERR_OK || watching->next == count) {
+        client->failed_watches -= watching->error == ERR_OK;
         if (watching->error == ERR_OK)
             writer_status(&client->out, "OK");
         else
@@ -427,6 +434,7 @@ void handle_watch_keys(struct client *client)
         writer_error(&client->out, "ERR WATCH inside MULTI is not allowed");
         return;
     }
+    client->failed_watches++; // until it succeeds
     for (size_t i = 1; i < client_argument_count(client); i++)
         if (!client_key(client, i, &request))
             return;
@@ -440,6 +448,6 @@ void handle_watch_keys(struct client *client)
 
 void handle_unwatch(struct client *client)
 {
-    buf_release(&client->watched);
+    unwatch(client);
     writer_status(&client->out, "OK");
 }

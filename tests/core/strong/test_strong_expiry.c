@@ -224,3 +224,17 @@ TEST(test_strong_expiry__an_entry_without_a_record_goes)
     assert_int_equal(entries(bench, P) + entries(bench, B), 0);
     bench_free(bench);
 }
+
+// The primary plans its next scan of the index a second ahead. A shorter TTL moves that scan
+// forward.
+TEST(test_strong_expiry__short_ttl_expires_without_a_read)
+{
+    struct strong_bench *bench = two();
+    assert_int_equal(ask(bench, put("long", 60000)), ERR_OK);
+    bench_live(bench, 1, LOOK_US);
+    assert_int_equal(ask(bench, put("short", 100)), ERR_OK);
+    set_clock(bench, P, UTC_MS + 100);
+    bench_live(bench, 1, LOOK_US);
+    assert_int_equal(bench_kept(bench, B), 0);
+    bench_free(bench);
+}
