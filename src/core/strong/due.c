@@ -31,8 +31,9 @@ static bool is_in_flight(const struct strong *strong, const struct expiry *expir
 static bool is_to_be_taken(const struct strong *strong, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);
-    // What a joiner has fetched may not show yet.
-    return set != NULL && node_set_has(set->in_sync, strong->self) &&
+    // A joiner keeps its entries, because the records that it has fetched may not be visible yet.
+    // A node that has lost the slot removes them: the sweep finds only entries that have a record.
+    return set != NULL && !node_set_has(set->joining, strong->self) &&
            (strong_is_primary(strong, set) || expiry->at_ms + LEFT_MS < strong->utc_ms) &&
            !is_in_flight(strong, expiry);
 }

@@ -238,3 +238,21 @@ TEST(test_strong_expiry__short_ttl_expires_without_a_read)
     assert_int_equal(bench_kept(bench, B), 0);
     bench_free(bench);
 }
+}
+
+TEST(test_strong_expiry__a_stale_entry_is_removed_after_its_slot_has_moved_away)
+{
+    struct strong_bench *bench = two();
+    struct effects *effects = effects_at(&bench->nodes[B]->effects, bench->now_us);
+    expiries_move(&bench->nodes[B]->strong.expiries, effects, BENCH_KEYSPACE,
+                  slot_of_key(slice_of_text(KEY)), slice_of_text(KEY), 0, UTC_MS + 50);
+    bench_absorb(bench, B);
+    struct replica_set set = bench_set(node_bit(P), 0, 0, P);
+    bench_map(bench, BOTH, &set);
+    bench_run(bench);
+    assert_int_equal(entries(bench, B), 1);
+    set_clock(bench, B, UTC_MS + 10000);
+    bench_live(bench, 3, LOOK_US);
+    assert_int_equal(entries(bench, B), 0);
+    bench_free(bench);
+}
