@@ -69,6 +69,33 @@ void passing_load_act(struct passing_load *load)
     }
 }
 
+static node_set members_with_stores(const struct cluster_sim *cluster)
+{
+    node_set members = 0;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct map_node *member =
+            cluster_map_node_of_store(cluster_sim_map(cluster), cluster->nodes[i].store_id);
+        members |= member != NULL ? node_bit(member->id) : 0;
+    }
+    return members;
+}
+
+void passing_load_delete_if_lost(struct passing_load *load)
+{
+    const struct cluster_sim *cluster = load->faults->cluster;
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace_named(cluster_sim_map(cluster), slice_of_text(passing_name));
+    node_set survivors = members_with_stores(cluster);
+    for (unsigned i = 0; keyspace != NULL && i < keyspace->set_count; i++) {
+        if ((keyspace->sets[i].in_sync & survivors) != 0)
+            continue;
+        const struct change change = {.kind = CHANGE_KEYSPACE_DELETE,
+                                      .keyspace = keyspace->keyspace.id};
+        faults_change_surely(load->faults, &load->rng, &change);
+        return;
+    }
+}
+
 // --- in the end
 
 static void look_on(const struct passing_load *load)

@@ -20,6 +20,11 @@ void passing_load_init(struct passing_load *load, struct faults *faults, uint64_
 // Amid faults: makes the keyspace, writes to it, or asks for its end.
 void passing_load_act(struct passing_load *load);
 
+// Deletes the keyspace if one of its slots has lost every replica, as an operator would. Faults
+// never destroy the last replica of a slot. But a keyspace that is created just after a disk was
+// lost may be placed on that disk alone, and the cluster then rightly waits for it.
+void passing_load_delete_if_lost(struct passing_load *load);
+
 // Once all is at rest: deletes what is there, looks at a new keyspace of the same name, and deletes
 // that.
 void passing_load_check(struct passing_load *load);

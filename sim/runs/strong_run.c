@@ -342,6 +342,8 @@ static void recover_all(struct run *run)
         faults_change_surely(&run->faults, &run->rng, &change);
     }
     cluster_map_release(&map);
+    if (has_passing(run))
+        passing_load_delete_if_lost(&run->passing);
 }
 
 // Whether what counts may be at a node that an operator has failed: all others wait for it.
