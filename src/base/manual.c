@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// Of one line: a dot or a quote at its beginning would be a command, a dash a hyphen.
+// Escapes one line for roff, which reads a leading dot or quote as a request and '-' as a hyphen.
 static void print_escaped(const char *text, size_t length, bool begins_line)
 {
     if (begins_line && length > 0 && (text[0] == '.' || text[0] == '\''))
@@ -42,6 +42,11 @@ void manual_heading(const char *name)
     printf(".SH %s\n", name);
 }
 
+void manual_subheading(const char *name)
+{
+    printf(".SS %s\n", name);
+}
+
 void manual_text(const char *text)
 {
     puts(".PP");
@@ -63,6 +68,13 @@ void manual_term(const char *name, const char *operands, const char *text)
     print_escaped(operands, strlen(operands), false);
     putchar('\n');
     print_lines(text);
+}
+
+void manual_example(const char *lines)
+{
+    puts(".IP\n.EX");
+    print_lines(lines);
+    puts(".EE");
 }
 
 void manual_option(const struct option_spec *spec)

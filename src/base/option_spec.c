@@ -20,27 +20,60 @@ static bool parse_choice(const char *choices, const char *text, uint64_t *out)
     return false;
 }
 
-static bool parse_duration(const char *text, uint64_t least, uint64_t most, uint64_t *out)
+static const struct {
+    const char *name;
+    uint64_t ms;
+} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
+
+enum { UNIT_COUNT = sizeof units / sizeof *units, DURATION_TEXT_BYTES = 24 };
+
+bool option_spec_parse_duration(const char *text, uint64_t bare_unit_ms, uint64_t *out_ms)
 {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    char digits[24];
+    char digits[DURATION_TEXT_BYTES];
     size_t length = strspn(text, "0123456789");
     if (length == 0 || length >= sizeof digits)
         return false;
     memcpy(digits, text, length);
     digits[length] = '\0';
-    for (size_t i = 0; i < sizeof units / sizeof *units; i++) {
-        if (strcmp(text + length, units[i].name) != 0)
-            continue;
-        if (!number_parse(digits, 0, most / units[i].ms, out))
-            return false;
-        *out *= units[i].ms;
-        return *out >= least;
+    uint64_t unit_ms = text[length] == '\0' ? bare_unit_ms : 0;
+    for (size_t i = 0; i < UNIT_COUNT; i++) {
+        if (strcmp(text + length, units[i].name) == 0)
+            unit_ms = units[i].ms;
     }
-    return false;
+    if (unit_ms == 0 || !number_parse(digits, 0, UINT64_MAX / unit_ms, out_ms))
+        return false;
+    *out_ms *= unit_ms;
+    return true;
+}
+
+// Formats a duration in the largest unit that represents it exactly.
+static void format_duration(uint64_t ms, char text[DURATION_TEXT_BYTES])
+{
+    size_t i = UNIT_COUNT - 1;
+    while (ms % units[i].ms != 0)
+        i--;
+    snprintf(text, DURATION_TEXT_BYTES, "%" PRIu64 "%s", ms / units[i].ms, units[i].name);
+}
+
+static enum err take_duration(const struct option_spec *spec, const char *value, uint64_t *out,
+                              struct errmsg *detail)
+{
+    bool in_seconds = spec->kind == OPTION_KIND_SECONDS;
+    uint64_t unit_ms = in_seconds ? 1000 : 1;
+    uint64_t ms = 0;
+    if (option_spec_parse_duration(value, spec->kind == OPTION_KIND_DURATION ? 0 : unit_ms, &ms) &&
+        ms % unit_ms == 0 && ms / unit_ms >= spec->least && ms / unit_ms <= spec->most) {
+        *out = ms / unit_ms;
+        return ERR_OK;
+    }
+    char least[DURATION_TEXT_BYTES];
+    char most[DURATION_TEXT_BYTES];
+    format_duration(spec->least * unit_ms, least);
+    format_duration(spec->most * unit_ms, most);
+    return errmsg_set(detail, ERR_INVALID,
+                      "--%s must be a duration from %s to %s%s, not '%s' (use an integer and one "
+                      "of the units ms, s, m, h, d)",
+                      spec->name, least, most, in_seconds ? " in whole seconds" : "", value);
 }
 
 enum err option_spec_take(const struct option_spec *spec, const char *value, uint64_t *out,
@@ -49,22 +82,19 @@ enum err option_spec_take(const struct option_spec *spec, const char *value, uin
     switch (spec->kind) {
     case OPTION_KIND_CHOICE:
         if (!parse_choice(spec->value_name, value, out))
-            return errmsg_set(detail, ERR_INVALID, "--%s is one of %s, not '%s'", spec->name,
+            return errmsg_set(detail, ERR_INVALID, "--%s must be one of %s, not '%s'", spec->name,
                               spec->value_name, value);
         break;
     case OPTION_KIND_NUMBER:
         if (!number_parse(value, spec->least, spec->most, out))
             return errmsg_set(detail, ERR_INVALID,
-                              "--%s is a number from %" PRIu64 " to %" PRIu64 ", not '%s'",
+                              "--%s must be a number from %" PRIu64 " to %" PRIu64 ", not '%s'",
                               spec->name, spec->least, spec->most, value);
         break;
     case OPTION_KIND_DURATION:
-        if (!parse_duration(value, spec->least, spec->most, out))
-            return errmsg_set(detail, ERR_INVALID,
-                              "--%s is a time such as 500ms, 10s, 5m, 12h or 7d, from %" PRIu64
-                              "ms to %" PRIu64 "d, not '%s'",
-                              spec->name, spec->least, spec->most / 86400000, value);
-        break;
+    case OPTION_KIND_MILLISECONDS:
+    case OPTION_KIND_SECONDS:
+        return take_duration(spec, value, out, detail);
     default:
         *out = 0;
     }

@@ -1,11 +1,12 @@
-// An option of a command line: what --help says of it, and which values it takes.
+// The specification of a command-line option: its help text and the values that it accepts.
 //
-// A program has one table of them. It does not know how the program reads its arguments.
+// Each program has a table of these and parses its argument vector itself.
 #ifndef BRUSIO_BASE_OPTION_SPEC_H
 #define BRUSIO_BASE_OPTION_SPEC_H
 
 #include "base/err.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,19 +15,22 @@ enum option_kind {
     OPTION_KIND_TEXT,
     OPTION_KIND_NUMBER,
     OPTION_KIND_CHOICE,
-    OPTION_KIND_DURATION // as "500ms", "10s", "5m", "12h", "7d": a number of milliseconds
+    // Durations, such as "500ms", "10s", "5m", "12h" or "7d":
+    OPTION_KIND_DURATION,     // the value is in milliseconds, and the unit is required
+    OPTION_KIND_MILLISECONDS, // the value is in milliseconds, as is a number without a unit
+    OPTION_KIND_SECONDS       // the value is in whole seconds, as is a number without a unit
 };
 
 struct option_spec {
     const char *name; // without the dashes
     enum option_kind kind;
-    const char *value_name; // for the help; of a choice "one|two"
-    const char *help;       // its lines are shown below each other
+    const char *value_name; // placeholder in the help; for a choice, "one|two"
+    const char *help;       // may have several lines
     uint64_t least;
     uint64_t most;
 };
 
-// What a table has of an option, by its kind.
+// Initializers for table entries.
 #define SPEC_FLAG(option, sentence)                                                                \
     {                                                                                              \
         .name = (option), .kind = OPTION_KIND_FLAG, .help = (sentence)                             \
@@ -44,21 +48,36 @@ struct option_spec {
         .name = (option), .kind = OPTION_KIND_NUMBER, .value_name = (value), .help = (sentence),   \
         .least = (low), .most = (high)                                                             \
     }
+#define SPEC_SECONDS(option, low, high, sentence)                                                  \
+    {                                                                                              \
+        .name = (option), .kind = OPTION_KIND_SECONDS, .value_name = "TIME", .help = (sentence),   \
+        .least = (low), .most = (high)                                                             \
+    }
+#define SPEC_MILLISECONDS(option, low, high, sentence)                                             \
+    {                                                                                              \
+        .name = (option), .kind = OPTION_KIND_MILLISECONDS, .value_name = "TIME",                  \
+        .help = (sentence), .least = (low), .most = (high)                                         \
+    }
 
-// Where --help begins to explain.
+// The column at which descriptions start in --help.
 #define OPTION_HELP_COLUMN 36
 
-// Whether the option takes the value; `out` is then the number, the milliseconds, or which of the
-// choices it is, from 0 on. ERR_INVALID with a sentence that names the option.
+// Parses `value` into `out`: a number, a duration, or the index of a choice. Returns ERR_INVALID
+// with a message that names the option and the values that it accepts.
 WARN_UNUSED enum err option_spec_take(const struct option_spec *spec, const char *value,
                                       uint64_t *out, struct errmsg *detail);
 
-// The options as getopt_long takes them, which gives the place in the table; `out` has room for one
-// more. Of a value that may be left out, the name stands in brackets.
+// Parses a duration with a unit into milliseconds. A number without a unit is multiplied by
+// `bare_unit_ms`, or rejected if that is 0.
+WARN_UNUSED bool option_spec_parse_duration(const char *text, uint64_t bare_unit_ms,
+                                            uint64_t *out_ms);
+
+// Converts a table for getopt_long, which then returns indexes into that table. `out` must have
+// room for `count` + 1 entries. An option's value is optional if `value_name` is in brackets.
 struct option;
 void option_spec_list(const struct option_spec *specs, size_t count, struct option *out);
 
-// Prints the option's part of --help.
+// Prints the option's entry in --help.
 void option_spec_print(const struct option_spec *spec);
 
 #endif

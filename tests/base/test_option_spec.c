@@ -39,6 +39,28 @@ TEST(test_option_spec__takes_durations)
     }
 }
 
+TEST(test_option_spec__keeps_the_unit_of_a_bare_number)
+{
+    static const struct option_spec seconds = SPEC_SECONDS("ttl", 1, 86400, "");
+    static const struct option_spec milliseconds = SPEC_MILLISECONDS("lease", 200, 60000, "");
+    static const struct {
+        const struct option_spec *spec;
+        const char *text;
+        uint64_t value; // 0: rejected
+    } cases[] = {{&seconds, "90", 90},        {&seconds, "1h", 3600},      {&seconds, "2000ms", 2},
+                 {&seconds, "1500ms", 0},     {&seconds, "0", 0},          {&seconds, "25h", 0},
+                 {&milliseconds, "500", 500}, {&milliseconds, "3s", 3000}, {&milliseconds, "3", 0}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint64_t value = 0;
+        struct errmsg detail = {""};
+        enum err e = option_spec_take(cases[i].spec, cases[i].text, &value, &detail);
+        assert_int_equal(e, cases[i].value > 0 ? ERR_OK : ERR_INVALID);
+        assert_int_equal(value, cases[i].value);
+        const char *range = cases[i].spec == &seconds ? "from 1s to 1d" : "from 200ms to 1m";
+        assert_true(e == ERR_OK || strstr(detail.text, range) != NULL);
+    }
+}
+
 TEST(test_option_spec__tells_choices_by_number)
 {
     static const struct option_spec spec = {"c", OPTION_KIND_CHOICE, "one|two|three", "", 0, 0};

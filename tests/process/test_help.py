@@ -1,8 +1,10 @@
-"""What the programs tell of themselves beside --help: manual pages, and what shells complete."""
+"""Tests of --help, the manual pages and shell completion."""
 
 from __future__ import annotations
 
 import os
+import re
+import shlex
 import subprocess
 import unittest
 
@@ -56,6 +58,37 @@ class Completion(unittest.TestCase):
         typed = f"""{cluster.BRUSIO} completion fish | source
             complete -C "{cluster.BRUSIO} cluster sto" """
         self.assertEqual(run("fish", "--no-config", "-c", typed), "stop\tstop every node\n")
+
+
+class Help(unittest.TestCase):
+    def test_every_command_is_in_a_group_and_has_a_valid_example(self) -> None:
+        overview = run(cluster.BRUSIO, "--help")
+        groups = re.findall(r"^[A-Z][a-z ]+:\n((?:  .*\n)+)", overview.partition("Every listing")[0], re.M)[1:]
+        names = re.findall(r"^  ([a-z][a-z-]*(?: [a-z]+(?= |$))?)", "".join(groups), re.M)
+        manual = run(cluster.BRUSIO, "manual").replace("\\-", "-")
+        self.assertEqual(names, re.findall(r"^\\fBbrusio (.*)\\fR", manual, re.M))
+        self.assertGreater(len(names), 50)
+        self.assertLess(max(group.count("\n") for group in groups), 25)
+        for name in names:
+            with self.subTest(name):
+                text = run(cluster.BRUSIO, *name.split(), "--help")
+                examples = text.partition("\nExamples:\n")[2].partition("\n\n")[0].splitlines()
+                self.assertTrue(examples)
+                for example in examples:
+                    self.assertIn(f"brusio {name}", example)
+                    self.assertIn(example.strip(), manual)
+                    for option in (word for word in shlex.split(example.partition(" -- ")[0]) if word[:2] == "--"):
+                        self.assertRegex(text, rf"\n  {option}\s")
+
+    def test_listings_accept_list_and_ls(self) -> None:
+        for typed, name in (("ls", "list"), ("nodes ls", "nodes"), ("keyspaces list", "keyspaces"),
+                            ("peers ls", "peers"), ("tokens ls", "tokens list"), ("cluster ls", "cluster status"),
+                            ("annotate list", "annotate ls"), ("annotate channels ls", "annotate channels"),
+                            ("annotate muted list", "annotate muted")):
+            # The foreign option is rejected after the lookup, so that no node is contacted.
+            ran = subprocess.run([cluster.BRUSIO, *typed.split(), "--accept-loss"], capture_output=True, text=True,
+                                 check=False)
+            self.assertIn(f"'brusio {name}' does not accept", ran.stderr)
 
 
 class Manual(unittest.TestCase):

@@ -246,8 +246,10 @@ enum exit_code lease_command(struct session *session)
 {
     uint64_t lease_ms = 0;
     bool sets = session->word_count > 0;
-    if (sets && !number_parse(session->words[0], 1, UINT32_MAX, &lease_ms))
-        return session_usage(session, "'%s' is no number of milliseconds", session->words[0]);
+    if (sets && (!option_spec_parse_duration(session->words[0], 1, &lease_ms) || lease_ms == 0 ||
+                 lease_ms > UINT32_MAX))
+        return session_usage(session, "the lease must be a duration from 200ms to 60s, not '%s'",
+                             session->words[0]);
     json_t *body = sets ? json_pack("{sI}", "lease_ms", (json_int_t)lease_ms) : NULL;
     json_t *answer = NULL;
     struct errmsg detail = {0};

@@ -1,39 +1,53 @@
-// A command of the program, as its help and its checks see it.
+// The description of a command, from which dispatch, --help and shell completion all work.
 #ifndef BRUSIO_CLI_SESSION_COMMAND_H
 #define BRUSIO_CLI_SESSION_COMMAND_H
 
 #include "cli/session/session.h"
 
+// The options that every command accepts.
+#define OPTIONS_COMMON                                                                             \
+    (OPTION_BIT(OPTION_JSON) | OPTION_BIT(OPTION_HELP) | OPTION_BIT(OPTION_VERSION))
+
 struct command {
-    const char *name;     // of one or two words
-    const char *operands; // as the help shows them
-    const char *summary;
-    const char *detail; // more for its own help, or NULL
-    uint64_t options;   // without --json and --help, which all take
-    size_t words_min;   // after the name
+    const char *name;     // one or two words; "list" and "ls" are interchangeable
+    const char *alias;    // another name, or NULL
+    const char *operands; // as shown in the usage line
+    const char *summary;  // one line, in lower case
+    const char *detail;   // shown in the command's own help, or NULL
+    const char *examples; // one shell command per line; required
+    option_set options;   // accepted in addition to OPTIONS_COMMON
+    size_t words_min;     // the allowed number of operands
     size_t words_max;
-    bool connects; // it talks to a cluster's nodes
+    bool connects; // whether the command needs a client for the cluster
     command_run *run;
 };
 
+// A group of commands that --help lists under one title.
 struct commands {
+    const char *title;
     const struct command *items;
     size_t count;
 };
 
-// All commands of the program, in the order in which the help shows them.
+#define COMMANDS_OF(title, array)                                                                  \
+    {                                                                                              \
+        (title), (array), sizeof(array) / sizeof *(array)                                          \
+    }
+
+// All commands of the program.
 struct command_list {
-    const struct commands *const *tables;
-    size_t table_count;
+    const struct commands *const *groups;
+    size_t group_count;
 };
 
-// The command of this place; NULL past the last.
-const struct command *command_at(const struct command_list *list, size_t place);
+// Returns the command at `index`, counted over all groups, or NULL past the last one.
+const struct command *command_at(const struct command_list *list, size_t index);
 
-// How many words of `words` are the command's name: 0 when it is another one.
-size_t command_name_words(const struct command *command, const char *const *words, size_t count);
+// Returns whether `command` is a subcommand of `parent`, as "nodes add" is of "nodes".
+bool command_is_below(const struct command *command, const char *parent);
 
-// The command with the longest matching name, or NULL; `name_count` is how many words it has.
+// Returns the command whose name or alias matches the most leading `words`, or NULL. Sets
+// `name_count` to the number of words matched.
 const struct command *command_find(const struct command_list *list, const char *const *words,
                                    size_t count, size_t *name_count);
 

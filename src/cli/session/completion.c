@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 static const char bash_script[] =
-    "# bash completion of brusio: source it, or keep it as brusio in\n"
+    "# bash completion for brusio: source it, or save it as brusio in\n"
     "# ~/.local/share/bash-completion/completions\n"
     "_brusio() {\n"
     "    local IFS=$'\\n' found\n"
@@ -14,7 +14,7 @@ static const char bash_script[] =
 
 static const char zsh_script[] =
     "#compdef brusio\n"
-    "# zsh completion of brusio: keep it as _brusio in a directory of $fpath\n"
+    "# zsh completion for brusio: save it as _brusio in a directory of $fpath\n"
     "_brusio() {\n"
     "    local -a found\n"
     "    local word about\n"
@@ -26,7 +26,7 @@ static const char zsh_script[] =
     "if [ \"$funcstack[1]\" = _brusio ]; then _brusio \"$@\"; else compdef _brusio brusio; fi\n";
 
 static const char fish_script[] =
-    "# fish completion of brusio: keep it as ~/.config/fish/completions/brusio.fish\n"
+    "# fish completion for brusio: save it as ~/.config/fish/completions/brusio.fish\n"
     "function __brusio_suggests\n"
     "    set -l words (commandline -opc) (commandline -ct)\n"
     "    set -g __brusio_found ($words[1] completion suggest -- $words[2..-1] 2>/dev/null)\n"
@@ -49,7 +49,8 @@ bool completion_print_script(const char *shell)
     return false;
 }
 
-// `word` up to `length`, and the first line of what it is.
+// Prints `before` and the first `length` bytes of `word` as a candidate, if they start with
+// `begun`. The first line of `about` is the candidate's description.
 static void offer(const char *begun, const char *before, const char *word, size_t length,
                   const char *about)
 {
@@ -72,7 +73,7 @@ static void offer_choices(const char *begun, const struct option_spec *spec)
     }
 }
 
-static void offer_options(const char *begun, const struct options *options, uint64_t taken)
+static void offer_options(const char *begun, const struct options *options, option_set taken)
 {
     const struct option_spec *spec;
     for (unsigned id = 0; (spec = option_spec_of(options, id)) != NULL; id++) {
@@ -81,7 +82,7 @@ static void offer_options(const char *begun, const struct options *options, uint
     }
 }
 
-// The next word of a name, after `group`, or the first one for NULL.
+// Offers the subcommands of `group`, or the top-level commands if `group` is NULL.
 static void offer_names(const char *begun, const struct command_list *list, const char *group)
 {
     const struct command *command;
@@ -95,14 +96,14 @@ static void offer_names(const char *begun, const struct command_list *list, cons
             name += group_length + 1;
         }
         size_t length = strcspn(name, " ");
-        // The commands of a group stand together.
+        // Commands with the same first word are adjacent in the table. Offer that word once.
         if (strncmp(former, name, length) != 0 || (former[length] != '\0' && former[length] != ' '))
             offer(begun, "", name, length, name[length] == '\0' ? command->summary : "");
         former = name;
     }
 }
 
-// What was typed before the word that is being completed.
+// The state of the command line before the word that is being completed.
 struct typed {
     const char *operands[OPTION_WORDS_MAX];
     size_t operand_count;
@@ -112,11 +113,11 @@ struct typed {
 static void read_word(struct typed *typed, const struct options *options, const char *word)
 {
     unsigned id;
-    if (strcmp(word, "=") == 0) // bash makes three words of --option=value
+    if (strcmp(word, "=") == 0) // bash splits --option=value into three words
         return;
     if (strncmp(word, "--", 2) == 0) {
         const struct option_spec *spec =
-            options_find(options, word + 2, strlen(word + 2), &id); // none with its value
+            options_find(options, word + 2, strlen(word + 2), &id); // no match for --name=value
         typed->open = spec != NULL && spec->value_name != NULL ? spec : NULL;
     } else if (typed->open != NULL) {
         typed->open = NULL;
@@ -126,7 +127,7 @@ static void read_word(struct typed *typed, const struct options *options, const 
 }
 
 void completion_suggest(const struct command_list *list, const struct options *options,
-                        uint64_t common, const char *const *words, size_t count)
+                        option_set common, const char *const *words, size_t count)
 {
     struct typed typed = {.open = NULL};
     const char *begun = count > 0 ? words[count - 1] : "";

@@ -1,19 +1,19 @@
-// What a shell offers while somebody types a command of the program.
+// Shell completion, generated from the tables of commands and options.
 //
-// Promise: it offers what the table of commands knows, and nothing where a file, a key or another
-// word of the user's belongs: there the shell offers files.
+// Nothing is suggested where a file name, a key or other free text belongs. The shell then falls
+// back to completing file names.
 #ifndef BRUSIO_CLI_SESSION_COMPLETION_H
 #define BRUSIO_CLI_SESSION_COMPLETION_H
 
 #include "cli/session/command.h"
 
-// The script for a shell, which calls the program again for each word. False for other shells than
-// bash, zsh and fish.
+// Prints the completion script for bash, zsh or fish. The script calls `brusio completion suggest`.
+// Returns false for any other shell.
 bool completion_print_script(const char *shell);
 
-// Prints what the last word, which may be empty, can become: one to a line, and what it is behind a
-// tab. `options` are those that every command takes.
+// Prints the candidates for the last of `words`, which may be empty. Each line has a candidate, a
+// tab and a description. `common` holds the options that every command accepts.
 void completion_suggest(const struct command_list *list, const struct options *options,
-                        uint64_t common, const char *const *words, size_t count);
+                        option_set common, const char *const *words, size_t count);
 
 #endif

@@ -15,78 +15,88 @@
 #define TTL_S_MAX (10u * 366 * 24 * 3600)
 
 static const struct option_spec specs[OPTION_COUNT] = {
-    [OPTION_ENDPOINT] =
-        SPEC_TEXT("endpoint", "URL", "a node's address; repeat it to name more nodes"),
-    [OPTION_TOKEN] = SPEC_TEXT("token", "TOKEN", "the cluster's bearer token"),
+    [OPTION_ENDPOINT] = SPEC_TEXT("endpoint", "URL", "a node's address; repeat for more nodes"),
+    [OPTION_TOKEN] = SPEC_TEXT("token", "TOKEN", "the access token"),
     [OPTION_TOKEN_FILE] = SPEC_TEXT("token-file", "FILE", "read the token from FILE"),
     [OPTION_DIR] = SPEC_TEXT("dir", "DIR", "the directory of a local cluster"),
     [OPTION_TIMEOUT] =
-        SPEC_NUMBER("timeout", "SECONDS", 1, 3600, "how long to wait for an answer (30)"),
-    [OPTION_JSON] = SPEC_FLAG("json", "answer, and report errors, in JSON"),
+        SPEC_SECONDS("timeout", 1, 3600,
+                     "request timeout (default 30s); a number\nwithout a unit means seconds"),
+    [OPTION_JSON] = SPEC_FLAG("json", "print results and errors as JSON"),
     [OPTION_HELP] = SPEC_FLAG("help", "show help"),
     [OPTION_VERSION] = SPEC_FLAG("version", "show the version"),
-    [OPTION_KEYSPACE] = SPEC_TEXT("keyspace", "NAME", "the keyspace (default)"),
-    [OPTION_FILE] = SPEC_TEXT("file", "FILE", "the value is what FILE holds"),
-    [OPTION_LOCAL] = SPEC_FLAG(
-        "local", "whatever the node has, which may be old;\nanswers even without a majority"),
+    [OPTION_KEYSPACE] = SPEC_TEXT("keyspace", "NAME", "the keyspace to use"),
+    [OPTION_FILE] = SPEC_TEXT("file", "FILE", "the file to read or write"),
+    [OPTION_LOCAL] =
+        SPEC_FLAG("local", "read the node's own copy, which may be\nstale; works without a quorum"),
     [OPTION_IF_MATCH] = SPEC_TEXT("if-match", "ETAG", "only if the key still has this ETag"),
-    [OPTION_IF_ABSENT] = SPEC_FLAG("if-absent", "only if there is no such key"),
-    [OPTION_TTL] = SPEC_NUMBER("ttl", "SECONDS", 1, TTL_S_MAX,
-                               "readers see it for SECONDS, and then it is gone"),
-    [OPTION_PREFIX] = SPEC_TEXT("prefix", "PREFIX", "only keys that begin with PREFIX"),
-    [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "at most COUNT of them"),
-    [OPTION_ALL] = SPEC_FLAG("all", "every node that was failed"),
+    [OPTION_IF_ABSENT] = SPEC_FLAG("if-absent", "only if the key does not exist"),
+    [OPTION_TTL] =
+        SPEC_SECONDS("ttl", 1, TTL_S_MAX,
+                     "time to live, such as 90s or 1h; a number\nwithout a unit means seconds"),
+    [OPTION_PREFIX] = SPEC_TEXT("prefix", "PREFIX", "only keys that start with PREFIX"),
+    [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "return at most COUNT results"),
+    [OPTION_ALL] = SPEC_FLAG("all", "all nodes that are in a drill"),
     [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",
-                                    "full: every node holds every key;\n"
-                                    "consistent: each key is on R nodes"),
+                                    "full: every node stores every key;\n"
+                                    "consistent: R nodes store each key"),
     [OPTION_REPLICATION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, 255,
-                                              "copies of each key, with strategy consistent\n"
-                                              "(3, or as many as there are if these are more)"),
-    [OPTION_MIN_IN_SYNC] =
-        SPEC_NUMBER("min-in-sync", "COUNT", 1, 255, "refuse writes with fewer live replicas"),
+                                              "copies of each key under 'consistent'\n"
+                                              "(default 3, or the current number if higher)"),
+    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "COUNT", 1, 255,
+                                       "reject writes if fewer replicas are in\nsync (default 1)"),
     [OPTION_PRIMARIES] = SPEC_CHOICE("primaries", "one|spread",
-                                     "one: a node orders all writes, so that transactions take\n"
-                                     "any keys; spread: each orders its share. Of strategy full"),
-    [OPTION_NODES] = SPEC_NUMBER("nodes", "COUNT", 1, CLUSTER_NODES_MAX, "how many nodes (3)"),
-    [OPTION_HTTP_PORT] =
-        SPEC_NUMBER("http-port", "PORT", 0, 65535,
-                    "HTTP port of node 1, the others follow (5000);\n0: free ones"),
+                                     "under 'full': one node orders all writes,\n"
+                                     "so transactions can span any keys, or\n"
+                                     "primaries are spread over the nodes"),
+    [OPTION_NODES] =
+        SPEC_NUMBER("nodes", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes (default 3)"),
+    [OPTION_HTTP_PORT] = SPEC_NUMBER("http-port", "PORT", 0, 65535,
+                                     "HTTP port of node 1 (default 5000); other\n"
+                                     "nodes use the next ports; 0: any free ports"),
     [OPTION_REDIS_PORT] = SPEC_NUMBER("redis-port", "PORT", 1, 65535,
-                                      "serve Redis clients too, each node at the next free\n"
-                                      "port from PORT on; from PORT + 1000 on, those that\n"
-                                      "speak to a Redis Cluster"),
-    [OPTION_PEER_PORT] = SPEC_NUMBER("peer-port", "PORT", 1, 65535,
-                                     "port of node 1 for other nodes (HTTP port + 1000)"),
+                                      "serve Redis clients on free ports from\n"
+                                      "PORT up, and Redis Cluster clients from\n"
+                                      "PORT + 1000 up"),
+    [OPTION_PEER_PORT] =
+        SPEC_NUMBER("peer-port", "PORT", 1, 65535,
+                    "port of node 1 for traffic between nodes\n(default: HTTP port + 1000)"),
     [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
-                                      "commit: synced before each answer (default);\n"
-                                      "interval: synced every second"),
-    [OPTION_FOREGROUND] = SPEC_FLAG("foreground", "stay; Ctrl-C stops all nodes"),
-    [OPTION_YES] = SPEC_FLAG("yes", "do not ask first"),
-    [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "do not wait for what follows"),
-    [OPTION_NEW_NODES] = SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "how many nodes (1)"),
-    [OPTION_DESTROYED] =
-        SPEC_TEXT("destroyed", "NODE,...", "nodes that are lost for ever, with their data"),
-    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "give up what only destroyed nodes had"),
+                                      "commit: fsync before each reply (default);\n"
+                                      "interval: fsync once per second"),
+    [OPTION_FOREGROUND] = SPEC_FLAG("foreground", "keep running; Ctrl-C stops all nodes"),
+    [OPTION_YES] = SPEC_FLAG("yes", "do not ask for confirmation"),
+    [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),
+    [OPTION_NEW_NODES] =
+        SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
+    [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),
+    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "discard keys that only those nodes stored"),
     [OPTION_MODE] = SPEC_CHOICE("mode", "strong|optimistic",
-                                "strong: reads see the latest write (default);\n"
-                                "optimistic: every peer reads and writes at once"),
-    [OPTION_FAMILY] = SPEC_FLAG("family", "it holds channels, as FAMILY/CHANNEL, and no keys"),
-    [OPTION_SIGNED] = SPEC_FLAG("signed", "only what its authors signed counts"),
+                                "strong: linearizable (default);\n"
+                                "optimistic: every peer reads and writes\n"
+                                "locally, even while offline"),
+    [OPTION_FAMILY] = SPEC_FLAG("family", "hold channels (FAMILY/CHANNEL), not keys"),
+    [OPTION_SIGNED] = SPEC_FLAG("signed", "accept only writes signed by their author"),
     [OPTION_RUMOR_K] =
-        SPEC_NUMBER("rumor-k", "COUNT", 1, 64, "rounds in vain after which a rumor ends (4)"),
-    [OPTION_RUMOR] = DURATION("rumor", "between two rounds of rumors (1s)"),
-    [OPTION_ANTI_ENTROPY] = DURATION("anti-entropy", "between two exchanges with a peer (10s)"),
-    [OPTION_AUDIT] = DURATION("audit", "between two exchanges that compare all (1d)"),
-    [OPTION_RETENTION] = DURATION("retention", "how long what deletes leave behind is kept (7d);\n"
-                                               "a peer that is away for longer compares all"),
-    [OPTION_STABILITY] = DURATION("stability", "how often is said what is stable (1s)"),
-    [OPTION_STABLE] = SPEC_FLAG("stable", "only what the primary has made stable"),
-    [OPTION_CONFLICTS] = SPEC_FLAG("conflicts", "every version, the winner first"),
+        SPEC_NUMBER("rumor-k", "COUNT", 1, 64,
+                    "stop spreading a rumor after COUNT rounds\nthat inform no peer (default 4)"),
+    [OPTION_RUMOR] = DURATION("rumor", "interval between rumor rounds (default 1s)"),
+    [OPTION_ANTI_ENTROPY] =
+        DURATION("anti-entropy", "interval between anti-entropy exchanges\n(default 10s)"),
+    [OPTION_AUDIT] = DURATION("audit", "interval between full repairs (default 1d)"),
+    [OPTION_RETENTION] = DURATION("retention", "how long tombstones are kept (default 7d);\n"
+                                               "a peer offline for longer does a full repair"),
+    [OPTION_STABILITY] =
+        DURATION("stability", "interval between stability announcements\n(default 1s)"),
+    [OPTION_STABLE] = SPEC_FLAG("stable", "ignore tentative writes"),
+    [OPTION_CONFLICTS] = SPEC_FLAG("conflicts", "show all versions, the winner first"),
     [OPTION_ROLE] = SPEC_CHOICE("role", "read|write|drill|admin",
-                                "what a token is for (read): write also writes keys,\n"
-                                "drill also fails and recovers nodes, admin may do all"),
-    [OPTION_REPLACE] = SPEC_FLAG("replace", "also where there is something: that goes"),
-    [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all", "leave out what PEER has; all: nothing (all)"),
+                                "read: read keys (default); write: also\n"
+                                "write keys; drill: also fail and recover\n"
+                                "nodes; admin: full access"),
+    [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite keyspaces that are not empty"),
+    [OPTION_SINCE] = SPEC_TEXT(
+        "since", "PEER|all", "omit operations that PEER already has\n(default all: omit nothing)"),
 };
 
 const struct option_spec *option_spec_of(const struct options *options, unsigned id)
@@ -114,7 +124,8 @@ static enum err take_value(struct options *options, unsigned id, const char *val
     const struct option_spec *spec = option_spec_of(options, id);
     if (id == OPTION_ENDPOINT) {
         if (options->endpoint_count == OPTION_ENDPOINTS_MAX)
-            return errmsg_set(detail, ERR_INVALID, "more than %d endpoints", OPTION_ENDPOINTS_MAX);
+            return errmsg_set(detail, ERR_INVALID, "too many endpoints: the limit is %d",
+                              OPTION_ENDPOINTS_MAX);
         options->endpoints[options->endpoint_count++] = value;
     } else if (options_have(options, id)) {
         return errmsg_set(detail, ERR_INVALID, "--%s is given twice", spec->name);
@@ -135,7 +146,7 @@ static enum err take_option(struct options *options, int count, char *const *arg
     const char *name = strcmp(word, "-h") == 0 ? "help" : word + 2;
     if (word[1] != '-' && name == word + 2)
         return errmsg_set(detail, ERR_INVALID,
-                          "unknown option '%s' (a word that begins with '-' can follow '--')",
+                          "unknown option '%s' (put '--' before arguments that start with '-')",
                           word);
     const char *equals = strchr(name, '=');
     unsigned id;
@@ -169,7 +180,8 @@ enum err options_parse(struct options *options, const struct option_specs *added
             if (e != ERR_OK)
                 return e;
         } else if (options->word_count == OPTION_WORDS_MAX) {
-            return errmsg_set(detail, ERR_INVALID, "too many words: '%s' is not expected", word);
+            return errmsg_set(detail, ERR_INVALID, "too many arguments at '%s': the limit is %d",
+                              word, OPTION_WORDS_MAX);
         } else {
             options->words[options->word_count++] = word;
         }

@@ -78,8 +78,9 @@ enum option_id {
 };
 
 // Each option has a bit. Those of applications follow the ones above.
-#define OPTIONS_MAX 64
-#define OPTION_BIT(id) ((uint64_t)1 << (id))
+#define OPTIONS_MAX 128
+__extension__ typedef unsigned __int128 option_set;
+#define OPTION_BIT(id) ((option_set)1 << (id))
 
 // The options of an application; the first has the id OPTION_COUNT.
 struct option_specs {
@@ -89,7 +90,7 @@ struct option_specs {
 
 struct options {
     const struct option_specs *added; // borrowed, or NULL
-    uint64_t given;                   // OPTION_BIT of each
+    option_set given;                 // OPTION_BIT of each
     const char *text[OPTIONS_MAX];    // as written, NULL for flags
     uint64_t number[OPTIONS_MAX];
     const char *endpoints[OPTION_ENDPOINTS_MAX];

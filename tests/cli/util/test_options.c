@@ -23,8 +23,8 @@ TEST(test_options__sorts_options_from_words)
     const char *const words[] = {"--json", "put",       "--keyspace", "logs",
                                  "key",    "--limit=7", "-",          NULL};
     assert_int_equal(parse(&options, &detail, words), ERR_OK);
-    assert_int_equal(options.given, OPTION_BIT(OPTION_JSON) | OPTION_BIT(OPTION_KEYSPACE) |
-                                        OPTION_BIT(OPTION_LIMIT));
+    assert_true(options.given ==
+                (OPTION_BIT(OPTION_JSON) | OPTION_BIT(OPTION_KEYSPACE) | OPTION_BIT(OPTION_LIMIT)));
     assert_string_equal(options.text[OPTION_KEYSPACE], "logs");
     assert_int_equal(options.number[OPTION_LIMIT], 7);
     assert_int_equal(options.word_count, 3);
@@ -39,7 +39,7 @@ TEST(test_options__end_at_two_dashes)
     struct errmsg detail = {0};
     const char *const words[] = {"put", "--", "--json", "-5", NULL};
     assert_int_equal(parse(&options, &detail, words), ERR_OK);
-    assert_int_equal(options.given, 0);
+    assert_true(options.given == 0);
     assert_int_equal(options.word_count, 3);
     assert_string_equal(options.words[1], "--json");
     assert_string_equal(options.words[2], "-5");

@@ -1,28 +1,31 @@
 #include "app/annotations/cli/annotate_commands.h"
 
+// In the order of their ids in annotate_commands.h.
 static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
-    {"channel", OPTION_KIND_TEXT, "NAME", "the channel of annotations", 0, 0},
-    {"link", OPTION_KIND_TEXT, "LINK", "only about what this URL, magnet or ed2k link names", 0, 0},
-    {"author", OPTION_KIND_TEXT, "AUTHOR", "only of this author: 32 hexadecimal digits", 0, 0},
-    {"search", OPTION_KIND_TEXT, "TEXT", "only with this in the text or in a tag", 0, 0},
-    {"muted", OPTION_KIND_FLAG, NULL, "those of muted authors too", 0, 0},
-    {"sort", OPTION_KIND_CHOICE, "time|created|rating",
-     "by the last change (default), by creation,\nor by rating", 0, 0},
-    {"order", OPTION_KIND_CHOICE, "desc|asc", "the newest or best first (default), or last", 0, 0},
-    {"rating", OPTION_KIND_TEXT, "0-5", "how good it is; none: no rating any more", 0, 0},
-    {"tags", OPTION_KIND_TEXT, "TAG,...", "words to find it by; '': no tags any more", 0, 0},
-    {"reply-to", OPTION_KIND_TEXT, "ID", "the annotation that this one answers", 0, 0},
-    {"as-own", OPTION_KIND_FLAG, NULL, "what others wrote becomes one's own", 0, 0},
-    {"with-private", OPTION_KIND_FLAG, NULL, "what is private there too, for all to read", 0, 0},
-    {"dates", OPTION_KIND_CHOICE, "day-first|month-first",
-     "what 01/02/2026 means, if no other date in the file tells", 0, 0},
-    {"format", OPTION_KIND_CHOICE, "web-annotation|bookmarks|csv|emulecollection",
-     "of the file; else by its ending", 0, 0},
-    {"amule", OPTION_KIND_TEXT, "ADDRESS",
-     "where aMule is, if not here: HOST:PORT, or\nhttp://HOST:PORT of its REST interface", 0, 0},
-    {"amule-dir", OPTION_KIND_TEXT, "DIR", "aMule's own directory (default ~/.aMule)", 0, 0},
-    {"amule-password-file", OPTION_KIND_TEXT, "FILE", "a file that holds aMule's password", 0, 0},
-    {"watch", OPTION_KIND_FLAG, NULL, "go on with it until Ctrl-C", 0, 0},
+    SPEC_TEXT("channel", "NAME", "the annotation channel"),
+    SPEC_TEXT("link", "LINK", "only annotations on this URL, magnet or\ned2k link"),
+    SPEC_TEXT("author", "AUTHOR", "only this author (32 hexadecimal digits)"),
+    SPEC_TEXT("search", "TEXT", "only annotations that contain TEXT"),
+    SPEC_FLAG("muted", "include muted authors"),
+    SPEC_CHOICE("sort", "time|created|rating",
+                "sort by last change (default), creation\ntime or rating"),
+    SPEC_CHOICE("order", "desc|asc", "newest or best first (default), or last"),
+    SPEC_TEXT("rating", "0-5", "the rating; 'none' removes it"),
+    SPEC_TEXT("tags", "TAG,...", "the tags; '' removes them"),
+    SPEC_TEXT("reply-to", "ID", "the annotation that this one replies to"),
+    SPEC_FLAG("as-own", "import other authors' annotations as yours"),
+    SPEC_FLAG("with-private",
+              "also import private entries, which every\nreader of the channel can then see"),
+    SPEC_CHOICE(
+        "dates", "day-first|month-first",
+        "how to read a date such as 01/02/2026 if\nthe file's other dates do not decide it"),
+    SPEC_CHOICE("format", "web-annotation|bookmarks|csv|emulecollection",
+                "the file format (default: by extension)"),
+    SPEC_TEXT("amule", "ADDRESS",
+              "a remote aMule: HOST:PORT, or\nhttp://HOST:PORT for its REST interface"),
+    SPEC_TEXT("amule-dir", "DIR", "aMule's directory (default ~/.aMule)"),
+    SPEC_TEXT("amule-password-file", "FILE", "read aMule's password from FILE"),
+    SPEC_FLAG("watch", "keep syncing until Ctrl-C"),
 };
 _Static_assert(OPTION_ANNOTATE_END <= OPTIONS_MAX, "each option has a bit");
 
@@ -33,75 +36,191 @@ const struct option_specs annotate_options = {options, sizeof options / sizeof *
 #define BITS_FILTER                                                                                \
     (OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_LINK) | OPTION_BIT(OPTION_AUTHOR) |            \
      OPTION_BIT(OPTION_SEARCH) | OPTION_BIT(OPTION_MUTED))
+
 static const struct command commands[] = {
-    {"annotate add", "LINK [TEXT|-]", "write an annotation on a link",
-     "As the user of the node that is asked, in the channel of --channel. LINK is a URL, a magnet "
-     "link or\n"
-     "an ed2k link of a file. '-' is what standard input holds. Say a text, a rating or tags.",
-     OPTIONS_OF_CLIENT | BITS_ANNOTATION | OPTION_BIT(OPTION_REPLY_TO), 1, 2, true,
-     annotate_add_command},
-    {"annotate edit", "ID [TEXT|-]", "change an annotation of one's own",
-     "What is not named stays. Versions in conflict are replaced too.",
-     OPTIONS_OF_CLIENT | BITS_ANNOTATION, 1, 2, true, annotate_edit_command},
-    {"annotate rm", "ID", "delete an annotation of one's own", NULL,
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL), 1, 1, true, annotate_rm_command},
-    {"annotate ls", "", "list annotations",
-     "Of one channel, or of all that the node keeps; at most 50, unless --limit says more.",
-     OPTIONS_OF_CLIENT | BITS_FILTER | OPTION_BIT(OPTION_SORT) | OPTION_BIT(OPTION_ORDER) |
-         OPTION_BIT(OPTION_LIMIT),
-     0, 0, true, annotate_ls_command},
-    {"annotate show", "ID", "show an annotation, with the versions in conflict",
-     "Of many the greatest ones, or with --conflicts all.",
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_CONFLICTS), 1, 1, true,
-     annotate_show_command},
-    {"annotate restore", "ID VERSION", "choose among versions in conflict",
-     "VERSION, as 'annotate show' prints it, is written again in place of all.",
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL), 2, 2, true, annotate_restore_command},
-    {"annotate channels", "", "show the channels that the node keeps", NULL, OPTIONS_OF_CLIENT, 0,
-     0, true, annotate_channels_command},
-    {"annotate subscribe", "CHANNEL", "keep a channel, which comes to be by that", NULL,
-     OPTIONS_OF_CLIENT, 1, 1, true, annotate_subscribe_command},
-    {"annotate unsubscribe", "CHANNEL", "want a channel no more",
-     "A roaming peer drops its copy; a member keeps it, for others.", OPTIONS_OF_CLIENT, 1, 1, true,
-     annotate_unsubscribe_command},
-    {"annotate name", "[NAME]", "show or set what one is called",
-     "Others see NAME beside what one writes; '' takes it away.", OPTIONS_OF_CLIENT, 0, 1, true,
-     annotate_name_command},
-    {"annotate mute", "AUTHOR", "see an author no more", "Of this node's lists and feeds only.",
-     OPTIONS_OF_CLIENT, 1, 1, true, annotate_mute_command},
-    {"annotate unmute", "AUTHOR", "see a muted author again", NULL, OPTIONS_OF_CLIENT, 1, 1, true,
-     annotate_unmute_command},
-    {"annotate muted", "", "show the muted authors", NULL, OPTIONS_OF_CLIENT, 0, 0, true,
-     annotate_muted_command},
-    {"annotate export", "CHANNEL", "print a channel as a file",
-     "To standard output, or to --file: as a Web Annotation document, unless --format or an ending "
-     "as .html,\n"
-     ".csv or .emulecollection says otherwise. A collection has the ed2k links only.",
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_FILE) | OPTION_BIT(OPTION_FORMAT), 1, 1, true,
-     annotate_export_command},
-    {"annotate import", "FILE|URL|-", "bring in what others have exported, or 'annotate export'",
-     "FILE is recognized: bookmarks of a browser, files of Hypothesis, Pinboard, Pocket,\n"
-     "Instapaper and eMule, Web Annotations. From the web these may come page by page. What it\n"
-     "says becomes one's own, in --channel; what is not understood is left out, and told, and so\n"
-     "is what is private there, unless --with-private is given.\n"
-     "Of 'annotate export', one's own annotations come back under their ids, unless what is\n"
-     "there is as new; those of others are left out, or become one's own with --as-own. From\n"
-     "another cluster they come with their authors' signatures.",
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AS_OWN) |
-         OPTION_BIT(OPTION_WITH_PRIVATE) | OPTION_BIT(OPTION_DATES),
-     1, 1, true, annotate_import_command},
-    {"annotate feed", "", "print annotations as they come", "Until Ctrl-C.",
-     OPTIONS_OF_CLIENT | BITS_FILTER, 0, 0, true, annotate_feed_command},
-    {"amule sync", "--channel NAME", "bring annotations and a running aMule in step",
-     "Shows the notes on the files that aMule shares or downloads, warnings first. Comments\n"
-     "and ratings that its user gave them become notes in the channel, and the other way\n"
-     "round. If both were changed, the note is kept. The aMule of this user is found by its\n"
-     "configuration, and needs no password. For one elsewhere, or its REST interface, a file\n"
-     "or BRUSIO_AMULE_PASSWORD has it.",
-     OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AMULE) |
-         OPTION_BIT(OPTION_AMULE_DIR) | OPTION_BIT(OPTION_AMULE_PASSWORD_FILE) |
-         OPTION_BIT(OPTION_WATCH),
-     0, 0, true, amule_sync_command},
+    {.name = "annotate add",
+     .operands = "LINK [TEXT|-]",
+     .summary = "annotate a link",
+     .detail = "Writes an annotation to --channel, signed by the user of the answering node.\n"
+               "LINK is a URL, a magnet link or an ed2k file link. '-' reads the text from\n"
+               "standard input. Give at least a text, a rating or tags.",
+     .examples = "brusio annotate add https://example.com 'Worth reading' --channel books",
+     .options = OPTIONS_OF_CLIENT | BITS_ANNOTATION | OPTION_BIT(OPTION_REPLY_TO),
+     .words_min = 1,
+     .words_max = 2,
+     .connects = true,
+     .run = annotate_add_command},
+    {.name = "annotate edit",
+     .operands = "ID [TEXT|-]",
+     .summary = "edit one of your annotations",
+     .detail = "Fields that you do not specify keep their values. The edit also replaces any\n"
+               "conflicting versions.",
+     .examples = "brusio annotate edit \"$ID\" --rating 4 --tags history,maps",
+     .options = OPTIONS_OF_CLIENT | BITS_ANNOTATION,
+     .words_min = 1,
+     .words_max = 2,
+     .connects = true,
+     .run = annotate_edit_command},
+    {.name = "annotate rm",
+     .operands = "ID",
+     .summary = "delete one of your annotations",
+     .examples = "brusio annotate rm \"$ID\"",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_rm_command},
+    {.name = "annotate ls",
+     .operands = "",
+     .summary = "list annotations",
+     .detail = "Lists one channel, or all channels that the node stores. The default --limit\n"
+               "is 50.",
+     .examples = "brusio annotate ls --channel books --sort rating",
+     .options = OPTIONS_OF_CLIENT | BITS_FILTER | OPTION_BIT(OPTION_SORT) |
+                OPTION_BIT(OPTION_ORDER) | OPTION_BIT(OPTION_LIMIT),
+     .connects = true,
+     .run = annotate_ls_command},
+    {.name = "annotate show",
+     .operands = "ID",
+     .summary = "show an annotation and its conflicts",
+     .detail = "If there are many conflicting versions, shows only the highest ones.\n"
+               "--conflicts shows all of them.",
+     .examples = "brusio annotate show \"$ID\" --conflicts",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_CONFLICTS),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_show_command},
+    {.name = "annotate restore",
+     .operands = "ID VERSION",
+     .summary = "resolve a conflict by choosing a version",
+     .detail = "VERSION is a version that 'annotate show' prints. It is written again, and\n"
+               "replaces all conflicting versions.",
+     .examples = "brusio annotate restore \"$ID\" \"$VERSION\"",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL),
+     .words_min = 2,
+     .words_max = 2,
+     .connects = true,
+     .run = annotate_restore_command},
+    {.name = "annotate channels",
+     .alias = "annotate channels list",
+     .operands = "",
+     .summary = "list the channels that the node stores",
+     .examples = "brusio annotate channels",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = annotate_channels_command},
+    {.name = "annotate subscribe",
+     .operands = "CHANNEL",
+     .summary = "subscribe to a channel",
+     .detail = "Creates the channel if it does not exist.",
+     .examples = "brusio annotate subscribe books",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_subscribe_command},
+    {.name = "annotate unsubscribe",
+     .operands = "CHANNEL",
+     .summary = "unsubscribe from a channel",
+     .detail = "A roaming peer deletes its copy. A cluster member keeps its copy for other\n"
+               "peers.",
+     .examples = "brusio annotate unsubscribe books",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_unsubscribe_command},
+    {.name = "annotate name",
+     .operands = "[NAME]",
+     .summary = "show or set your display name",
+     .detail = "Readers see NAME next to your annotations. '' removes the name.",
+     .examples = "brusio annotate name 'Ada Lovelace'",
+     .options = OPTIONS_OF_CLIENT,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_name_command},
+    {.name = "annotate mute",
+     .operands = "AUTHOR",
+     .summary = "hide an author's annotations",
+     .detail = "Affects only the listings and feeds of this node.",
+     .examples = "brusio annotate mute \"$AUTHOR\"",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_mute_command},
+    {.name = "annotate unmute",
+     .operands = "AUTHOR",
+     .summary = "show a muted author again",
+     .examples = "brusio annotate unmute \"$AUTHOR\"",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_unmute_command},
+    {.name = "annotate muted",
+     .alias = "annotate muted list",
+     .operands = "",
+     .summary = "list muted authors",
+     .examples = "brusio annotate muted",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = annotate_muted_command},
+    {.name = "annotate export",
+     .operands = "CHANNEL",
+     .summary = "export a channel",
+     .detail = "Writes to standard output, or to --file. The default format is a Web\n"
+               "Annotation document. --format, or the extension .html, .csv or\n"
+               ".emulecollection, selects another. An eMule collection holds only the ed2k\n"
+               "links.",
+     .examples = "brusio annotate export books --file books.csv",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_FILE) | OPTION_BIT(OPTION_FORMAT),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_export_command},
+    {.name = "annotate import",
+     .operands = "FILE|URL|-",
+     .summary = "import annotations or bookmarks",
+     .detail = "Detects the format: browser bookmarks, Web Annotations, or an export of\n"
+               "Hypothesis, Pinboard, Pocket, Instapaper or eMule. Paginated documents at a\n"
+               "URL are followed page by page. The entries become your annotations in\n"
+               "--channel. Entries that cannot be parsed are skipped and reported, as are\n"
+               "private entries unless you pass --with-private.\n"
+               "In a file from 'annotate export', your own annotations are restored under\n"
+               "their ids, unless the stored version is at least as new. Other authors'\n"
+               "annotations are skipped, or become yours with --as-own. Annotations from\n"
+               "another cluster keep their authors' signatures.",
+     .examples = "brusio annotate import bookmarks.html --channel books",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AS_OWN) |
+                OPTION_BIT(OPTION_WITH_PRIVATE) | OPTION_BIT(OPTION_DATES),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = annotate_import_command},
+    {.name = "annotate feed",
+     .operands = "",
+     .summary = "print new annotations until Ctrl-C",
+     .examples = "brusio annotate feed --channel books",
+     .options = OPTIONS_OF_CLIENT | BITS_FILTER,
+     .connects = true,
+     .run = annotate_feed_command},
+    {.name = "amule sync",
+     .operands = "--channel NAME",
+     .summary = "sync annotations with a running aMule",
+     .detail = "Shows the annotations on the files that aMule shares or downloads, warnings\n"
+               "first. Your aMule comments and ratings become annotations in the channel, and\n"
+               "the reverse. If both have changed, the annotation wins.\n"
+               "Your local aMule is found through its configuration and needs no password. For\n"
+               "a remote aMule or the REST interface, use --amule-password-file or\n"
+               "BRUSIO_AMULE_PASSWORD.",
+     .examples = "brusio amule sync --channel files --watch",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AMULE) |
+                OPTION_BIT(OPTION_AMULE_DIR) | OPTION_BIT(OPTION_AMULE_PASSWORD_FILE) |
+                OPTION_BIT(OPTION_WATCH),
+     .connects = true,
+     .run = amule_sync_command},
 };
 
-const struct commands annotate_commands = {commands, sizeof commands / sizeof *commands};
+const struct commands annotate_commands = COMMANDS_OF("Annotations", commands);

@@ -1,0 +1,599 @@
+// The commands of brusio, with their help texts, in the order in which --help lists them.
+#include "prog/brusio/command_table.h"
+
+#include "app/annotations/cli/annotate_commands.h"
+#include "cli/backup/backup_commands.h"
+#include "cli/backup/dump_commands.h"
+#include "cli/cluster/cluster_commands.h"
+#include "cli/cluster/cluster_membership.h"
+#include "cli/commands/demo.h"
+#include "cli/commands/keyspace_commands.h"
+#include "cli/commands/kv_commands.h"
+#include "cli/commands/lock_command.h"
+#include "cli/commands/membership_commands.h"
+#include "cli/commands/menu.h"
+#include "cli/commands/node_commands.h"
+#include "cli/commands/space_commands.h"
+#include "cli/commands/token_commands.h"
+#include "cli/session/completion.h"
+#include "prog/brusio/help.h"
+#include "prog/brusio/recover_voters.h"
+
+#define BITS_KEY OPTION_BIT(OPTION_KEYSPACE)
+#define BITS_PLACEMENT                                                                             \
+    (OPTION_BIT(OPTION_STRATEGY) | OPTION_BIT(OPTION_REPLICATION_FACTOR) |                         \
+     OPTION_BIT(OPTION_MIN_IN_SYNC) | OPTION_BIT(OPTION_PRIMARIES))
+#define BITS_OPTIMISTIC                                                                            \
+    (OPTION_BIT(OPTION_MODE) | OPTION_BIT(OPTION_FAMILY) | OPTION_BIT(OPTION_SIGNED) |             \
+     OPTION_BIT(OPTION_RUMOR_K) | OPTION_BIT(OPTION_RUMOR) | OPTION_BIT(OPTION_ANTI_ENTROPY) |     \
+     OPTION_BIT(OPTION_AUDIT) | OPTION_BIT(OPTION_RETENTION) | OPTION_BIT(OPTION_STABILITY))
+
+static enum exit_code menu_command(struct session *session)
+{
+    return menu_run(session, annotate_choices, ANNOTATE_CHOICES);
+}
+
+static enum exit_code completion_command(struct session *session)
+{
+    if (strcmp(session->words[0], "suggest") == 0)
+        completion_suggest(&command_table, &session->options, OPTIONS_COMMON, session->words + 1,
+                           session->word_count - 1);
+    else if (session->word_count > 1 || !completion_print_script(session->words[0]))
+        return session_usage(session, "the shell must be bash, zsh or fish");
+    return session_finish(session);
+}
+
+static enum exit_code manual_command(struct session *session)
+{
+    help_print_manual(&command_table, &session->options);
+    return session_finish(session);
+}
+
+static const struct command keys[] = {
+    {.name = "put",
+     .operands = "KEY VALUE|-",
+     .summary = "write a value",
+     .detail = "With '-' the value is read from standard input, and with --file from FILE.\n"
+               "With --ttl the key expires after that time.",
+     .examples = "brusio put greeting hello\n"
+                 "brusio put session:42 alice --ttl 1h --if-absent",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE) |
+                OPTION_BIT(OPTION_IF_MATCH) | OPTION_BIT(OPTION_IF_ABSENT) | OPTION_BIT(OPTION_TTL),
+     .words_min = 1,
+     .words_max = 2,
+     .connects = true,
+     .run = put_command},
+    {.name = "get",
+     .operands = "KEY",
+     .summary = "print a value",
+     .detail = "Prints the bytes of the value unchanged, and adds a newline on a terminal.\n"
+               "With --json, a value that is not UTF-8 is returned as \"value_base64\".\n"
+               "In an optimistic keyspace the node answers from its local replica. If the key\n"
+               "has conflicting versions, a warning goes to standard error; --conflicts and\n"
+               "--json show them.",
+     .examples = "brusio get greeting\n"
+                 "brusio get greeting --json",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_LOCAL) |
+                OPTION_BIT(OPTION_STABLE) | OPTION_BIT(OPTION_CONFLICTS),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = get_command},
+    {.name = "delete",
+     .operands = "KEY",
+     .summary = "delete a key",
+     .detail = "With --prefix instead of KEY, deletes every key that has the prefix. On a\n"
+               "terminal that asks for confirmation first.",
+     .examples = "brusio delete greeting\n"
+                 "brusio delete --prefix session: --yes",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_MATCH) |
+                OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_YES),
+     .words_max = 1,
+     .connects = true,
+     .run = delete_command},
+    {.name = "list",
+     .operands = "",
+     .summary = "list keys",
+     .detail = "Prints a table on a terminal, and otherwise one key per line. In that form\n"
+               "\\xXX stands for a byte that is not printable, and \\\\ for a backslash. With\n"
+               "--json, \"complete\" is false if an error cut the listing short.",
+     .examples = "brusio list --prefix session: --limit 20",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_LIMIT),
+     .connects = true,
+     .run = list_command},
+    {.name = "watch",
+     .operands = "",
+     .summary = "print changes to keys until Ctrl-C",
+     .detail = "Prints one line per change: the event (put, delete or expired), the key and\n"
+               "its version. The line 'reset' means that changes may have been missed. All\n"
+               "existing keys then follow as puts, up to the line 'current'. If the node fails\n"
+               "or loses its quorum, the watch continues at another endpoint.",
+     .examples = "brusio watch --prefix config/",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
+     .connects = true,
+     .run = watch_command},
+    {.name = "lock",
+     .operands = "NAME COMMAND...",
+     .summary = "run a command while holding a lock",
+     .detail = "Waits for the lock, runs COMMAND, releases the lock and returns the exit code\n"
+               "of COMMAND. With --no-wait, exits with code 4 if the lock is taken. Put --\n"
+               "before a command that has options.\n"
+               "The lock is the key NAME. It expires after --ttl (default 15s) and is renewed\n"
+               "while the command runs. If renewals keep failing, or brusio is killed, the\n"
+               "command and all its descendants get SIGTERM, and then SIGKILL before the lock\n"
+               "can expire.\n"
+               "SIGTERM to brusio is forwarded to all of them; send it again to kill them.\n"
+               "Background processes that outlive the command are stopped before the lock is\n"
+               "released, unless they have started their own session, as daemons do.\n"
+               "The variable BRUSIO_FENCE holds a fencing number that grows with each holder.\n"
+               "The protected resource can use it to reject an earlier holder.",
+     .examples = "brusio lock nightly-report -- sh report.sh\n"
+                 "brusio lock migration --ttl 1m --no-wait -- ./migrate --all",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_TTL) | OPTION_BIT(OPTION_NO_WAIT),
+     .words_min = 2,
+     .words_max = OPTION_WORDS_MAX - 1,
+     .connects = true,
+     .run = lock_command},
+};
+
+static const struct command files[] = {
+    {.name = "export",
+     .operands = "FILE|-",
+     .summary = "export keys and values to a file",
+     .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in no\n"
+               "particular order. A name that ends in .csv selects a table for spreadsheets,\n"
+               "and .resp selects commands for 'redis-cli --pipe'. Expiry times are included.\n"
+               "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
+               "'brusio backup' for a consistent copy.",
+     .examples = "brusio export keys.jsonl\n"
+                 "brusio export users.csv --prefix user:",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = export_command},
+    {.name = "import",
+     .operands = "FILE|-",
+     .summary = "import keys and values from a file",
+     .detail = "Reads the output of 'brusio export', or a table (.csv, .tsv) whose first row\n"
+               "names the columns key and value. With --if-absent, existing keys are not\n"
+               "overwritten. Expired keys are skipped, and other keys keep their expiry time.\n"
+               "An interrupted import is safe to repeat.",
+     .examples = "brusio import keys.jsonl --if-absent",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = import_command},
+    {.name = "backup",
+     .operands = "FILE|-",
+     .summary = "write a point-in-time backup",
+     .detail = "Saves the keys, values and settings of all keyspaces, or only of --keyspace,\n"
+               "while writes continue. The backup of strong keyspaces is a consistent\n"
+               "snapshot. Optimistic keyspaces are saved as the answering node has them.",
+     .examples = "brusio backup monday.backup",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = backup_command},
+    {.name = "restore",
+     .operands = "FILE|-",
+     .summary = "restore a backup",
+     .detail = "Restores into keyspaces that are empty or do not exist; --replace also\n"
+               "overwrites the others. With --keyspace, restores only that keyspace. If the\n"
+               "backup holds a single keyspace, it is restored under that name. A damaged or\n"
+               "truncated file is rejected before anything is written.",
+     .examples = "brusio restore monday.backup\n"
+                 "brusio restore monday.backup --keyspace orders --replace",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = restore_command},
+    {.name = "digest",
+     .operands = "",
+     .summary = "print a checksum of each keyspace",
+     .detail = "Covers all keyspaces, or only --keyspace. Keyspaces with the same keys and\n"
+               "values have the same digest, in any cluster.",
+     .examples = "brusio digest --keyspace orders",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .connects = true,
+     .run = digest_command},
+};
+
+static const struct command keyspaces[] = {
+    {.name = "keyspaces",
+     .alias = "keyspaces list",
+     .operands = "",
+     .summary = "list keyspaces",
+     .examples = "brusio keyspaces",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = keyspaces_command},
+    {.name = "keyspaces create",
+     .operands = "NAME",
+     .summary = "create a keyspace",
+     .detail = "A strong keyspace takes --strategy, --replication-factor, --min-in-sync and\n"
+               "--primaries. An optimistic keyspace takes the other options, which cannot be\n"
+               "changed later. A family, such as 'notes', is a namespace of channels, such as\n"
+               "'notes/home'. A channel is created on first use.",
+     .examples = "brusio keyspaces create orders --strategy consistent --min-in-sync 2\n"
+                 "brusio keyspaces create carts --mode optimistic --retention 30d",
+     .options = OPTIONS_OF_CLIENT | BITS_PLACEMENT | BITS_OPTIMISTIC,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = keyspaces_create_command},
+    {.name = "keyspaces change",
+     .operands = "NAME",
+     .summary = "change a strong keyspace's replication",
+     .examples = "brusio keyspaces change orders --min-in-sync 2",
+     .options = OPTIONS_OF_CLIENT | BITS_PLACEMENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = keyspaces_change_command},
+    {.name = "keyspaces delete",
+     .operands = "NAME",
+     .summary = "delete a keyspace and all its keys",
+     .detail = "On a terminal, shows the number of keys and asks for confirmation. Scripts\n"
+               "must pass --yes. A node that is down deletes its copy when it returns. A new\n"
+               "keyspace can reuse the name, and starts empty.",
+     .examples = "brusio keyspaces delete orders --yes",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = keyspaces_delete_command},
+    {.name = "strategy",
+     .operands = "full|consistent",
+     .summary = "set the replication strategy",
+     .detail = "Applies to the keyspace 'default'. For other keyspaces, use 'brusio keyspaces\n"
+               "change'. Waits a few seconds for the data to move, and reports if the move is\n"
+               "still running.",
+     .examples = "brusio strategy full\n"
+                 "brusio strategy consistent --replication-factor 2",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_REPLICATION_FACTOR),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = strategy_command},
+    {.name = "nodes-for",
+     .operands = "KEY",
+     .summary = "show which nodes store a key",
+     .detail = "Applies to the keyspace 'default'.",
+     .examples = "brusio nodes-for greeting",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = nodes_for_command},
+};
+
+static const struct command nodes[] = {
+    {.name = "nodes",
+     .alias = "nodes list",
+     .operands = "",
+     .summary = "list the nodes of the cluster",
+     .detail = "IN SYNC, JOINING and TARGET count slots over all keyspaces: the slots that the\n"
+               "node has, is copying, and should have. PROGRESS is the share of its target\n"
+               "slots that are in sync.",
+     .examples = "brusio nodes\n"
+                 "brusio nodes --json",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = nodes_command},
+    {.name = "nodes add",
+     .operands = "HOST:PORT",
+     .summary = "add a node to the cluster",
+     .detail = "HOST:PORT is the address at which the new node will listen for other nodes.\n"
+               "Prints the command to run on that machine. Then waits until the node has\n"
+               "joined and copied its data.",
+     .examples = "brusio nodes add db4.example.com:5100",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_NO_WAIT),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = nodes_add_command},
+    {.name = "nodes remove",
+     .operands = "NODE",
+     .summary = "remove a node from the cluster",
+     .detail = "The node keeps serving until other nodes have copied its data, and then its\n"
+               "process exits. The command waits for that. A dead node can be removed too. On\n"
+               "a terminal, asks for confirmation.",
+     .examples = "brusio nodes remove 4",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_NO_WAIT),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = nodes_remove_command},
+    {.name = "fail",
+     .operands = "NODE",
+     .summary = "take a node's replicas offline (a drill)",
+     .detail = "The node's replicas stop serving until 'brusio recover'. Its process keeps\n"
+               "running, forwards requests and still votes, so a drill does not test the loss\n"
+               "of quorum. To simulate a crash, use 'brusio cluster kill'.",
+     .examples = "brusio fail 2",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = fail_command},
+    {.name = "recover",
+     .operands = "NODE|--all",
+     .summary = "end the drill of a failed node",
+     .detail = "Returns when the node serves again.",
+     .examples = "brusio recover 2\n"
+                 "brusio recover --all",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_ALL),
+     .words_max = 1,
+     .connects = true,
+     .run = recover_command},
+    {.name = "lease",
+     .operands = "[TIME]",
+     .summary = "show or set the failure-detection timeout",
+     .detail = "A node that is silent for this long is considered down. The range is 200ms to\n"
+               "60s, and the default is 1s. A number without a unit means milliseconds. Choose\n"
+               "more than twice the longest round trip between nodes.",
+     .examples = "brusio lease\n"
+                 "brusio lease 3s",
+     .options = OPTIONS_OF_CLIENT,
+     .words_max = 1,
+     .connects = true,
+     .run = lease_command},
+    {.name = "recover-voters",
+     .operands = "--destroyed NODE,... DATA_DIRECTORY...",
+     .summary = "recover from a permanent loss of quorum",
+     .detail = "Use this when most voters, or the only copies of some keys, are permanently\n"
+               "lost. Stop all surviving nodes and pass the data directories of all of them:\n"
+               "the state of an omitted survivor is lost. For a local cluster, use --dir.\n"
+               "If the survivors are on several machines, copy the small 'voter' directory of\n"
+               "each to one machine, as COPIES/1/voter, COPIES/2/voter and so on. Run the\n"
+               "command on COPIES/1 COPIES/2 ..., and then copy the directories back.\n"
+               "The command prints its plan, asks for confirmation, and writes a new cluster\n"
+               "map without the destroyed nodes. Never start those nodes on their old data\n"
+               "again. If some slots existed only on them, the command fails unless you pass\n"
+               "--accept-loss.",
+     .examples = "brusio recover-voters --dir run --destroyed 2,3",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_DESTROYED) |
+                OPTION_BIT(OPTION_ACCEPT_LOSS) | OPTION_BIT(OPTION_YES),
+     .words_max = CLUSTER_NODES_MAX,
+     .run = recover_voters_command},
+};
+
+static const struct command tokens[] = {
+    {.name = "tokens list",
+     .operands = "",
+     .summary = "list the named tokens",
+     .detail = "The tokens themselves cannot be shown, because nodes store only their hashes.",
+     .examples = "brusio tokens list",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = tokens_list_command},
+    {.name = "tokens create",
+     .operands = "NAME",
+     .summary = "create a token for a program or person",
+     .detail = "Prints the token once; it cannot be shown again. --role sets its permissions.\n"
+               "--keyspace (a comma-separated list) and --prefix restrict it to those keys.\n"
+               "The root token remains valid and has full access. Redis clients authenticate\n"
+               "with the token alone, or with NAME and the token.",
+     .examples = "brusio tokens create shop --role write --keyspace orders",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_ROLE),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = tokens_create_command},
+    {.name = "tokens revoke",
+     .operands = "NAME",
+     .summary = "revoke a token",
+     .detail = "Every node rejects the token from now on, and disconnects clients that use it.",
+     .examples = "brusio tokens revoke shop",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = tokens_revoke_command},
+};
+
+static const struct command optimistic[] = {
+    {.name = "peers",
+     .alias = "peers list",
+     .operands = "",
+     .summary = "list the peers that a node syncs with",
+     .detail = "Shows the view of the first endpoint that answers. HEARD is the time of the\n"
+               "last contact. KEYSPACES counts the keyspaces and channels that the peer\n"
+               "stores.",
+     .examples = "brusio peers",
+     .options = OPTIONS_OF_CLIENT,
+     .connects = true,
+     .run = peers_command},
+    {.name = "stability",
+     .operands = "NAME",
+     .summary = "show which operations are stable",
+     .detail = "Shows the view of the first endpoint that answers. An operation is tentative\n"
+               "until the keyspace's primary makes it stable. Tombstones are removed once they\n"
+               "are below the horizon.",
+     .examples = "brusio stability carts",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = stability_command},
+    {.name = "subscribe",
+     .operands = "NAME",
+     .summary = "replicate a keyspace or channel to a node",
+     .detail = "Applies to the first endpoint that answers. Cluster members already store\n"
+               "every optimistic keyspace, and every channel that they learn of.",
+     .examples = "brusio subscribe carts",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = subscribe_command},
+    {.name = "unsubscribe",
+     .operands = "NAME",
+     .summary = "stop replicating it to a roaming peer",
+     .detail = "Fails while the peer has local writes that no other peer has received.",
+     .examples = "brusio unsubscribe carts",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = unsubscribe_command},
+    {.name = "exchange",
+     .operands = "NAME [PEER]",
+     .summary = "sync a keyspace with a peer now",
+     .detail = "PEER is an id from 'brusio peers'. Without it, any peer is chosen. Returns as\n"
+               "soon as the exchange has started.",
+     .examples = "brusio exchange carts",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 2,
+     .connects = true,
+     .run = exchange_command},
+    {.name = "bundle export",
+     .operands = "FILE",
+     .summary = "write operations to a file for offline sync",
+     .detail = "Exports the keyspace or channel named by --keyspace, which can be omitted if\n"
+               "there is only one optimistic keyspace. '-' is standard output. With --since\n"
+               "and an id from 'brusio peers', the bundle holds only the operations that this\n"
+               "peer lacks, and is complete only for this peer.",
+     .examples = "brusio bundle export carts.bundle --keyspace carts",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_SINCE),
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = bundle_export_command},
+    {.name = "bundle import",
+     .operands = "FILE",
+     .summary = "apply the operations in a bundle",
+     .detail = "'-' is standard input. A damaged bundle is rejected as a whole. Importing the\n"
+               "same bundle again changes nothing.",
+     .examples = "brusio bundle import carts.bundle --keyspace carts",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = bundle_import_command},
+};
+
+static const struct command local_cluster[] = {
+    {.name = "cluster start",
+     .operands = "--dir DIR",
+     .summary = "start a cluster on this machine",
+     .detail = "Creates a cluster in DIR. If DIR already holds one, starts its stopped nodes\n"
+               "with their original settings; --durability can change only while all nodes are\n"
+               "stopped. Returns when every node serves. If a node cannot serve, prints the\n"
+               "reason and a remedy, leaves the other nodes running, and exits with code 1.",
+     .examples = "brusio cluster start --dir run --nodes 3 --redis-port 6379",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NODES) | OPTION_BIT(OPTION_HTTP_PORT) |
+                OPTION_BIT(OPTION_REDIS_PORT) | OPTION_BIT(OPTION_PEER_PORT) |
+                OPTION_BIT(OPTION_TOKEN) | OPTION_BIT(OPTION_TOKEN_FILE) |
+                OPTION_BIT(OPTION_STRATEGY) | OPTION_BIT(OPTION_REPLICATION_FACTOR) |
+                OPTION_BIT(OPTION_DURABILITY) | OPTION_BIT(OPTION_FOREGROUND),
+     .run = cluster_start_command},
+    {.name = "cluster status",
+     .alias = "cluster list",
+     .operands = "--dir DIR",
+     .summary = "list the node processes",
+     .detail = "STATE describes the process: running, frozen (suspended), leaving (being\n"
+               "removed), stopped, or killed (it exited unexpectedly). STATUS is the cluster's\n"
+               "view of the node: alive, dead, absent (not a member), or unknown if no node\n"
+               "answers.",
+     .examples = "brusio cluster status --dir run",
+     .options = OPTION_BIT(OPTION_DIR),
+     .run = cluster_status_command},
+    {.name = "cluster add",
+     .operands = "--dir DIR",
+     .summary = "start a new node and add it",
+     .detail = "Returns when the data has been rebalanced.",
+     .examples = "brusio cluster add --dir run --count 2",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NEW_NODES),
+     .run = cluster_add_command},
+    {.name = "cluster remove",
+     .operands = "--dir DIR NODE",
+     .summary = "remove a node and delete its data",
+     .detail = "The node keeps serving until other nodes have copied its data. Then its\n"
+               "process exits and its data directory is deleted. Its log is kept.",
+     .examples = "brusio cluster remove --dir run 4",
+     .options = OPTION_BIT(OPTION_DIR),
+     .words_min = 1,
+     .words_max = 1,
+     .run = cluster_remove_command},
+    {.name = "cluster stop",
+     .operands = "--dir DIR",
+     .summary = "stop every node",
+     .detail = "Sends SIGTERM, and then SIGKILL to nodes that are still running after 10 s.",
+     .examples = "brusio cluster stop --dir run",
+     .options = OPTION_BIT(OPTION_DIR),
+     .run = cluster_stop_command},
+    {.name = "cluster kill",
+     .operands = "--dir DIR NODE",
+     .summary = "kill a node to simulate a crash",
+     .detail = "Sends SIGKILL, so the node cannot shut down cleanly.",
+     .examples = "brusio cluster kill --dir run 2",
+     .options = OPTION_BIT(OPTION_DIR),
+     .words_min = 1,
+     .words_max = 1,
+     .run = cluster_kill_command},
+    {.name = "cluster restart",
+     .operands = "--dir DIR [NODE]",
+     .summary = "restart one node or all nodes",
+     .detail = "Without NODE, stops all nodes at once and then starts them. Returns when the\n"
+               "node serves, or when it is waiting for other stopped nodes. Nodes can be\n"
+               "started in any order.",
+     .examples = "brusio cluster restart --dir run 2",
+     .options = OPTION_BIT(OPTION_DIR),
+     .words_max = 1,
+     .run = cluster_restart_command},
+};
+
+static const struct command others[] = {
+    {.name = "menu",
+     .operands = "",
+     .summary = "use an interactive menu",
+     .examples = "brusio menu --dir run",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY,
+     .connects = true,
+     .run = menu_command},
+    {.name = "demo",
+     .operands = "",
+     .summary = "show that data survives a node failure",
+     .detail = "Creates a temporary keyspace and writes a few keys. Under each replication\n"
+               "strategy, fails and recovers one node and prints the checks that it makes. The\n"
+               "drill takes that node's replicas offline for all keyspaces, so on a terminal\n"
+               "the demo asks for confirmation. At the end it recovers the node and deletes\n"
+               "the keyspace. Exits with code 1 if a check fails.",
+     .examples = "brusio demo --dir run",
+     .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES),
+     .connects = true,
+     .run = demo_command},
+    {.name = "completion",
+     .operands = "bash|zsh|fish",
+     .summary = "print a shell completion script",
+     .detail = "The first lines of the script say where to install it.",
+     .examples = "source <(brusio completion bash)",
+     .words_min = 1,
+     .words_max = OPTION_WORDS_MAX,
+     .run = completion_command},
+    {.name = "manual",
+     .operands = "",
+     .summary = "print the manual page",
+     .examples = "brusio manual | man -l -",
+     .run = manual_command},
+};
+
+static const struct commands *const groups[] = {
+    &(const struct commands)COMMANDS_OF("Keys", keys),
+    &(const struct commands)COMMANDS_OF("Export and backup", files),
+    &(const struct commands)COMMANDS_OF("Keyspaces", keyspaces),
+    &(const struct commands)COMMANDS_OF("Nodes and drills", nodes),
+    &(const struct commands)COMMANDS_OF("Access tokens", tokens),
+    &(const struct commands)COMMANDS_OF("Optimistic replication", optimistic),
+    &annotate_commands,
+    &(const struct commands)COMMANDS_OF("Local cluster", local_cluster),
+    &(const struct commands)COMMANDS_OF("Other commands", others),
+};
+
+const struct command_list command_table = {groups, sizeof groups / sizeof(const struct commands *)};
