@@ -76,16 +76,19 @@ static enum err add_node(struct cluster *cluster, unsigned *number, struct errms
     if (e != ERR_OK)
         return e;
     size_t at = cluster_file_insert(&cluster->file, *number);
-    e = cluster_ports_add(&cluster->file, at, detail);
+    struct port_reservation reservation = {0};
+    e = cluster_ports_add(&cluster->file, at, &reservation, detail);
     if (e == ERR_OK)
         e = cluster_spawn(cluster, at, CLUSTER_JOINS, detail);
     if (e != ERR_OK) {
+        cluster_ports_release(&reservation);
         cluster_file_remove(&cluster->file, at);
         return e;
     }
     cluster_unlock(cluster);
     struct errmsg why = {0};
     e = cluster_await(cluster, *number, false, interrupt_now_ms() + CLUSTER_READY_MS, &why);
+    cluster_ports_release(&reservation);
     if (e != ERR_OK)
         errmsg_set(detail, e, "%.380s ('brusio cluster remove %u' takes it out again)", why.text,
                    *number);

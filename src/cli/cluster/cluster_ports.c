@@ -1,16 +1,17 @@
 #include "cli/cluster/cluster_ports.h"
 
 #include "base/check.h"
+#include "cli/util/interrupt.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { PORT_MAX = 65535, PICK_LEAST = 12000, PICK_MOST = 31999, PICK_TRIES_MAX = 1000 };
+enum { PORT_MAX = 65535 };
+// Picked HTTP and peer ports lie below the kernel's ephemeral range, which starts at 32768.
+enum { PICK_FIRST = 13000, PICK_COUNT = 8000, PICK_PEER_DISTANCE = 10000, PICK_ADVANCE_MS = 50 };
 // From the least port for Redis clients to the least for those of a Redis Cluster.
 enum { REDIS_CLUSTER_DISTANCE = 1000 };
 
@@ -33,8 +34,13 @@ enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port, un
     return ERR_OK;
 }
 
-// A socket that listens on the loopback port, or -1 with errno.
-static int listen_on(unsigned port)
+// Binds a socket to a loopback port. Returns it, or -1 with errno set.
+//
+// Linux lets sockets with SO_REUSEADDR share a port as long as none of them listens. The returned
+// socket always has that option, so a node can bind its port while the socket stays open. An
+// `exclusive` call binds before it sets the option, and therefore fails if any other socket uses
+// the port, including another reservation.
+static int bind_loopback(unsigned port, bool exclusive)
 {
     int descriptor = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (descriptor < 0)
@@ -42,10 +48,10 @@ static int listen_on(unsigned port)
     int on = 1;
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port)};
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    // As a server does it, so that connections that were just closed are not in the way.
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (!exclusive)
+        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (bind(descriptor, (const struct sockaddr *)&address, sizeof address) == 0 &&
-        listen(descriptor, 1) == 0)
+        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0)
         return descriptor;
     int reason = errno;
     close(descriptor);
@@ -53,39 +59,91 @@ static int listen_on(unsigned port)
     return -1;
 }
 
-enum err cluster_ports_pick(struct cluster_file *file, struct errmsg *detail)
+// Returns true if a node could listen on the port now. Otherwise errno has the reason.
+static bool is_free(unsigned port)
 {
-    int held[2 * CLUSTER_NODES_MAX];
-    size_t count = 0;
-    for (size_t tries = 0; tries < PICK_TRIES_MAX && count < 2 * file->node_count; tries++) {
-        uint32_t random;
-        if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random)
-            break;
-        unsigned port = PICK_LEAST + random % (PICK_MOST - PICK_LEAST + 1);
-        // All are held until the last is found, so that no two are the same.
-        int descriptor = listen_on(port);
-        if (descriptor < 0)
-            continue;
-        struct cluster_file_node *node = &file->nodes[count / 2];
-        *(count % 2 == 0 ? &node->http_port : &node->peer_port) = port;
-        held[count++] = descriptor;
+    int descriptor = bind_loopback(port, false);
+    if (descriptor >= 0)
+        close(descriptor);
+    return descriptor >= 0;
+}
+
+// Returns true if a node other than the one at index `at` has the port, even a stopped node.
+static bool is_assigned(const struct cluster_file *file, size_t at, unsigned port)
+{
+    for (size_t i = 0; i < file->node_count; i++) {
+        const struct cluster_file_node *node = &file->nodes[i];
+        if (i != at && (node->http_port == port || node->peer_port == port ||
+                        node->redis_port == port || node->redis_cluster_port == port))
+            return true;
     }
-    bool found = count == 2 * file->node_count;
-    while (count > 0)
-        close(held[--count]);
-    return found ? ERR_OK
-                 : errmsg_set(detail, ERR_EXISTS,
-                              "no free ports were found: name them with --http-port");
+    return false;
+}
+
+static bool is_taken(const struct cluster_file *file, size_t at, unsigned port)
+{
+    return port > PORT_MAX || is_assigned(file, at, port) || !is_free(port);
+}
+
+// Assigns both ports to the node at index `at` and reserves them. Returns false if one is in use.
+static bool reserve(struct cluster_file *file, size_t at, unsigned http_port, unsigned peer_port,
+                    bool exclusive, struct port_reservation *reservation)
+{
+    if (is_assigned(file, at, http_port) || is_assigned(file, at, peer_port))
+        return false;
+    int http = bind_loopback(http_port, exclusive);
+    if (http < 0)
+        return false;
+    int peer = bind_loopback(peer_port, exclusive);
+    if (peer < 0) {
+        close(http);
+        return false;
+    }
+    CHECK(reservation->count + 2 <= sizeof reservation->sockets / sizeof *reservation->sockets);
+    reservation->sockets[reservation->count++] = http;
+    reservation->sockets[reservation->count++] = peer;
+    file->nodes[at].http_port = http_port;
+    file->nodes[at].peer_port = peer_port;
+    return true;
+}
+
+// Nothing holds the ports of a stopped node of another cluster. The search therefore starts at a
+// port that advances with the machine's monotonic clock, so that a port is not picked again until
+// the whole range has had its turn.
+static enum err pick_one(struct cluster_file *file, size_t at, struct port_reservation *reservation,
+                         struct errmsg *detail)
+{
+    uint64_t first = interrupt_now_ms() / PICK_ADVANCE_MS;
+    for (unsigned i = 0; i < PICK_COUNT; i++) {
+        unsigned port = PICK_FIRST + (unsigned)((first + i) % PICK_COUNT);
+        if (reserve(file, at, port, port + PICK_PEER_DISTANCE, true, reservation))
+            return ERR_OK;
+    }
+    return errmsg_set(detail, ERR_EXISTS,
+                      "cannot find a free port from %d to %d: choose one with --http-port",
+                      PICK_FIRST, PICK_FIRST + PICK_COUNT - 1);
+}
+
+enum err cluster_ports_pick(struct cluster_file *file, struct port_reservation *reservation,
+                            struct errmsg *detail)
+{
+    enum err e = ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < file->node_count; i++)
+        e = pick_one(file, i, reservation, detail);
+    return e;
+}
+
+void cluster_ports_release(struct port_reservation *reservation)
+{
+    while (reservation->count > 0)
+        close(reservation->sockets[--reservation->count]);
 }
 
 static enum err check_port(unsigned port, const char *kind, const char *option, unsigned number,
                            struct errmsg *detail)
 {
-    int descriptor = listen_on(port);
-    if (descriptor >= 0) {
-        close(descriptor);
+    if (is_free(port))
         return ERR_OK;
-    }
     if (errno != EADDRINUSE)
         return errmsg_set(detail, ERR_EXISTS,
                           "node %u cannot use %s port %u: %s (choose others with %s)", number, kind,
@@ -97,39 +155,8 @@ static enum err check_port(unsigned port, const char *kind, const char *option, 
         kind, port, number, option);
 }
 
-static bool is_taken(const struct cluster_file *file, size_t at, unsigned port)
-{
-    for (size_t i = 0; i < file->node_count; i++) {
-        const struct cluster_file_node *node = &file->nodes[i];
-        if (i != at && (node->http_port == port || node->peer_port == port ||
-                        node->redis_port == port || node->redis_cluster_port == port))
-            return true;
-    }
-    int descriptor = port <= PORT_MAX ? listen_on(port) : -1;
-    if (descriptor >= 0)
-        close(descriptor);
-    return descriptor < 0;
-}
-
-// Ports of nodes that are stopped are free, but not to be given away.
-static enum err pick_one(struct cluster_file *file, size_t at, struct errmsg *detail)
-{
-    struct cluster_file *alone = memory_zeroed(1, sizeof *alone);
-    alone->node_count = 1;
-    enum err e = ERR_OK;
-    unsigned tries = 0;
-    do {
-        e = cluster_ports_pick(alone, detail);
-        file->nodes[at].http_port = alone->nodes[0].http_port;
-        file->nodes[at].peer_port = alone->nodes[0].peer_port;
-    } while (e == ERR_OK && ++tries < PICK_TRIES_MAX &&
-             (is_taken(file, at, file->nodes[at].http_port) ||
-              is_taken(file, at, file->nodes[at].peer_port)));
-    free(alone);
-    return e;
-}
-
-enum err cluster_ports_add(struct cluster_file *file, size_t at, struct errmsg *detail)
+enum err cluster_ports_add(struct cluster_file *file, size_t at,
+                           struct port_reservation *reservation, struct errmsg *detail)
 {
     unsigned http_port = 0;
     unsigned peer_port = 0;
@@ -140,11 +167,11 @@ enum err cluster_ports_add(struct cluster_file *file, size_t at, struct errmsg *
         if (i != at && node->peer_port >= peer_port)
             peer_port = node->peer_port + 1;
     }
-    if (http_port == peer_port || is_taken(file, at, http_port) || is_taken(file, at, peer_port))
-        return pick_one(file, at, detail);
-    file->nodes[at].http_port = http_port;
-    file->nodes[at].peer_port = peer_port;
-    return ERR_OK;
+    // Not exclusive: connections of a removed node may linger on these ports in TIME_WAIT.
+    if (http_port != peer_port && http_port <= PORT_MAX && peer_port <= PORT_MAX &&
+        reserve(file, at, http_port, peer_port, false, reservation))
+        return ERR_OK;
+    return pick_one(file, at, reservation, detail);
 }
 
 // One of the node's own, from `least` on; 0: it needs none.
@@ -179,4 +206,18 @@ enum err cluster_ports_check(const struct cluster_file_node *node, struct errmsg
     if (e == ERR_OK)
         e = check_port(node->peer_port, "peer", "--peer-port", node->number, detail);
     return e;
+}
+
+bool cluster_ports_any_in_use(const struct cluster_file *file)
+{
+    for (size_t i = 0; i < file->node_count; i++) {
+        const struct cluster_file_node *node = &file->nodes[i];
+        const unsigned ports[] = {node->http_port, node->peer_port, node->redis_port,
+                                  node->redis_cluster_port};
+        for (size_t k = 0; k < sizeof ports / sizeof *ports; k++) {
+            if (ports[k] > 0 && !is_free(ports[k]))
+                return true;
+        }
+    }
+    return false;
 }

@@ -4,17 +4,29 @@
 
 #include "cli/client/cluster_file.h"
 
+// Bound sockets that hold ports until the nodes listen on them. A node can bind a reserved port,
+// but no other command can pick it. Starts zeroed; end it with cluster_ports_release.
+struct port_reservation {
+    int sockets[2 * CLUSTER_NODES_MAX];
+    size_t count;
+};
+
+void cluster_ports_release(struct port_reservation *reservation);
+
 // Gives node k the ports `http_port` + k - 1 and `peer_port` + k - 1. ERR_INVALID when the two
 // ranges overlap or pass 65535.
 WARN_UNUSED enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port,
                                            unsigned peer_port, struct errmsg *detail);
 
-// Gives every node two ports that are free now, below those that the system hands to outgoing
-// connections.
-WARN_UNUSED enum err cluster_ports_pick(struct cluster_file *file, struct errmsg *detail);
+// Assigns two free ports to every node, and adds them to `reservation`.
+WARN_UNUSED enum err cluster_ports_pick(struct cluster_file *file,
+                                        struct port_reservation *reservation,
+                                        struct errmsg *detail);
 
-// Gives the node at place `at` ports: those after the highest that the others have, or free ones.
-WARN_UNUSED enum err cluster_ports_add(struct cluster_file *file, size_t at, struct errmsg *detail);
+// Assigns ports to the node at index `at`, and adds them to `reservation`. Prefers the ports after
+// the other nodes' highest ones.
+WARN_UNUSED enum err cluster_ports_add(struct cluster_file *file, size_t at,
+                                       struct port_reservation *reservation, struct errmsg *detail);
 
 // Gives it a port for Redis clients, and one for those of a Redis Cluster, if the cluster is to
 // have them: those that it had, or else the next that are free. ERR_EXISTS when none is.
@@ -25,5 +37,8 @@ WARN_UNUSED enum err cluster_ports_give_redis(struct cluster_file *file, size_t 
 // what to do.
 WARN_UNUSED enum err cluster_ports_check(const struct cluster_file_node *node,
                                          struct errmsg *detail);
+
+// Returns true if a process listens on any port of any node, including the Redis ports.
+bool cluster_ports_any_in_use(const struct cluster_file *file);
 
 #endif

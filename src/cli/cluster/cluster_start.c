@@ -19,6 +19,7 @@ enum {
     SECRET_BYTES = 32,
     SETTLE_MS = 20000,
     SETTLE_POLL_MS = 200,
+    START_ATTEMPTS_MAX = 3,
 };
 
 bool cluster_start_exists(const struct cluster *cluster)
@@ -39,7 +40,7 @@ static const char *text_or(const struct options *options, enum option_id id, con
 }
 
 static enum err fill_file(struct cluster_file *file, const struct options *options,
-                          struct errmsg *detail)
+                          struct port_reservation *reservation, struct errmsg *detail)
 {
     *file = (struct cluster_file){.node_count =
                                       (size_t)number_or(options, OPTION_NODES, NODES_DEFAULT)};
@@ -69,7 +70,7 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
     if (options_have(options, OPTION_PEER_PORT))
         return errmsg_set(detail, ERR_INVALID,
                           "--http-port 0 picks the peer ports too: leave --peer-port out");
-    return cluster_ports_pick(file, detail);
+    return cluster_ports_pick(file, reservation, detail);
 }
 
 // Data from before would make the nodes remember another cluster.
@@ -239,24 +240,47 @@ static void undo(struct cluster *cluster)
         fprintf(stderr, "brusio: what was begun could not be removed: %s\n", why.text);
 }
 
-enum err cluster_start_new(struct cluster *cluster, const struct session *session,
-                           struct errmsg *detail)
+// Sets `lost_port` if the attempt failed and another process now listens on one of its ports.
+static enum err attempt_start(struct cluster *cluster, const struct session *session,
+                              bool *lost_port, struct errmsg *detail)
 {
-    enum err e = fill_file(&cluster->file, &session->options, detail);
+    struct port_reservation reservation = {0};
+    *lost_port = false;
+    enum err e = fill_file(&cluster->file, &session->options, &reservation, detail);
     if (e == ERR_OK)
         e = check_absent(cluster, detail);
     for (size_t i = 0; e == ERR_OK && i < cluster->file.node_count; i++)
         e = cluster_ports_check(&cluster->file.nodes[i], detail);
     if (e != ERR_OK)
-        return e;
+        goto done;
     e = write_secrets(cluster, &session->options, detail);
     if (e == ERR_OK)
         e = cluster_save(cluster, detail);
     if (e == ERR_OK)
         e = make_nodes(cluster, session, detail);
-    if (e != ERR_OK)
+    if (e != ERR_OK) {
+        bool interrupted = interrupt_seen();
         undo(cluster);
+        *lost_port = !interrupted && cluster_ports_any_in_use(&cluster->file);
+    }
+done:
+    cluster_ports_release(&reservation);
     return e;
+}
+
+// A reservation does not stop a server that names the port and sets SO_REUSEADDR. If such a server
+// gets to a port before the node does, the start is repeated with other ports.
+enum err cluster_start_new(struct cluster *cluster, const struct session *session,
+                           struct errmsg *detail)
+{
+    for (unsigned attempt = 1;; attempt++) {
+        bool lost_port;
+        enum err e = attempt_start(cluster, session, &lost_port, detail);
+        if (!lost_port || attempt == START_ATTEMPTS_MAX || cluster_start_exists(cluster))
+            return e;
+        if (!session->output.json)
+            printf("Another program took one of the ports. Starting again.\n");
+    }
 }
 
 static enum err differs(const char *option, const char *recorded, struct errmsg *detail)

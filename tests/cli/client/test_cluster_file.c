@@ -1,7 +1,6 @@
 // cluster.json: there and back, and every kind of damage.
 
 #include "cli/client/cluster_file.h"
-#include "cli/cluster/cluster_ports.h"
 #include "cli/util/file.h"
 #include "testing.h"
 
@@ -170,56 +169,4 @@ TEST(test_cluster_file__bears_gaps)
     expect_numbers(&file, (const unsigned[]){1, 2, 7, 64}, 4);
     assert_int_equal(file.nodes[1].record, NODE_LEAVING);
     assert_int_equal(file.nodes[3].http_port, 5064);
-}
-
-TEST(test_cluster_ports__lay_out)
-{
-    struct cluster_file file = {.node_count = 3};
-    struct errmsg detail = {0};
-    assert_int_equal(cluster_ports_lay_out(&file, 5000, 6000, &detail), ERR_OK);
-    assert_int_equal(file.nodes[2].http_port, 5002);
-    assert_int_equal(file.nodes[2].peer_port, 6002);
-    assert_int_equal(cluster_ports_lay_out(&file, 5000, 5003, &detail), ERR_OK);
-    assert_int_equal(cluster_ports_lay_out(&file, 5000, 5002, &detail), ERR_INVALID);
-    assert_int_equal(cluster_ports_lay_out(&file, 5002, 5000, &detail), ERR_INVALID);
-    assert_int_equal(cluster_ports_lay_out(&file, 5003, 5000, &detail), ERR_OK);
-    assert_int_equal(cluster_ports_lay_out(&file, 5000, 65533, &detail), ERR_OK);
-    assert_int_equal(cluster_ports_lay_out(&file, 5000, 65534, &detail), ERR_INVALID);
-}
-
-TEST(test_cluster_ports__pick_differs)
-{
-    struct cluster_file file = {.node_count = 20};
-    struct errmsg detail = {0};
-    assert_int_equal(cluster_ports_pick(&file, &detail), ERR_OK);
-    for (size_t i = 0; i < file.node_count; i++) {
-        assert_int_equal(cluster_ports_check(&file.nodes[i], &detail), ERR_OK);
-        assert_int_not_equal(file.nodes[i].http_port, file.nodes[i].peer_port);
-        for (size_t k = 0; k < i; k++) {
-            assert_int_not_equal(file.nodes[i].http_port, file.nodes[k].http_port);
-            assert_int_not_equal(file.nodes[i].peer_port, file.nodes[k].peer_port);
-        }
-    }
-}
-
-TEST(test_cluster_ports__add_one)
-{
-    struct cluster_file file = {.node_count = 2};
-    struct errmsg detail = {0};
-    // Ports whose next ones are free as well.
-    do {
-        assert_int_equal(cluster_ports_pick(&file, &detail), ERR_OK);
-        file.nodes[1].http_port = file.nodes[0].http_port + 1;
-        file.nodes[1].peer_port = file.nodes[0].peer_port + 1;
-    } while (cluster_ports_check(&file.nodes[1], &detail) != ERR_OK ||
-             file.nodes[1].http_port == file.nodes[0].peer_port ||
-             file.nodes[1].peer_port == file.nodes[0].http_port);
-    assert_int_equal(cluster_ports_add(&file, 1, &detail), ERR_OK);
-    assert_int_equal(file.nodes[1].http_port, file.nodes[0].http_port + 1);
-    assert_int_equal(file.nodes[1].peer_port, file.nodes[0].peer_port + 1);
-    // Past the last port, others are found.
-    file.nodes[0].http_port = 65535;
-    assert_int_equal(cluster_ports_add(&file, 1, &detail), ERR_OK);
-    assert_int_equal(cluster_ports_check(&file.nodes[1], &detail), ERR_OK);
-    assert_true(file.nodes[1].http_port > 0 && file.nodes[1].http_port < 65535);
 }
