@@ -47,7 +47,9 @@ static inline struct list *list_take_first(struct list *head)
     if (list_empty(head))
         return NULL;
     struct list *node = head->next;
-    list_remove(node);
+    head->next = node->next; // not list_remove: static analysis must see that the head changes
+    node->next->previous = head;
+    list_init(node);
     return node;
 }
 

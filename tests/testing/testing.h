@@ -47,4 +47,12 @@ uint64_t testing_seeds(uint64_t few);
 void testing_add(const char *file, struct CMUnitTest test);
 void testing_share(const char *file, CMFixtureFunction open, CMFixtureFunction close);
 
+// Tells the static analyzer that a test does not continue after a failed assertion.
+#ifdef __clang_analyzer__
+#undef assert_true
+#undef assert_non_null
+#define assert_true(condition) ((condition) ? (void)0 : __builtin_trap())
+#define assert_non_null(pointer) assert_true((pointer) != NULL)
+#endif
+
 #endif

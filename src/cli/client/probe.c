@@ -21,6 +21,7 @@ struct probe {
 
 static size_t place_of(const struct probe *probe, size_t order)
 {
+    CHECK(probe->target->endpoint_count > 0);
     return (probe->first + order) % probe->target->endpoint_count;
 }
 

@@ -25,9 +25,9 @@ static uint64_t end_of(const struct parcel *parcel)
     return parcel->start + parcel->bytes.length;
 }
 
-static void parcel_free(struct parcel *parcel)
+static void drop_first(struct parcel_queue *queue)
 {
-    list_remove(&parcel->link);
+    struct parcel *parcel = parcel_of(list_take_first(&queue->parcels));
     buf_release(&parcel->bytes);
     free(parcel);
 }
@@ -43,7 +43,7 @@ void parcel_queue_init(struct parcel_queue *queue, uint64_t peer)
 void parcel_queue_release(struct parcel_queue *queue)
 {
     while (!list_empty(&queue->parcels))
-        parcel_free(parcel_of(queue->parcels.next));
+        drop_first(queue);
 }
 
 static void invariants(const struct parcel_queue *queue)
@@ -151,7 +151,7 @@ static void take_to(struct parcel_queue *queue, uint64_t position)
 {
     queue->taken = position;
     while (!list_empty(&queue->parcels) && end_of(parcel_of(queue->parcels.next)) <= position)
-        parcel_free(parcel_of(queue->parcels.next));
+        drop_first(queue);
     if (queue->sent <= position) {
         queue->sent = position;
         queue->next = queue->parcels.next;

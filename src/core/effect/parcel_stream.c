@@ -32,9 +32,8 @@ void parcel_stream_init(struct parcel_stream *stream)
 
 static void drop_first_ahead(struct parcel_stream *stream)
 {
-    struct piece *piece = piece_of(stream->ahead.next);
+    struct piece *piece = piece_of(list_take_first(&stream->ahead));
     stream->ahead_bytes -= piece->length;
-    list_remove(&piece->link);
     free(piece);
 }
 

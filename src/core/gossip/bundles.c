@@ -197,6 +197,7 @@ void bundles_answer(struct gossip *gossip, struct effects *effects, struct repli
 static struct carried *next_to_go_on(const struct gossip *gossip)
 {
     for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next)
+        // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): end() unlinks an entry before it frees it.
         if (!waits(gossip, LIST_ITEM(at, struct carried, link)))
             return LIST_ITEM(at, struct carried, link);
     return NULL;
@@ -227,5 +228,5 @@ void bundles_tick(struct gossip *gossip, struct effects *effects)
 void bundles_release(struct gossip *gossip)
 {
     while (!list_empty(&gossip->carried))
-        end(gossip, LIST_ITEM(gossip->carried.next, struct carried, link));
+        end(gossip, LIST_ITEM(list_take_first(&gossip->carried), struct carried, link));
 }

@@ -9,7 +9,7 @@ void founding_init(struct founding *founding, const struct node_config *config)
                                   .replication_factor = config->replication_factor,
                                   .primaries = config->primaries,
                                   .lease_ms = config->lease_ms};
-    const char *text = founding->is_wanted ? config->join_address : "";
+    const char *text = config->init && config->join_address != NULL ? config->join_address : "";
     while (*text != '\0' && founding->place_count < JOIN_ADDRESSES_MAX) {
         struct slice address = slice_of(text, strcspn(text, ","));
         bool is_own = slice_equal(address, slice_of_text(config->peer_address));

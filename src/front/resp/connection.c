@@ -217,7 +217,8 @@ void handle_select(struct client *client)
 
 static void write_address(int socket, bool is_peer, char out[ADDRESS_TEXT_BYTES])
 {
-    struct sockaddr_storage place = {0};
+    struct sockaddr_storage place;
+    memset(&place, 0, sizeof place);
     socklen_t length = sizeof place;
     char host[INET6_ADDRSTRLEN] = "?";
     int status = is_peer ? getpeername(socket, (struct sockaddr *)&place, &length)

@@ -135,7 +135,8 @@ bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slic
 void topics_forget(struct client *client)
 {
     while (!list_empty(&client->subscriptions))
-        end_subscription(LIST_ITEM(client->subscriptions.next, struct subscription, of_client));
+        end_subscription(
+            LIST_ITEM(list_take_first(&client->subscriptions), struct subscription, of_client));
 }
 
 unsigned topic_count(const struct topic *topic)

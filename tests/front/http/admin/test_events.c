@@ -50,6 +50,7 @@ TEST_WITH(test_events__go_on_where_the_reader_was, testbed_setup, testbed_teardo
     const char *text = stream_reader_read(t, &reader);
     char header[64];
     const char *id = strstr(text, "id: 0.0-");
+    assert_non_null(id);
     for (const char *at = id; at != NULL; at = strstr(at + 1, "id: 0.0-"))
         id = at;
     snprintf(header, sizeof header, "Last-Event-ID: %.*s\r\n", (int)strcspn(id + 4, "\n"), id + 4);
