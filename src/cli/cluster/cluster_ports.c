@@ -20,9 +20,10 @@ enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port, un
 {
     unsigned count = (unsigned)file->node_count;
     if (http_port + count - 1 > PORT_MAX || peer_port + count - 1 > PORT_MAX)
-        return errmsg_set(detail, ERR_INVALID,
-                          "%u ports from %u and from %u pass %d: choose lower ones", count,
-                          http_port, peer_port, PORT_MAX);
+        return errmsg_set(
+            detail, ERR_INVALID,
+            "%u nodes do not fit between HTTP port %u or peer port %u and the highest port, %d: choose lower ports",
+            count, http_port, peer_port, PORT_MAX);
     if (http_port < peer_port + count && peer_port < http_port + count)
         return errmsg_set(detail, ERR_INVALID,
                           "the HTTP ports %u-%u and the peer ports %u-%u overlap", http_port,
@@ -146,12 +147,12 @@ static enum err check_port(unsigned port, const char *kind, const char *option, 
         return ERR_OK;
     if (errno != EADDRINUSE)
         return errmsg_set(detail, ERR_EXISTS,
-                          "node %u cannot use %s port %u: %s (choose others with %s)", number, kind,
-                          port, strerror(errno), option);
+                          "node %u cannot use %s port %u: %s (choose other ports with %s)", number,
+                          kind, port, strerror(errno), option);
     return errmsg_set(
         detail, ERR_EXISTS,
         "%s port %u, for node %u, is taken by another program: stop that program (see 'ss -ltnp'), "
-        "or make a cluster on other ports with %s PORT",
+        "or create a cluster on other ports with %s PORT",
         kind, port, number, option);
 }
 
@@ -188,7 +189,10 @@ static enum err give(const struct cluster_file *file, size_t at, unsigned least,
         *out = port;
         return ERR_OK;
     }
-    return errmsg_set(detail, ERR_EXISTS, "no port from %u on is free for Redis clients", least);
+    return errmsg_set(
+        detail, ERR_EXISTS,
+        "cannot find a free port for Redis clients at or above %u: choose a lower --redis-port",
+        least);
 }
 
 enum err cluster_ports_give_redis(struct cluster_file *file, size_t at, struct errmsg *detail)

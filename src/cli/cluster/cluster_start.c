@@ -54,10 +54,10 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
     file->replication_factor = number_or(options, OPTION_REPLICATION_FACTOR, 0);
     if (full && file->replication_factor > 0)
         return errmsg_set(detail, ERR_INVALID,
-                          "--replication-factor goes with --strategy consistent");
+                          "--replication-factor requires --strategy consistent");
     if (file->replication_factor > file->node_count)
         return errmsg_set(detail, ERR_INVALID,
-                          "%llu copies of each key need as many nodes: there are %zu",
+                          "--replication-factor %llu exceeds the number of nodes, which is %zu",
                           (unsigned long long)file->replication_factor, file->node_count);
     // Asked for by its number: the cluster begins with a copy on every node, and would keep them.
     if (!full && file->replication_factor == 0)
@@ -69,7 +69,7 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
         return cluster_ports_lay_out(file, http_port, peer_port, detail);
     if (options_have(options, OPTION_PEER_PORT))
         return errmsg_set(detail, ERR_INVALID,
-                          "--http-port 0 picks the peer ports too: leave --peer-port out");
+                          "--http-port 0 also picks the peer ports: omit --peer-port");
     return cluster_ports_pick(file, reservation, detail);
 }
 
@@ -84,7 +84,7 @@ static enum err check_absent(const struct cluster *cluster, struct errmsg *detai
             return e;
         if (access(path, F_OK) == 0)
             return errmsg_set(detail, ERR_EXISTS,
-                              "%.300s exists, but no cluster.json that tells of it: remove it or "
+                              "%.300s exists, but the directory has no cluster.json: remove it or "
                               "choose another directory",
                               path);
     }
@@ -237,7 +237,7 @@ static void undo(struct cluster *cluster)
             e = file_remove_tree(path, &why);
     }
     if (e != ERR_OK)
-        fprintf(stderr, "brusio: what was begun could not be removed: %s\n", why.text);
+        fprintf(stderr, "brusio: cannot clean up after the failed start: %s\n", why.text);
 }
 
 // Sets `lost_port` if the attempt failed and another process now listens on one of its ports.
@@ -287,8 +287,8 @@ static enum err differs(const char *option, const char *recorded, struct errmsg 
 {
     return errmsg_set(
         detail, ERR_MISMATCH,
-        "this cluster was made with --%s %s: leave --%s out to start it again, or choose another "
-        "directory for another cluster",
+        "this cluster was created with --%s %s: omit --%s to restart it, or choose another "
+        "directory for a new cluster",
         option, recorded, option);
 }
 
@@ -329,7 +329,7 @@ static enum err compare_token(const struct cluster *cluster, const struct option
     return strcmp(token, recorded) == 0
                ? ERR_OK
                : errmsg_set(detail, ERR_MISMATCH,
-                            "this cluster has another token, the one in %.300s", path);
+                            "the given token differs from this cluster's token in %.300s", path);
 }
 
 enum err cluster_start_change(struct cluster *cluster, const struct options *options,
@@ -343,8 +343,8 @@ enum err cluster_start_change(struct cluster *cluster, const struct options *opt
         if (process_running(&file->nodes[i].process))
             return errmsg_set(
                 detail, ERR_MISMATCH,
-                "this cluster runs with --durability %s: stop it first, then start it "
-                "with the other one",
+                "this cluster is running with --durability %s: stop it before you change "
+                "the durability",
                 file->durability);
     }
     snprintf(file->durability, CHOICE_BYTES, "%s", wanted);

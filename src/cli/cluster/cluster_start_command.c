@@ -127,11 +127,11 @@ enum exit_code cluster_start_command(struct session *session)
     const char *directory = session->options.text[OPTION_DIR];
     directory = directory != NULL ? directory : getenv("BRUSIO_DIR");
     if (directory == NULL || directory[0] == '\0')
-        return session_usage(session, "name the cluster's directory with --dir DIR");
+        return session_usage(session, "specify the cluster's directory with --dir DIR");
     bool made = mkdir(directory, 0700) == 0;
     struct errmsg detail = {0};
     if (!made && errno != EEXIST) {
-        errmsg_set(&detail, ERR_IO, "cannot make the directory %.300s: %s", directory,
+        errmsg_set(&detail, ERR_IO, "cannot create the directory %.300s: %s", directory,
                    strerror(errno));
         return session_fail(session, ERR_IO, &detail);
     }
