@@ -61,7 +61,14 @@ TEST(test_permit__comes_back_as_it_was)
     struct permit permit = sample();
     struct permit back;
     assert_int_equal(reread(&permit, 0, &back), ERR_OK);
-    assert_memory_equal(&back, &permit, sizeof permit);
+    assert_string_equal(back.name, permit.name);
+    assert_int_equal(back.role, permit.role);
+    assert_memory_equal(back.sum.bytes, permit.sum.bytes, sizeof permit.sum.bytes);
+    assert_int_equal(back.made_ms, permit.made_ms);
+    assert_int_equal(back.keyspace_count, permit.keyspace_count);
+    assert_memory_equal(back.keyspaces, permit.keyspaces, sizeof permit.keyspaces);
+    assert_int_equal(back.prefix_bytes, permit.prefix_bytes);
+    assert_memory_equal(back.prefix, permit.prefix, sizeof permit.prefix);
     for (size_t missing = 1; missing < 50; missing++)
         assert_int_equal(reread(&permit, missing, &back), ERR_INVALID);
 }

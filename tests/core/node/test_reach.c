@@ -106,7 +106,10 @@ TEST(test_reach__reads_any_bytes)
         reaches_write(&reaches, effects_at(&effects, 0));
         write_to(&disk, &effects);
         reaches_init(&again, &store);
-        assert_memory_equal(&again, &reaches, sizeof again);
+        assert_memory_equal(&again.own, &reaches.own, sizeof again.own);
+        assert_memory_equal(again.store_ids, reaches.store_ids, sizeof again.store_ids);
+        assert_memory_equal(again.of, reaches.of, sizeof again.of);
+        assert_int_equal(again.changed, reaches.changed);
         taken += reaches.own.token != 0;
         memory_disk_release(&disk);
     }
