@@ -30,16 +30,21 @@ if(BRUSIO_SANITIZE)
   # of, and -Wcast-align (gcc's) finds what would be misaligned. The fuzz targets keep them.
   add_compile_options(-fno-sanitize=null,alignment,object-size,pointer-overflow -Wcast-align=strict)
   add_link_options(-fsanitize=address,undefined)
-  # Hundreds of test programs are linked: lld takes a quarter of ld's time for each.
+endif()
+if(BRUSIO_TESTS OR BRUSIO_FUZZ)
+  # These builds link dozens of programs, and lld and gold are several times faster than the default linker.
   include(CheckLinkerFlag)
   check_linker_flag(C -fuse-ld=lld HAVE_LLD)
+  check_linker_flag(C -fuse-ld=gold HAVE_GOLD)
   if(HAVE_LLD)
     add_link_options(-fuse-ld=lld)
+  elseif(HAVE_GOLD)
+    add_link_options(-fuse-ld=gold)
   endif()
 endif()
 if(BRUSIO_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
-                      -fno-omit-frame-pointer -O1 -g)
+                      -fno-omit-frame-pointer -O1 -gline-tables-only)
   add_link_options(-fsanitize=address,undefined)
 endif()
 if(BRUSIO_MUTANTS)

@@ -9,31 +9,37 @@ REDIS_PORT ?= 6379
 BRUSIO_RUN_DIR ?= run
 FUZZ_SECONDS ?= 60
 JOBS ?= $(shell nproc)
+# The release that the upgrade test starts from.
+RELEASE := 27053bd
 
-# Debian's own, whatever other python3 comes first in PATH.
+# Debian's python3 sees the modules that apt installed; another python3 in PATH may not.
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
-PROGRAMS := brusiod brusio brusio-sim
+PROGRAMS := brusiod brusio
 
-# $(call configure,DIRECTORY,PRESET): of CMakePresets.json; a directory keeps the generator that it was made with.
+# $(call configure,DIRECTORY,PRESET): applies a preset of CMakePresets.json. An existing directory keeps its generator.
 configure = @cmake --preset $(2) $(if $(wildcard $(1)/CMakeCache.txt),,$(if $(shell command -v ninja),-G Ninja)) \
 	--log-level=WARNING >/dev/null
 compile = @cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
 
 .PHONY: help
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 	@echo
 	@echo "variables: NODES=$(NODES) HTTP_PORT=$(HTTP_PORT) REDIS_PORT=$(REDIS_PORT) BRUSIO_RUN_DIR=$(BRUSIO_RUN_DIR)" \
 		"FUZZ_SECONDS=$(FUZZ_SECONDS) JOBS=$(JOBS)"
 
 .PHONY: run
-run: build ## build, and run a local cluster until Ctrl-C
+run: programs ## build the programs and run a local cluster until Ctrl-C
 	@echo "Starting $(NODES) nodes in $(BRUSIO_RUN_DIR)."
 	@build/brusio cluster start --nodes $(NODES) --dir "$(BRUSIO_RUN_DIR)" --http-port $(HTTP_PORT) \
 		--redis-port $(REDIS_PORT) --foreground
 
 .PHONY: build
-build: ## build/brusiod, build/brusio and build/brusio-sim, optimized
+build: programs ## build the optimized programs build/brusiod, build/brusio and build/brusio-sim
+	$(call compile,build,brusio-sim)
+
+.PHONY: programs
+programs:
 	@tools/install-deps run
 	$(call configure,build,release)
 	$(call compile,build,$(PROGRAMS))
@@ -41,48 +47,52 @@ build: ## build/brusiod, build/brusio and build/brusio-sim, optimized
 PREFIX ?= /usr/local
 SYSCONFDIR ?= /etc
 
-# $(call configure_install,PREFIX,UNITS): what is installed beside the programs names these places.
+# $(call configure_install,PREFIX,UNITS): sets the paths that the systemd unit and the configuration file refer to.
 configure_install = @cmake -S . -B build -DBRUSIO_INSTALL=ON -DCMAKE_INSTALL_PREFIX=$(1) -DBRUSIO_UNIT_DIR=$(2) \
 	-DCMAKE_INSTALL_SYSCONFDIR=$(SYSCONFDIR) --log-level=WARNING >/dev/null
 
 .PHONY: install
-install: build ## install below PREFIX (/usr/local), in DESTDIR: programs, manual pages, completions, a systemd unit
+install: programs ## install the programs, man pages, completions and systemd unit in DESTDIR and PREFIX (/usr/local)
 	$(call configure_install,$(PREFIX),$(PREFIX)/lib/systemd/system)
 	$(call compile,build,$(PROGRAMS) pages)
 	@cmake --install build
 
 .PHONY: deb
-deb: build ## make Debian packages in build/deb
+deb: programs ## build Debian packages in build/deb
 	@tools/install-deps deb
 	$(call configure_install,/usr,/lib/systemd/system)
 	$(call compile,build,$(PROGRAMS) pages)
 	@tools/build-deb
 
-# The tests run under the address and undefined-behaviour sanitizers.
+# Leak detection slows every process exit, so by default `make test` enables it in a few process tests, and
+# `make test-long` repeats all process tests with it. CHECK_LEAKS=yes or CHECK_LEAKS=no overrides either default.
+leaks = $(if $(filter yes,$(or $(CHECK_LEAKS),$(1))),--leaks)
+
 .PHONY: test
-test: ## build with the sanitizers, and run every unit and process test and some seeds
+test: ## run the unit tests, process tests and a few simulator seeds under the sanitizers
 	@tools/install-deps test
 	$(call configure,build/test,sanitize)
 	$(call compile,build/test)
-	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS)
+	@$(PYTHON) tools/run-tests --build build/test --jobs $(JOBS) $(call leaks,no)
 
-# Clang is there for its warnings, and for the fuzz targets; in the mutants build tests break protocol rules on purpose.
+# The clang build adds that compiler's warnings. In the mutants build, tests disable protocol rules on purpose.
 .PHONY: test-long
-test-long: ## build in every other way, and run many seeds, broken rules, models, linters and fuzz targets
-	@tools/install-deps test
+test-long: ## run many seeds, the models, linters and fuzzers, and the leak, browser, upgrade and packaging tests
+	@tools/install-deps test-long
 	$(call configure,build/test,sanitize)
 	$(call compile,build/test)
 	$(call configure,build/clang,clang)
 	$(call compile,build/clang)
 	$(call configure,build/mutants,mutants)
-	$(call compile,build/mutants,$(PROGRAMS))
+	$(call compile,build/mutants,brusio-sim)
 	$(call configure,build/fuzz,fuzz)
 	$(call compile,build/fuzz,fuzzers)
+	@tools/build-release $(RELEASE) $(JOBS)
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
-		--jobs $(JOBS)
+		--older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
 
 .PHONY: bench
-bench: ## measure brusio alone and beside Redis and etcd; BENCH_ARGUMENTS are those of bench/report.py
+bench: ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS are passed to bench/report.py
 	@tools/install-deps bench
 	$(call configure,build/bench,bench)
 	$(call compile,build/bench,benches)
@@ -91,13 +101,13 @@ bench: ## measure brusio alone and beside Redis and etcd; BENCH_ARGUMENTS are th
 	@$(PYTHON) bench/report.py $(BENCH_ARGUMENTS)
 
 .PHONY: models
-models: ## check the models of the protocol with spin, by the wide bounds too (docs/internals/models.md)
-	@tools/install-deps test
+models: ## check the protocol models with Spin, including the wide bounds (docs/internals/models.md)
+	@tools/install-deps models
 	@$(PYTHON) tools/run-models --wide --jobs $(JOBS)
 
 .PHONY: fuzz
-fuzz: ## run each fuzz target for FUZZ_SECONDS; what is found stays in build/fuzz
-	@tools/install-deps test
+fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing inputs are saved in build/fuzz
+	@tools/install-deps fuzz
 	$(call configure,build/fuzz,fuzz)
 	$(call compile,build/fuzz,fuzzers)
 	@for source in fuzz/fuzz_*.c; do \
@@ -111,9 +121,9 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS; what is found stays in build/fuz
 			-artifact_prefix=build/fuzz/$$name- $$corpora; \
 	done
 
-# Users need no npm: what this takes from there is committed.
+# The copied libraries are committed, so users do not need npm.
 .PHONY: page-libraries
-page-libraries: ## take the libraries of src/front/page from npm again, as tools/npm/package-lock.json has them
+page-libraries: ## update the web page's vendored libraries to the versions in tools/npm/package-lock.json
 	@cd tools/npm && npm ci --ignore-scripts --no-audit --no-fund
 	@from=tools/npm/node_modules; into=src/front/page/vendor; mkdir -p $$into; \
 	for library in preact htm uplot; do cp $$from/$$library/LICENSE $$into/$$library-LICENSE.txt; done; \
@@ -126,12 +136,14 @@ page-libraries: ## take the libraries of src/front/page from npm again, as tools
 
 .PHONY: format
 format: ## format the C sources in place
+	@tools/install-deps format
 	@$(PYTHON) tools/format
 
 .PHONY: tidy
-tidy: ## check the sources for the rules of CONTRIBUTING.md
+tidy: ## check the sources against the rules in CONTRIBUTING.md
+	@tools/install-deps tidy
 	@$(PYTHON) tools/tidy
 
 .PHONY: clean
-clean: ## remove build/; data in BRUSIO_RUN_DIR stays
+clean: ## remove build/; the data in BRUSIO_RUN_DIR is kept
 	rm -rf build

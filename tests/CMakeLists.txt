@@ -107,12 +107,14 @@ brusio_tests(cli/cluster cli_cluster)
 brusio_tests(app/annotations/http app_annotations_http tests_app_annotations_helpers tests_front_http_helpers)
 brusio_tests(app/annotations/cli app_annotations_cli)
 
-# Run by tests/process/test_redis_clients.py.
-pkg_check_modules(HIREDIS REQUIRED IMPORTED_TARGET hiredis)
-add_executable(tests_hiredis_writer clients/hiredis_writer.c)
-set_target_properties(tests_hiredis_writer PROPERTIES
-  OUTPUT_NAME hiredis_writer RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/clients)
-target_link_libraries(tests_hiredis_writer PRIVATE PkgConfig::HIREDIS)
+# Run by tests/long/test_redis_clients.py. Only `make test-long` installs hiredis.
+pkg_check_modules(HIREDIS QUIET IMPORTED_TARGET hiredis)
+if(HIREDIS_FOUND)
+  add_executable(tests_hiredis_writer clients/hiredis_writer.c)
+  set_target_properties(tests_hiredis_writer PROPERTIES
+    OUTPUT_NAME hiredis_writer RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/clients)
+  target_link_libraries(tests_hiredis_writer PRIVATE PkgConfig::HIREDIS)
+endif()
 
 # A test that no folder above picks up would never run.
 file(GLOB_RECURSE all_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} test_*.c)

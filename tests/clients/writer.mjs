@@ -1,4 +1,4 @@
-// What the clients of tests/process/test_redis_clients.py do: pipelines of writes, until standard input ends; then they
+// What the clients of tests/long/test_redis_clients.py do: pipelines of writes, until standard input ends; then they
 // print each key whose last write was acknowledged, with its value.
 
 import { setTimeout } from "node:timers/promises";

@@ -16,7 +16,7 @@ FAKETIME = (glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1") or [""])[0]
 
 def unsanitized() -> str:
     """A brusiod that can run under libfaketime, which hangs below a sanitizer; empty without one."""
-    for folder in (os.environ.get("BRUSIO_MUTANTS_DIR") or cluster.BUILD, cluster.BUILD):
+    for folder in (os.environ.get("BRUSIO_CLANG_DIR") or cluster.BUILD, cluster.BUILD):
         program = os.path.join(folder, "brusiod")
         linked = subprocess.run(["ldd", program], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
                                 check=False)

@@ -1,7 +1,7 @@
-"""A cluster goes over to a newer release node by node, while clients read and write.
+"""A cluster is upgraded node by node while clients read and write.
 
-The programs to test know a made-up addition of each sort to what nodes say to each other (src/base/level.h).
-BRUSIO_OLDER_DIR holds programs that do not: today's without it, or those of any release since a304410's successor.
+BRUSIO_OLDER_DIR contains the brusiod of a release, which `make test-long` builds from git history with
+tools/build-release. The programs under test also have the test-only protocol additions of src/base/level.h.
 """
 
 import os
@@ -11,12 +11,12 @@ import cluster
 import daemons
 import history
 
-OLDER = os.environ.get("BRUSIO_OLDER_DIR")
+OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
 GONE_OVER = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
 
 
-@unittest.skipUnless(OLDER, "BRUSIO_OLDER_DIR names no programs of an older release")
+@unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
 class Upgrade(cluster.ClusterTest):
     """Each test has a cluster of its own, which begins with the older release."""
 
@@ -25,8 +25,7 @@ class Upgrade(cluster.ClusterTest):
         self.nodes = daemons.Daemons(3, *options)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
-        self.older = os.path.join(str(OLDER), "brusiod")
-        self.nodes.programs = {node: self.older for node in self.nodes.numbers()}
+        self.nodes.programs = {node: OLDER for node in self.nodes.numbers()}
         self.nodes.start()
         self.load = history.Load(self.nodes).start()
         self.addCleanup(self.load.stopping.set)
@@ -49,7 +48,7 @@ class Upgrade(cluster.ClusterTest):
         has_tokens = self.nodes.client(1).ask("GET", "/v1/tokens").status == 200
         self.change(1, cluster.BRUSIOD)
         self.change(2, cluster.BRUSIOD)
-        self.change(1, self.older)
+        self.change(1, OLDER)
         self.change(3, cluster.BRUSIOD)
         self.assertEqual(self.went_over(), [])
         token = {"name": "reader", "role": "read"}
@@ -72,7 +71,7 @@ class Upgrade(cluster.ClusterTest):
         self.upgrade_all("commit")
         # And there is no way back.
         self.nodes.stop_node(2)
-        self.nodes.programs[2] = self.older
+        self.nodes.programs[2] = OLDER
         self.nodes.spawn(2)
         self.assertEqual(self.nodes.processes.pop(2).wait(daemons.ENDS_SECONDS), 1)
         self.assertIn("newer version", self.nodes.log(2).splitlines()[-1])

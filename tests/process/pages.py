@@ -18,7 +18,7 @@ def browser() -> str:
     """Where it is; without one, or what drives it, the test is skipped."""
     found = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
     if found is None or shutil.which("node") is None or not os.path.isdir(LIBRARIES):
-        raise unittest.SkipTest("no chromium, no node, or no tools/npm/node_modules: see tools/install-deps")
+        raise unittest.SkipTest("chromium, node or tools/npm/node_modules is missing: run tools/install-deps test-long")
     return found
 
 

@@ -1,7 +1,5 @@
-"""Clients that find each key's node themselves, as those of a Redis Cluster do: redis-cli -c, redis-py, ioredis and
-node-redis, while a node is killed, and redis-benchmark --cluster."""
+"""Redis Cluster clients, which route each key to its node: redis-cli -c, redis-py and redis-benchmark --cluster."""
 
-import itertools
 import logging
 import os
 import re
@@ -15,13 +13,11 @@ import redis.cluster  # type: ignore[import]
 import cluster
 import daemons
 import ports
-import test_redis_clients
 
 NODES = 3
 SECONDS = 60
 SLOTS = 16384
 KEYS = [f"key-{number}" for number in range(30)]
-SCRIPTS = {"ioredis": "ioredis-cluster.mjs", "node-redis": "node-redis-cluster.mjs"}
 
 logging.getLogger("redis").addHandler(logging.NullHandler())  # it tells of every MOVED
 
@@ -33,7 +29,9 @@ class Route(typing.NamedTuple):
     replicas: list[int]
 
 
-class RedisClusterTest(cluster.ClusterTest):
+class RedisClusterCase(cluster.ClusterTest):
+    """A cluster that accepts Redis Cluster clients. tests/long/test_redis_cluster_failover.py uses it too."""
+
     NODES = NODES
     ARGUMENTS = ("--durability", "interval", "--redis-port", str(ports.free(NODES)[0]))
 
@@ -71,10 +69,6 @@ class RedisClusterTest(cluster.ClusterTest):
     def choose_primaries(self, primaries: str) -> None:
         self.cluster.succeed("keyspaces", "change", "default", "--strategy", "full", "--primaries", primaries)
 
-    def run_writer(self, name: str) -> "subprocess.Popen[str]":
-        return test_redis_clients.begin_writer(self, "node", os.path.join(test_redis_clients.SCRIPTS, SCRIPTS[name]),
-                                               listening=self.entrances, token=self.cluster.token)
-
     def new_cluster_client(self) -> redis.cluster.RedisCluster:
         client = redis.cluster.RedisCluster(
             startup_nodes=[redis.cluster.ClusterNode("127.0.0.1", port) for port in self.entrances],
@@ -82,6 +76,8 @@ class RedisClusterTest(cluster.ClusterTest):
         self.addCleanup(client.close)
         return client
 
+
+class RedisClusterTest(RedisClusterCase):
     def test_one_primary_owns_all(self) -> None:
         self.choose_primaries("one")
         (route,) = self.await_routes(1)
@@ -146,60 +142,6 @@ class RedisClusterTest(cluster.ClusterTest):
                                   timeout=SECONDS, check=False)
         self.assertEqual((measured.returncode, measured.stdout.count("requests per second")), (0, 2), measured)
         self.assertNotIn("rror", measured.stdout + measured.stderr)
-
-    def test_they_go_on_when_a_node_was_killed(self) -> None:
-        if not os.path.isdir(os.path.join(test_redis_clients.LIBRARIES, "ioredis")):
-            self.skipTest("no ioredis in tools/npm/node_modules: see tools/install-deps")
-        self.choose_primaries("one")
-        (route,) = self.await_routes(1)
-        threads = cluster.Threads()
-        kept: dict[str, str] = {}
-
-        def write() -> None:
-            client = self.new_cluster_client()
-            for number in itertools.count():
-                key = f"redis-py-{number % len(KEYS)}"
-                if threads.stopping.is_set():
-                    return
-                kept.pop(key, None)  # after an error it may be there, or not
-                try:
-                    client.set(key, number)
-                    kept[key] = str(number)
-                except redis.RedisError:
-                    pass
-                except redis.exceptions.RedisClusterException:
-                    client = self.new_cluster_client()  # Debian's does not get over a node that it has lost
-
-        def number_of(key: str) -> int:
-            found = self.cluster.client(self.cluster.numbers()[reader]).get(key)
-            return int(found.body) if found.status == 200 else -1
-
-        def go_on() -> None:
-            for name in ("redis-py", *writers):
-                key = f"{name}-0" if name == "redis-py" else f"{name}-cluster-0"
-                before = number_of(key)
-                cluster.wait_for(f"{name} goes on",
-                                 lambda key=key, before=before: threads.problems or number_of(key) > before)
-
-        killed = self.entrances.index(route.owner)
-        reader = (killed + 1) % NODES
-        writers = {name: self.run_writer(name) for name in SCRIPTS}
-        threads.start(write)
-        go_on()
-        self.cluster.kill(self.cluster.numbers()[killed])
-        go_on()
-        self.cluster.restart(self.cluster.numbers()[killed])
-        go_on()
-        threads.stop()
-        for name, writer in writers.items():
-            printed, _ = writer.communicate(timeout=SECONDS)
-            self.assertEqual(writer.returncode, 0, name)
-            written = dict(line.split() for line in printed.splitlines())
-            self.assertGreater(len(written), 0, name)
-            kept.update(written)
-        for number in self.cluster.numbers():
-            for key, value in kept.items():
-                self.assertEqual(self.cluster.client(number).get(key).body, value.encode(), f"{key} at node {number}")
 
 
 class AddressTest(cluster.ClusterTest):

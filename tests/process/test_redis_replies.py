@@ -492,14 +492,16 @@ class RepliesTest(cluster.ClusterTest):
     ARGUMENTS = ("--durability", "interval", "--redis-port", str(ports.free(NODES)[0]))
 
     def setUp(self) -> None:
-        if shutil.which("redis-server") is None:
-            self.skipTest("no redis-server: see tools/install-deps")
+        # One binary acts according to the name that it is run as. Debian's redis-tools has it under the second name.
+        program = shutil.which("redis-server") or shutil.which("redis-check-rdb")
+        if program is None:
+            self.skipTest("Redis is not installed: run tools/install-deps test")
         self.port = ports.free(1)[0]
         scratch = tempfile.TemporaryDirectory(prefix="brusio-redis-")
         self.addCleanup(scratch.cleanup)
         server = subprocess.Popen(["redis-server", "--port", str(self.port), "--save", "", "--dir", scratch.name,
                                    "--slowlog-log-slower-than", "-1",  # a busy machine makes any command slow
-                                   "--bind", "127.0.0.1"], stdout=subprocess.DEVNULL)
+                                   "--bind", "127.0.0.1"], executable=program, stdout=subprocess.DEVNULL)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
         cluster.wait_for("redis-server listens", lambda: not ports.is_free(self.port))

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TOOL = os.path.join(ROOT, "tools", "run-tests")
@@ -59,6 +60,40 @@ class CmockaCounting(unittest.TestCase):
         head = ["[==========] Running 1 test(s).", "[ RUN      ] test_a"]
         self.expect(cmocka(0, *head, "no IPv6 here", "[  SKIPPED ] test_a"), 0, 0, 1)
         self.expect(cmocka(0, *head, "[  SKIPPED ] test_a"), 0, 1, 0)
+
+
+class Skips(unittest.TestCase):
+    def judge(self, **environment):
+        outcome = run_tests.Outcome()
+        outcome.skipped = ["test_a: no IPv6 here", "test_b: no amuled"]
+        run_tests.fail_unexpected_skips(outcome, environment)
+        return outcome.failed, len(outcome.skipped)
+
+    def test_a_skip_fails_only_in_ci(self):
+        self.assertEqual(self.judge(), (0, 2))
+        self.assertEqual(self.judge(CI="false"), (0, 2))
+        self.assertEqual(self.judge(CI="true"), (2, 0))
+
+    def test_an_expected_skip_is_allowed_in_ci(self):
+        self.assertEqual(self.judge(CI="true", BRUSIO_EXPECTED_SKIPS="IPv6"), (1, 1))
+        self.assertEqual(self.judge(CI="true", BRUSIO_EXPECTED_SKIPS=""), (2, 0))
+
+
+class Leaks(unittest.TestCase):
+    def checked(self, *options):
+        """Maps the name of each selected unittest file to whether its processes are checked for leaks."""
+        with tempfile.TemporaryDirectory() as scratch, unittest.mock.patch.object(sys, "argv", [TOOL, *options]), \
+                unittest.mock.patch.dict(os.environ, clear=True):
+            suites = run_tests.python_suites(run_tests.parse_arguments(), scratch)
+        return {suite.name: "detect_leaks=0" not in suite.environment.get("ASAN_OPTIONS", "") for suite in suites}
+
+    def test_every_process_test_is_checked_on_request(self):
+        quick = {name: checked for name, checked in self.checked().items() if name.startswith("tests/process/")}
+        self.assertIn(False, quick.values())
+        for options in (["--leaks"], ["--leaks", "--long"]):
+            checked = self.checked(*options)
+            self.assertTrue(all(checked[name] for name in quick))
+        self.assertFalse(quick.keys() & self.checked("--long").keys())
 
 
 UNITTEST = """

@@ -73,7 +73,7 @@ class ClientsTest(cluster.ClusterTest):
 
     def test_they_go_on_when_their_node_was_killed(self) -> None:
         if not os.path.isdir(os.path.join(LIBRARIES, "ioredis")):
-            self.skipTest("no ioredis in tools/npm/node_modules: see tools/install-deps")
+            self.skipTest("no ioredis in tools/npm/node_modules: run tools/install-deps test-long")
         writers = {name: self.begin(*command) for name, command in WRITERS.items()}
         typed = self.begin("redis-cli", "-p", str(self.ports[0]))
         other = self.client(2)

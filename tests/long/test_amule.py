@@ -189,7 +189,7 @@ def begin_node() -> daemons.Daemons:
     return network
 
 
-@unittest.skipIf(amule.AMULED is None, "there is no amuled: tools/install-deps test")
+@unittest.skipIf(amule.AMULED is None, "amuled is not installed: run tools/install-deps test-long")
 class ExternalConnections(Steps, unittest.TestCase):
     """Debian's aMule 2.3.3."""
 
