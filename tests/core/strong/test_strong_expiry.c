@@ -238,7 +238,6 @@ TEST(test_strong_expiry__short_ttl_expires_without_a_read)
     assert_int_equal(bench_kept(bench, B), 0);
     bench_free(bench);
 }
-}
 
 TEST(test_strong_expiry__a_stale_entry_is_removed_after_its_slot_has_moved_away)
 {
