@@ -67,6 +67,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_FOREGROUND] = SPEC_FLAG("foreground", "keep running; Ctrl-C stops all nodes"),
     [OPTION_YES] = SPEC_FLAG("yes", "do not ask for confirmation"),
     [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),
+    [OPTION_DRY_RUN] = SPEC_FLAG("dry-run", "report what would be done, and change nothing"),
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),

@@ -74,6 +74,7 @@ enum option_id {
     OPTION_TTL,
     OPTION_ROLE,
     OPTION_REPLACE,
+    OPTION_DRY_RUN,
     OPTION_COUNT
 };
 
