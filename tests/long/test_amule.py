@@ -149,6 +149,19 @@ class Steps:
         assert self.done() == ["to_amule"] * 3
         assert self.said_of("three.bin") == ("about three.bin", 0) and len(self.notes()) == 3
 
+    def test_variables_in_comments_are_not_expanded(self) -> None:
+        """aMule expands environment variables in its comments when it starts."""
+        self.add("one.bin", "add it to $PATH")
+        self.mule.say(self.hashes["two.bin"], "typed ${PATH} for $5", 0)
+        assert sorted(self.done()) == ["from_amule", "to_amule", "to_amule"]
+        self.restart()
+        assert self.done() == []
+        assert self.said_of("one.bin") == ("add it to \uff04PATH", 0)
+        assert sorted(self.notes()) == [("add it to $PATH", None, []), ("typed ${PATH} for $5", None, [])]
+        self.mule.say(self.hashes["one.bin"], "add it to \uff04PATH first", 0)
+        assert self.done() == ["from_amule"]
+        assert ("add it to $PATH first", None, []) in self.notes()
+
     def test_a_wrong_password_is_said(self) -> None:
         ran = self.run_brusio("amule", "sync", "--channel", self.channel, *self.options, BRUSIO_AMULE_PASSWORD="wrong")
         assert ran.status == 1 and "does not take the password" in ran.errors, ran
@@ -266,6 +279,18 @@ class Rest(Steps, unittest.TestCase):
         for name, size in SIZES.items():
             cls.rest.add(name, cls.hashes[name], size)
         cls.options = ["--amule", cls.rest.address]
+
+    def restart(self) -> None:
+        """The session token expires, as it also does after a day."""
+        self.rest.token += "x"
+
+    def test_the_bind_address_is_read_from_the_configuration(self) -> None:
+        other = amule_rest.Rest("127.0.0.2")
+        self.addCleanup(other.end)
+        with open(os.path.join(self.scratch, "amule.conf"), "w", encoding="utf-8") as stream:
+            stream.write(f"[AmuleApi]\nEnabled=1\nBindAddress=127.0.0.2\nHttpPort={other.server.server_port}\n")
+        ran = self.run_brusio("amule", "sync", "--channel", self.channel, "--amule-dir", self.scratch)
+        assert ran.status == 0 and other.calls, ran
 
     def test_an_interrupted_run_says_so(self) -> None:
         self.rest.calls.clear()

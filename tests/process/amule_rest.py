@@ -16,11 +16,12 @@ TOKEN = "header.payload.signature"
 class Rest:
     """A server on loopback; `calls` are the methods and paths that it was asked, in order."""
 
-    def __init__(self) -> None:
+    def __init__(self, host: str = "127.0.0.1") -> None:
         self.shared: dict[str, dict[str, Any]] = {}
         self.downloads: dict[str, dict[str, Any]] = {}
         self.calls: list[tuple[str, str]] = []
         self.role = "admin"
+        self.token = TOKEN  # changing it expires the sessions
         self.answers = threading.Event()  # cleared: it hears, and says nothing
         self.answers.set()
         rest = self
@@ -49,8 +50,8 @@ class Rest:
             def log_message(self, format: str, *args: object) -> None:  # pylint: disable=redefined-builtin
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.address = f"http://127.0.0.1:{self.server.server_port}"
+        self.server = http.server.ThreadingHTTPServer((host, 0), Handler)
+        self.address = f"http://{host}:{self.server.server_port}"
         self.thread = threading.Thread(target=self.server.serve_forever, daemon=True)
         self.thread.start()
 
@@ -84,8 +85,8 @@ class Rest:
         if parts == ["auth", "login"]:
             if body != {"password": PASSWORD}:
                 return self.refuse(401, "unauthorized")
-            return 200, {"role": self.role, "expires_at": 1, "session_id": "x", "token": TOKEN}
-        if token != f"Bearer {TOKEN}":
+            return 200, {"role": self.role, "expires_at": 1, "session_id": "x", "token": self.token}
+        if token != f"Bearer {self.token}":
             return self.refuse(401, "unauthorized")
         if parts in (["shared"], ["downloads"]):
             return 200, self.list_of(parts[0], arguments)

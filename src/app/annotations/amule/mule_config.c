@@ -52,6 +52,8 @@ static void take(struct mule_config *out, struct slice section, struct slice nam
         out->has_rest = is_on;
     else if (is_named(section, name, rest, "HttpPort"))
         out->rest_port = port_of(value, REST_PORT);
+    else if (is_named(section, name, rest, "BindAddress"))
+        out->rest_address = value;
 }
 
 void mule_config_read(struct slice text, struct mule_config *out)

@@ -14,6 +14,7 @@ struct mule_config {
     bool has_rest;          // it runs amuleapi
     bool needs_rest;        // it takes logins that we cannot make
     uint64_t rest_port;
+    struct slice rest_address; // the address that amuleapi binds to; borrowed, empty if not set
 };
 
 void mule_config_read(struct slice text, struct mule_config *out);

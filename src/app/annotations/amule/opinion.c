@@ -1,5 +1,6 @@
 #include "app/annotations/amule/opinion.h"
 
+#include "app/annotations/amule/mule_escape.h"
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/utf8.h"
@@ -104,12 +105,26 @@ static uint64_t rating_of(const json_t *note)
     return value > RATING_POOR ? (uint64_t)value : RATING_POOR;
 }
 
+json_t *opinion_escaped(const json_t *opinion)
+{
+    struct slice comment = members_slice(opinion, "comment");
+    struct buf escaped;
+    buf_init(&escaped, comment.length * MULE_ESCAPE_GROWTH_MAX + 1);
+    mule_escape(comment, &escaped);
+    json_t *result = opinion_new(buf_slice(&escaped),
+                                 (uint64_t)json_integer_value(json_object_get(opinion, "rating")));
+    buf_release(&escaped);
+    return result;
+}
+
 json_t *opinion_of_note(const json_t *note)
 {
     json_t *line = one_line(first_line(members_slice(note, "text")));
     json_t *opinion = opinion_new(cut(slice_of_json(line)), rating_of(note));
+    json_t *escaped = opinion_escaped(opinion);
+    json_decref(opinion);
     json_decref(line);
-    return opinion;
+    return escaped;
 }
 
 // --- both sides
@@ -145,15 +160,14 @@ static void put_text(json_t *body, const json_t *note, struct slice comment)
 {
     struct slice text = members_slice(note, "text");
     struct slice line = first_line(text);
-    json_t *held = opinion_of_note(note);
     json_t *whole = one_line(line);
-    bool is_whole = json_equal(json_object_get(held, "comment"), whole);
+    bool is_whole = cut(slice_of_json(whole)).length == json_string_length(whole);
     struct slice rest = text;
     if (is_whole && text.length > 0)
         rest = slice_of(text.bytes + line.length, text.length - line.length);
     struct buf changed;
     buf_init(&changed, TEXT_ROOM_BYTES);
-    buf_append_slice(&changed, comment);
+    mule_unescape(comment, &changed);
     if (!is_whole)
         buf_append_u8(&changed, '\n');
     buf_append_slice(&changed, rest);
@@ -163,7 +177,6 @@ static void put_text(json_t *body, const json_t *note, struct slice comment)
         members_put(body, "text", json_null());
     buf_release(&changed);
     json_decref(whole);
-    json_decref(held);
 }
 
 static void put_rating(json_t *body, const json_t *note, json_int_t rating)

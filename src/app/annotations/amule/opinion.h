@@ -22,6 +22,9 @@ enum { OPINION_COMMENT_CHARACTERS_MAX = 50, OPINION_RATING_FAKE = 1, OPINION_RAT
 // Gives one of any bytes: on one line, without control characters. It is not cut.
 json_t *opinion_new(struct slice comment, uint64_t rating);
 
+// Returns a copy whose comment is safe from variable expansion in aMule (mule_escape.h).
+json_t *opinion_escaped(const json_t *opinion);
+
 // Gives what aMule can hold of a note; of none (NULL) nothing. A comment is cut between what a
 // reader takes for two characters.
 json_t *opinion_of_note(const json_t *note);

@@ -57,13 +57,24 @@ static void use_hash(struct mule_place *place, struct slice digits)
         place->password_hash[i] = (char)text_lower(digits.bytes[i]);
 }
 
+// Writes the address at which a local client reaches a server that listens on `bound` and `port`.
+static void write_address(const char *scheme, struct slice bound, uint64_t port,
+                          char out[ENDPOINT_BYTES_MAX])
+{
+    struct slice host = bound;
+    if (bound.length == 0 || slice_equal(bound, slice_of_text("0.0.0.0")))
+        host = slice_of_text("127.0.0.1");
+    else if (slice_equal(bound, slice_of_text("::")))
+        host = slice_of_text("::1");
+    bool needs_brackets = host.bytes[0] != '[' && memchr(host.bytes, ':', host.length) != NULL;
+    snprintf(out, ENDPOINT_BYTES_MAX, "%s%s%.*s%s:%" PRIu64, scheme, needs_brackets ? "[" : "",
+             (int)host.length, (const char *)host.bytes, needs_brackets ? "]" : "", port);
+}
+
 // The aMule that uses this configuration.
 static enum err use_config(struct mule_place *place, const struct mule_config *config,
                            const char *path, struct errmsg *detail)
 {
-    bool is_everywhere =
-        config->address.length == 0 || slice_equal(config->address, slice_of_text("0.0.0.0"));
-    struct slice host = is_everywhere ? slice_of_text("127.0.0.1") : config->address;
     char address[ENDPOINT_BYTES_MAX];
     bool by_rest = config->has_rest && place->password[0] != '\0';
     if (!by_rest && config->needs_rest)
@@ -76,10 +87,9 @@ static enum err use_config(struct mule_place *place, const struct mule_config *c
                           "allow external connections and set a password (%.200s)",
                           path);
     if (by_rest)
-        snprintf(address, sizeof address, "%s127.0.0.1:%" PRIu64, http, config->rest_port);
+        write_address(http, config->rest_address, config->rest_port, address);
     else
-        snprintf(address, sizeof address, "%.*s:%" PRIu64, (int)host.length,
-                 (const char *)host.bytes, config->port);
+        write_address("", config->address, config->port, address);
     return set_address(place, address, detail);
 }
 

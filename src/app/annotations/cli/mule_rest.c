@@ -63,9 +63,9 @@ static enum err explain_refusal(const struct mule *mule, long status, const json
     }
 }
 
-// Asks, with a body that is taken (or NULL); gives the answer as JSON.
-static enum err ask(struct mule *mule, enum method method, const char *path, json_t *body,
-                    json_t **reply, struct errmsg *detail)
+// Sends one request with an optional body. The caller owns the JSON reply.
+static enum err ask_once(struct mule *mule, enum method method, const char *path,
+                         const json_t *body, json_t **reply, struct errmsg *detail)
 {
     struct answer answer;
     struct transfer transfer = {.multi = mule->client.multi, .timeout_ms = mule->timeout_ms};
@@ -92,23 +92,17 @@ static enum err ask(struct mule *mule, enum method method, const char *path, jso
     }
     answer_release(&answer);
     free(text);
-    json_decref(body);
     return e;
 }
 
-static enum err open_rest(struct mule *mule, struct errmsg *detail)
+static enum err log_in(struct mule *mule, struct errmsg *detail)
 {
-    struct target *target = memory_zeroed(1, sizeof *target);
     json_t *answer = NULL;
-    enum err e = target_add(target, mule->place.address, detail);
-    if (e == ERR_OK)
-        e = client_init(&mule->client, target, mule->timeout_ms, detail);
-    free(target);
-    if (e != ERR_OK)
-        return e;
     json_t *body = json_object();
     members_put(body, "password", members_new_string("", slice_of_text(mule->place.password)));
-    e = ask(mule, METHOD_POST, "/api/v1/auth/login?include_token=true", body, &answer, detail);
+    mule->client.target.token[0] = '\0';
+    enum err e =
+        ask_once(mule, METHOD_POST, "/api/v1/auth/login?include_token=true", body, &answer, detail);
     const char *token = json_string_value(json_object_get(answer, "token"));
     const char *role = json_string_value(json_object_get(answer, "role"));
     if (e == ERR_OK && role != NULL && strcmp(role, "admin") != 0)
@@ -119,7 +113,30 @@ static enum err open_rest(struct mule *mule, struct errmsg *detail)
     if (e == ERR_OK)
         e = target_set_token(&mule->client.target, token, detail);
     json_decref(answer);
+    json_decref(body);
     return e;
+}
+
+// Like ask_once, but logs in again and retries once if the request is denied. The session tokens of
+// amuleapi expire after a day.
+static enum err ask(struct mule *mule, enum method method, const char *path, const json_t *body,
+                    json_t **reply, struct errmsg *detail)
+{
+    enum err e = ask_once(mule, method, path, body, reply, detail);
+    if (e != ERR_DENIED)
+        return e;
+    e = log_in(mule, detail);
+    return e == ERR_OK ? ask_once(mule, method, path, body, reply, detail) : e;
+}
+
+static enum err open_rest(struct mule *mule, struct errmsg *detail)
+{
+    struct target *target = memory_zeroed(1, sizeof *target);
+    enum err e = target_add(target, mule->place.address, detail);
+    if (e == ERR_OK)
+        e = client_init(&mule->client, target, mule->timeout_ms, detail);
+    free(target);
+    return e == ERR_OK ? log_in(mule, detail) : e;
 }
 
 // Only what is said of one file has its comment. A file that is shared no more is left out.
@@ -201,6 +218,7 @@ static enum err say_opinion(struct mule *mule, const char *identity, const json_
                              "my_rating", json_object_get(opinion, "rating"));
     enum err e = ask(mule, METHOD_PATCH, path, body, &answer, detail);
     json_decref(answer);
+    json_decref(body);
     return e == ERR_NOT_FOUND || e == ERR_MISMATCH ? ERR_OK : e;
 }
 

@@ -191,8 +191,12 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
     json_t *said = opinion_of_note(own);
     enum opinion_change comment = opinion_compare("comment", file, amule_then, said, note_then);
     enum opinion_change rating = opinion_compare("rating", file, amule_then, said, note_then);
-    bool to_amule = goes_to_amule(comment) || goes_to_amule(rating);
-    json_t *opinion = wanted(file, said, goes_to_amule(comment), goes_to_amule(rating));
+    json_t *merged = wanted(file, said, goes_to_amule(comment), goes_to_amule(rating));
+    json_t *opinion = opinion_escaped(merged);
+    // A comment that was typed in aMule is written back if it needs escaping.
+    bool to_amule =
+        goes_to_amule(comment) || goes_to_amule(rating) || !opinion_is_same(opinion, merged);
+    json_decref(merged);
     enum err e = ERR_OK;
     if (comment == OPINION_OF_MULE || rating == OPINION_OF_MULE)
         e = take_from_amule(sync, identity, file, own, comment == OPINION_OF_MULE,

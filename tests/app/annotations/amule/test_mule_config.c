@@ -13,13 +13,14 @@ TEST(test_mule_config__reads_how_programs_reach_it)
     struct mule_config config = read("[eMule]\r\nPort=4662\r\nECPort=1\r\n[ExternalConnect]\r\n"
                                      "AcceptExternalConnections=1\r\nECAddress=10.0.0.1\r\n"
                                      "ECPort=4799\r\nECPassword=3cb4\r\n[AmuleApi]\nEnabled=1\n"
-                                     "HttpPort=8080\n[0123]\nECPort=2");
+                                     "BindAddress=::1\nHttpPort=8080\n[0123]\nECPort=2");
     assert_true(config.takes_connections);
     assert_int_equal(config.port, 4799);
     assert_true(slice_equal(config.address, slice_of_text("10.0.0.1")));
     assert_true(slice_equal(config.password, slice_of_text("3cb4")));
     assert_true(config.has_rest);
     assert_int_equal(config.rest_port, 8080);
+    assert_true(slice_equal(config.rest_address, slice_of_text("::1")));
     assert_false(config.needs_rest);
 }
 
