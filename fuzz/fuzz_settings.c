@@ -1,4 +1,4 @@
-// Any file of settings is taken, or refused with a sentence; what was taken is of the table.
+// Any settings file is either rejected or yields only options from the table.
 #include "base/check.h"
 #include "prog/brusiod/settings.h"
 
@@ -6,10 +6,11 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-enum { OPTION_NAME, OPTION_FLAG, OPTION_PORT, OPTION_FILE, OPTION_COUNT };
+enum { OPTION_NAME, OPTION_LIST, OPTION_FLAG, OPTION_PORT, OPTION_FILE, OPTION_COUNT };
 
 static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NAME] = SPEC_TEXT("the-name", "NAME", "a text"),
+    [OPTION_LIST] = SPEC_TEXT("list", "ITEM", "a list of texts"),
     [OPTION_FLAG] = SPEC_FLAG("flag", "a flag"),
     [OPTION_PORT] = SPEC_NUMBER("port", "[PORT]", 1, 9, "a value that may be left out"),
     [OPTION_FILE] = SPEC_TEXT("config", "FILE", "the file"),
@@ -20,6 +21,7 @@ static const struct settings_table table = {.specs = specs,
                                             .shared_count = OPTION_FILE,
                                             .config = OPTION_FILE,
                                             .alone = OPTION_COUNT,
+                                            .lists = 1 << OPTION_LIST,
                                             .program = "fuzz",
                                             .prefix = "FUZZ_SETTINGS_"};
 

@@ -94,19 +94,3 @@ struct slice charset_trim(struct slice text)
         text.length--;
     return text;
 }
-
-enum err charset_read_word(struct slice bytes, struct buf *room, struct slice *out,
-                           struct errmsg *problem)
-{
-    enum err error = charset_read(bytes, room, out, problem);
-    if (error != ERR_OK)
-        return error;
-    *out = charset_trim(*out);
-    if (out->length == 0)
-        return errmsg_set(problem, ERR_INVALID, "it is empty");
-    for (size_t i = 0; i < out->length; i++)
-        if (out->bytes[i] == '\n' || out->bytes[i] == '\r')
-            out->length = i;
-    *out = charset_trim(*out);
-    return ERR_OK;
-}

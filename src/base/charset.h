@@ -32,9 +32,4 @@ WARN_UNUSED enum err charset_read(struct slice bytes, struct buf *room, struct s
 // Returns `text` without leading and trailing whitespace.
 struct slice charset_trim(struct slice text);
 
-// Like charset_read, for a file that holds a single value such as a token. Sets `out` to the first
-// non-empty line, trimmed. Returns ERR_INVALID if there is no such line.
-WARN_UNUSED enum err charset_read_word(struct slice bytes, struct buf *room, struct slice *out,
-                                       struct errmsg *problem);
-
 #endif

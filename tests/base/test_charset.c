@@ -67,24 +67,3 @@ TEST(test_charset__trims_blanks_and_line_ends)
     assert_int_equal(charset_trim(slice_of_text(" \r\n")).length, 0);
     assert_int_equal(charset_trim(slice_of(NULL, 0)).length, 0);
 }
-
-TEST(test_charset__reads_a_file_of_one_word)
-{
-    static const char wide[] = "\xff\xfes\0e\0s\0a\0m\0e\0\r\0\n\0";
-    const struct slice files[] = {
-        slice_of_text("sesame"), slice_of_text("\r\n  sesame \t\r\nmore\r\n"),
-        slice_of_text("\xef\xbb\xbfsesame\n"), slice_of(wide, sizeof wide - 1)};
-    struct buf room;
-    struct slice word;
-    struct errmsg problem;
-    buf_init(&room, 64);
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        buf_clear(&room);
-        assert_int_equal(charset_read_word(files[i], &room, &word, &problem), ERR_OK);
-        assert_true(slice_equal(word, slice_of_text("sesame")));
-    }
-    assert_int_equal(charset_read_word(slice_of_text("\r\n "), &room, &word, &problem),
-                     ERR_INVALID);
-    assert_int_equal(charset_read_word(slice_of_text("\xe4"), &room, &word, &problem), ERR_INVALID);
-    buf_release(&room);
-}

@@ -59,6 +59,32 @@ class Settings(unittest.TestCase):
                                  ["interval", "debug", "yes"])
                 self.assertNotIn("beacon", values)
 
+    def test_every_value_of_a_list_is_used(self) -> None:
+        for value in ('"a:1" "b:2"', "'a:1', 'b:2' ; both", "a:1 b:2  # both", "a:1,b:2"):
+            with self.subTest(value):
+                lines = self.check(f"join = {value}\n").stdout.splitlines()
+                self.assertEqual([line.split()[2] for line in lines if line.startswith("join")], ["a:1", "b:2"])
+
+    def test_comments_and_quotes_are_not_part_of_a_path(self) -> None:
+        for line in ("data = /x ; comment", "data = /x\t// comment", 'data = "/x"; a = b', "data = \u201c/x\u201d",
+                     "data\u00a0=\u00a0/x\u00a0# pasted", "# old line ends\rdata = /x\rinit # a = b\r"):
+            with self.subTest(line):
+                self.assertEqual(self.values(line)["data"], "/x")
+        self.assertEqual(self.values("data = //x;y#z")["data"], '"//x;y#z"')
+
+    def test_text_that_would_be_dropped_is_an_error(self) -> None:
+        self.assertIn("line 6: unexpected text after the closing quote", self.complaint('data = "/x" "/y"\n'))
+        self.assertIn("line 6: missing closing quote", self.complaint('data = "/x\n'))
+
+    def test_a_comment_or_pem_header_is_never_a_secret(self) -> None:
+        commented = self.write("commented", b"# the token of this cluster\n0123456789abcdef\n")
+        pem = self.write("pem", b"-----BEGIN PRIVATE KEY-----\n" + b"MC4CAQAw\n" * 200)
+        for path, problem in ((commented, "a comment"), (pem, "a PEM header")):
+            expected = f"{path}.*its first line is {problem}.*rotate the secret"
+            self.assertRegex(self.complaint("", "--token-file", path), expected)
+            self.assertRegex(self.complaint("", "--key-file", path), expected)
+            self.assertRegex(cluster.run_program(cluster.BRUSIO, "nodes", "--token-file", path).errors, expected)
+
     def test_the_command_line_counts_first_and_the_file_last(self) -> None:
         lines = "lease-ms = 2000\nsync-rate = 7\nrepair-delay = 9\n"
         values = self.values(lines, "--lease-ms", "4000", BRUSIOD_LEASE_MS="3000", BRUSIOD_SYNC_RATE="8",
@@ -87,9 +113,9 @@ class Settings(unittest.TestCase):
         self.assertRegex(self.complaint("durabilty = commit\n"),
                          r"brusiod.conf, line 6: there is no setting 'durabilty'\n.*did you mean 'durability'")
         self.assertRegex(self.complaint("durability = comit\n"), r"commit\|interval, not 'comit'.*\n.*line 6")
-        self.assertRegex(self.complaint("durability\n"), "line 6: write NAME = VALUE")
-        self.assertRegex(self.complaint("durability =\n"), "line 6: there is no value")
-        self.assertRegex(self.complaint("init = perhaps\n"), "line 6: yes or no")
+        self.assertRegex(self.complaint("durability\n"), "line 6: expected NAME = VALUE")
+        self.assertRegex(self.complaint("durability =\n"), "line 6: missing value")
+        self.assertRegex(self.complaint("init = perhaps\n"), "line 6: expected yes or no")
         self.assertRegex(self.complaint("", BRUSIOD_SYNC_RATE="fast"), "not 'fast'.*\n.*BRUSIOD_SYNC_RATE")
         self.assertRegex(self.complaint("", "--conifg", "x"), "did you mean --config")
         self.assertRegex(self.complaint("name = \0\n"), "cannot use .*brusiod.conf")

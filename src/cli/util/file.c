@@ -1,7 +1,7 @@
 #include "cli/util/file.h"
 
-#include "base/charset.h"
 #include "base/check.h"
+#include "base/secret_file.h"
 #include "cli/util/part_file.h"
 
 #include <errno.h>
@@ -14,7 +14,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { READ_BYTES = 64 * 1024, TAIL_BYTES_MAX = 4096, RANDOM_BYTES_MAX = 64, DESCRIPTORS_MAX = 16 };
+enum {
+    READ_BYTES = 64 * 1024,
+    SECRET_FILE_BYTES_MAX = 64 << 10,
+    TAIL_BYTES_MAX = 4096,
+    RANDOM_BYTES_MAX = 64,
+    DESCRIPTORS_MAX = 16
+};
 
 enum err file_read_descriptor(struct buf *out, int descriptor, const char *name,
                               struct errmsg *detail)
@@ -66,14 +72,17 @@ enum err file_read_secret(char secret[SECRET_BYTES_MAX], const char *path, struc
 {
     struct buf bytes;
     struct buf room;
-    buf_init(&room, SECRET_BYTES_MAX - 1);
-    buf_init(&bytes, SECRET_BYTES_MAX - 1);
+    buf_init(&room, 2 * SECRET_FILE_BYTES_MAX);
+    buf_init(&bytes, SECRET_FILE_BYTES_MAX);
     enum err e = file_read(&bytes, path, detail);
     if (e != ERR_OK)
         goto done;
     struct errmsg why;
     struct slice word;
-    e = charset_read_word(buf_slice(&bytes), &room, &word, &why);
+    e = secret_file_parse(buf_slice(&bytes), &room, &word, &why);
+    if (e == ERR_OK && word.length >= SECRET_BYTES_MAX)
+        e = errmsg_set(&why, ERR_TOO_LARGE, "the secret is longer than %d bytes",
+                       SECRET_BYTES_MAX - 1);
     if (e != ERR_OK) {
         errmsg_set(detail, e, "%s cannot be used: %s", path, why.text);
         goto done;

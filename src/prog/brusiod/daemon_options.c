@@ -1,9 +1,9 @@
 #include "prog/brusiod/daemon_options.h"
 
 #include "adapter/net/beacon.h"
-#include "base/charset.h"
 #include "base/manual.h"
 #include "base/option_spec.h"
+#include "base/secret_file.h"
 #include "prog/brusiod/daemon_addresses.h"
 #include "model/cluster_map.h"
 
@@ -176,6 +176,8 @@ static const struct settings_table table = {.specs = specs,
                                             .shared_count = OPTION_CONFIG,
                                             .config = OPTION_CONFIG,
                                             .alone = OPTION_HELP,
+                                            .lists = UINT64_C(1) << OPTION_JOIN |
+                                                     UINT64_C(1) << OPTION_KEYSPACE,
                                             .program = "brusiod",
                                             .prefix = "BRUSIOD_"};
 
@@ -236,7 +238,7 @@ static bool take_word(const char *path, struct slice bytes, char out[SECRET_BYTE
     struct slice word;
     struct errmsg why;
     buf_init(&room, SECRET_BYTES_MAX);
-    enum err error = charset_read_word(bytes, &room, &word, &why);
+    enum err error = secret_file_parse(bytes, &room, &word, &why);
     if (error == ERR_OK) {
         memcpy(out, word.bytes, word.length);
         out[word.length] = '\0';
@@ -257,8 +259,11 @@ static bool read_secret(const char *path, char out[SECRET_BYTES_MAX + 1])
         return false;
     }
     size_t length = fread(bytes, 1, sizeof bytes, file);
+    bool failed = ferror(file) != 0;
+    if (failed)
+        fprintf(stderr, "brusiod: cannot read %s: %s\n", path, strerror(errno));
     fclose(file);
-    return take_word(path, slice_of(bytes, length), out);
+    return !failed && take_word(path, slice_of(bytes, length), out);
 }
 
 static bool take_keyspace(const char *name, struct daemon_options *out)

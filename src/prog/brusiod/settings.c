@@ -229,32 +229,87 @@ static bool load(struct settings *settings)
     return error == ERR_OK;
 }
 
-static char *trim(char *text)
+static bool starts_with(const char *text, const char *start)
 {
-    text += strspn(text, " \t\r");
-    size_t length = strlen(text);
-    while (length > 0 && strchr(" \t\r", text[length - 1]) != NULL)
-        length--;
-    text[length] = '\0';
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+// Returns the length in bytes of the blank at `text`, or 0. Text that was pasted from a web page
+// may contain no-break spaces.
+static size_t blank_length(const char *text)
+{
+    static const char no_break_space[] = "\u00a0";
+    if (starts_with(text, no_break_space))
+        return strlen(no_break_space);
+    return text[0] == ' ' || text[0] == '\t';
+}
+
+static char *skip_blanks(char *text)
+{
+    while (blank_length(text) > 0)
+        text += blank_length(text);
     return text;
 }
 
-// Without quotes around it, or a comment behind it.
-static char *clean_value(char *value)
+static char *trim(char *text)
 {
-    value = trim(value);
-    char *end = value[0] == '"' || value[0] == '\'' ? strchr(value + 1, value[0]) : NULL;
-    if (end != NULL && (end[1] == '\0' || strchr(" \t#", end[1]) != NULL)) {
-        *end = '\0';
-        return value + 1;
+    text = skip_blanks(text);
+    char *end = text;
+    for (char *at = text; *at != '\0'; at = skip_blanks(end))
+        end = at + 1;
+    *end = '\0';
+    return text;
+}
+
+// "//" needs a blank after it, because a path may start with two slashes.
+static bool is_comment(const char *text)
+{
+    return text[0] == '#' || text[0] == ';' || starts_with(text, "// ");
+}
+
+// Returns the first comment or character of `stops` in unquoted text, or the end of the text. A
+// comment marker must follow a blank, so that a path may contain one.
+static char *find_end(char *text, const char *stops)
+{
+    bool follows_blank = true;
+    while (strchr(stops, *text) == NULL && !(follows_blank && is_comment(text))) {
+        follows_blank = blank_length(text) > 0;
+        text += follows_blank ? blank_length(text) : 1;
     }
-    for (char *mark = strchr(value, '#'); mark != NULL; mark = strchr(mark + 1, '#')) {
-        if (mark == value || mark[-1] == ' ' || mark[-1] == '\t') {
-            *mark = '\0';
-            break;
-        }
-    }
-    return trim(value);
+    return text;
+}
+
+// Word processors and web pages replace straight quotes with typographic ones.
+static const struct quotes {
+    const char *open;
+    const char *close;
+} quote_pairs[] = {{"\"", "\""}, {"'", "'"}, {"\u201c", "\u201d"}, {"\u2018", "\u2019"}};
+
+static const struct quotes *opening_quote(const char *text)
+{
+    for (size_t i = 0; i < sizeof quote_pairs / sizeof quote_pairs[0]; i++)
+        if (starts_with(text, quote_pairs[i].open))
+            return &quote_pairs[i];
+    return NULL;
+}
+
+// Cuts the next value out of `*text` and advances `*text` past it. An unquoted value extends to a
+// comment or the end of the line, or in a list to the next separator. Returns NULL if a quote is
+// not closed.
+static char *cut_value(char **text, bool is_list)
+{
+    const struct quotes *quotes = opening_quote(*text);
+    char *value = *text + (quotes != NULL ? strlen(quotes->open) : 0);
+    char *end =
+        quotes != NULL ? strstr(value, quotes->close) : find_end(value, is_list ? ", \t" : "");
+    if (end == NULL)
+        return NULL;
+    if (quotes != NULL)
+        *text = end + strlen(quotes->close);
+    else
+        *text = end + (is_list && *end != '\0');
+    *end = '\0';
+    return quotes != NULL ? value : trim(value);
 }
 
 // As the table writes it.
@@ -286,28 +341,63 @@ static bool find(const struct settings *settings, unsigned line, const char *nam
     return false;
 }
 
+static bool add_from_file(struct settings *settings, struct setting setting)
+{
+    const struct option_spec *spec = &settings->table->specs[setting.option];
+    if (setting.value != NULL && setting.value[0] == '\0')
+        return bad_line(settings, setting.line, "missing value for", spec->name);
+    if (take_yes(spec, &setting.value))
+        return add(settings, setting);
+    return setting.value == NULL
+               ? bad_line(settings, setting.line, "expected NAME = VALUE for", spec->name)
+               : bad_line(settings, setting.line, "expected yes or no, not", setting.value);
+}
+
+// Reads the text after the '='. Each value of a list becomes a setting of its own, as if the line
+// had been repeated.
+static bool read_values(struct settings *settings, struct setting setting, char *text)
+{
+    bool is_list = (settings->table->lists >> setting.option & 1) != 0;
+    text = skip_blanks(text);
+    for (;;) {
+        const char *start = text;
+        setting.value = cut_value(&text, is_list);
+        if (setting.value == NULL)
+            return bad_line(settings, setting.line, "missing closing quote in", start);
+        if (!add_from_file(settings, setting))
+            return false;
+        text = skip_blanks(text + (is_list ? strspn(text, ", \t") : 0));
+        if (text[0] == '\0' || is_comment(text))
+            return true;
+        if (!is_list)
+            return bad_line(settings, setting.line,
+                            "unexpected text after the closing quote:", text);
+    }
+}
+
 static bool read_line(struct settings *settings, char *text, unsigned line)
 {
-    text = trim(text);
-    if (text[0] == '\0' || text[0] == '#' || text[0] == ';')
-        return true;
-    char *equals = strchr(text, '=');
     struct setting setting = {.source = SETTINGS_OF_FILE, .line = line};
-    if (equals != NULL) {
-        *equals = '\0';
-        setting.value = clean_value(equals + 1);
-    } else {
-        text = clean_value(text);
-    }
+    char *end = find_end(text, "=");
+    bool has_value = *end == '=';
+    *end = '\0';
     char *name = clean_name(text);
+    if (name[0] == '\0' && !has_value)
+        return true;
     if (!find(settings, line, name, &setting.option))
         return false;
-    if (equals != NULL && setting.value[0] == '\0')
-        return bad_line(settings, line, "there is no value for", name);
-    if (!take_yes(&settings->table->specs[setting.option], &setting.value))
-        return equals == NULL ? bad_line(settings, line, "write NAME = VALUE for", name)
-                              : bad_line(settings, line, "yes or no is wanted, not", setting.value);
-    return add(settings, setting);
+    return has_value ? read_values(settings, setting, end + 1) : add_from_file(settings, setting);
+}
+
+// Terminates the line at `text`, which ends in LF, CRLF or CR. Returns the next line, or NULL.
+static char *cut_line(char *text)
+{
+    char *end = strpbrk(text, "\r\n");
+    if (end == NULL)
+        return NULL;
+    char *next = end + (starts_with(end, "\r\n") ? 2 : 1);
+    *end = '\0';
+    return next;
 }
 
 static bool read_file(struct settings *settings)
@@ -318,9 +408,7 @@ static bool read_file(struct settings *settings)
         return false;
     unsigned line = 1;
     for (char *at = settings->text; at != NULL; line++) {
-        char *next = strchr(at, '\n');
-        if (next != NULL)
-            *next++ = '\0';
+        char *next = cut_line(at);
         if (!read_line(settings, at, line))
             return false;
         at = next;
@@ -421,9 +509,9 @@ void settings_print(const struct settings *settings)
         if (setting->option >= settings->table->shared_count)
             continue;
         const char *value = setting->value == NULL ? "yes" : setting->value;
-        const char *quote = strpbrk(value, " \t#'\"") == NULL ? ""
-                            : strchr(value, '"') == NULL      ? "\""
-                                                              : "'";
+        const char *quote = strpbrk(value, " \t#;'\"") == NULL ? ""
+                            : strchr(value, '"') == NULL       ? "\""
+                                                               : "'";
         printf("%s = %s%s%s  # ", spec->name, quote, value, quote);
         print_place(stdout, settings, setting);
         putchar('\n');

@@ -25,6 +25,7 @@ struct settings_table {
     size_t shared_count; // the first ones, which may also stand in the environment and the file
     size_t config;       // the option that names the file; not one of these
     size_t alone;        // this one and the next ones need no others, such as --help
+    uint64_t lists;      // bit mask of the options that accept several values
     const char *program; // its name, for messages
     const char *prefix;  // of its variables, such as "BRUSIOD_"
 };
