@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
+import socket
 import ssl
 import subprocess
 import unittest
@@ -14,6 +16,7 @@ import redis  # type: ignore[import]
 import cluster
 import daemons
 import ports
+import tls_client
 
 NAMES = "subjectAltName=DNS:localhost,IP:127.0.0.1"
 
@@ -71,9 +74,12 @@ class Https(unittest.TestCase):
         cluster.wait_for("it has the new certificate", self.answers)
         with open(self.key, "w", encoding="utf-8") as stream:
             stream.write("damaged")
+        with open(self.nodes.path("token"), "w", encoding="utf-8") as stream:
+            stream.write("not-applied-because-the-reload-fails")
         self.nodes.send(1, signal.SIGHUP)
-        cluster.wait_for("it says what is wrong", lambda: "holds no key as PEM" in self.nodes.log(1))
+        cluster.wait_for("it says what is wrong", lambda: "contains no PEM private key" in self.nodes.log(1))
         self.assertTrue(self.answers())
+        self.assertEqual(self.run_brusio("nodes", authorities=self.certificate).status, 0)
 
     def redis(self) -> redis.Redis:
         """A client that trusts only the certificate that is in the file now."""
@@ -111,13 +117,75 @@ class Https(unittest.TestCase):
         cluster.wait_for("it has the new certificate", self.redis_answers)
         self.assertTrue(held.ping())
 
+    def start_with_redis(self) -> dict[int, bytes]:
+        """Returns both TLS ports, each with a request that needs no token."""
+        self.nodes.redis_ports = list(ports.free(1))
+        self.nodes.options += ("--redis-tls",)
+        self.start()
+        return {self.nodes.http_port(1): b"HEAD /livez HTTP/1.1\r\nHost: x\r\n\r\n",
+                self.nodes.redis_ports[0]: b"PING\r\n"}
+
+    def connect(self, port: int) -> socket.socket:
+        connection = socket.create_connection(("127.0.0.1", port), cluster.ANSWER_SECONDS)
+        self.addCleanup(connection.close)
+        return connection
+
+    def reload(self) -> None:
+        before = self.nodes.log(1).count("the settings were read again")
+        self.nodes.send(1, signal.SIGHUP)
+        cluster.wait_for("it has reloaded", lambda: self.nodes.log(1).count("the settings were read again") > before)
+
+    def test_a_handshake_survives_reloads(self) -> None:
+        """With RSA key exchange, the server needs its private key again after the client's second message."""
+        self.make("rsa:2048")
+        context = ssl.create_default_context(cafile=self.certificate)
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.set_ciphers("AES128-GCM-SHA256")
+        for port in self.start_with_redis():
+            connection, incoming, outgoing = self.connect(port), ssl.MemoryBIO(), ssl.MemoryBIO()
+            client = context.wrap_bio(incoming, outgoing, server_hostname="127.0.0.1")
+            while True:
+                with contextlib.suppress(ssl.SSLWantReadError):
+                    client.do_handshake()
+                    break
+                connection.sendall(outgoing.read())
+                received = connection.recv(1 << 16)
+                self.assertTrue(received, "the server closed the connection")
+                incoming.write(received)
+                self.reload()
+                self.reload()
+
+    def test_a_request_after_a_key_update_is_answered(self) -> None:
+        for port, request in self.start_with_redis().items():
+            with contextlib.closing(tls_client.Client(self.connect(port))) as client:
+                self.assertTrue(client.ask(request))
+                for update_server_key in (False, True):
+                    self.assertTrue(client.ask_after_key_update(request, update_server_key))
+
+    def test_tls_before_version_1_2_is_refused(self) -> None:
+        self.make("rsa:2048")
+        for port in self.start_with_redis():
+            for version, status in (("-tls1", 1), ("-tls1_1", 1), ("-tls1_2", 0), ("-tls1_3", 0)):
+                ran = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{port}", version, "-cipher",
+                                      "ALL:@SECLEVEL=0"], input=b"", capture_output=True, check=False)
+                self.assertEqual(ran.returncode, status, (port, version))
+
+    def test_an_unfinished_redis_handshake_times_out(self) -> None:
+        self.start_with_redis()
+        established = self.redis().client()
+        identifier = established.client_id()
+        silent, partial = (self.connect(self.nodes.redis_ports[0]) for _ in range(2))
+        partial.sendall(b"\x16\x03\x01")
+        self.assertEqual((silent.recv(1), partial.recv(1)), (b"", b""))
+        self.assertEqual(established.client_id(), identifier)
+
     def test_the_log_says_when_it_ends_soon(self) -> None:
         self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256", days=20)
         self.start()
         cluster.wait_for("it says so", lambda: "the certificate ends in " in self.nodes.log(1))
 
     def test_files_that_cannot_be_used_are_named(self) -> None:
-        for spoil, said in ((self.key, "key.pem holds no key"), (self.certificate, "holds no certificate")):
+        for spoil, said in ((self.key, "key.pem contains no PEM private key"), (self.certificate, "contains no PEM certificate")):
             self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
             with open(spoil, "w", encoding="utf-8") as stream:
                 stream.write("")

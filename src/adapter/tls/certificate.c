@@ -2,89 +2,74 @@
 
 #include "base/check.h"
 
+#include <errno.h>
 #include <gnutls/abstract.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { CHAIN_MAX = 16 };
 
 struct certificate {
-    gnutls_pcert_st chain[CHAIN_MAX];
+    gnutls_x509_crt_t chain[CHAIN_MAX];
     unsigned count;
-    gnutls_privkey_t key;
-    int64_t end_s;
+    gnutls_x509_privkey_t key;
+    int64_t expiry_s;
 };
 
 static struct certificate *current;
-static struct certificate *former; // for connections that are beginning
 
 static void release(struct certificate *certificate)
 {
     if (certificate == NULL)
         return;
     for (unsigned i = 0; i < certificate->count; i++)
-        gnutls_pcert_deinit(&certificate->chain[i]);
+        gnutls_x509_crt_deinit(certificate->chain[i]);
     if (certificate->key != NULL)
-        gnutls_privkey_deinit(certificate->key);
+        gnutls_x509_privkey_deinit(certificate->key);
     free(certificate);
 }
 
 static enum err read_chain(struct certificate *certificate, const char *path, struct errmsg *detail)
 {
     gnutls_datum_t text;
-    gnutls_x509_crt_t chain[CHAIN_MAX];
     unsigned count = CHAIN_MAX;
-    int result = gnutls_load_file(path, &text);
-    if (result < 0)
-        return errmsg_set(detail, ERR_IO, "cannot read %.300s", path);
-    result = gnutls_x509_crt_list_import(chain, &count, &text, GNUTLS_X509_FMT_PEM, 0);
+    if (gnutls_load_file(path, &text) < 0)
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
+    int result =
+        gnutls_x509_crt_list_import(certificate->chain, &count, &text, GNUTLS_X509_FMT_PEM, 0);
     gnutls_free(text.data);
     if (result <= 0)
-        return errmsg_set(detail, ERR_INVALID, "%.300s holds no certificate as PEM: %s", path,
+        return errmsg_set(detail, ERR_INVALID, "%.300s contains no PEM certificate: %s", path,
                           gnutls_strerror(result));
-    certificate->end_s = (int64_t)gnutls_x509_crt_get_expiration_time(chain[0]);
-    result = gnutls_pcert_import_x509_list(certificate->chain, chain, &count, 0);
-    certificate->count = result == 0 ? count : 0;
-    for (unsigned i = 0; i < count; i++)
-        gnutls_x509_crt_deinit(chain[i]);
-    return result == 0 ? ERR_OK
-                       : errmsg_set(detail, ERR_INVALID, "%.300s cannot be used: %s", path,
-                                    gnutls_strerror(result));
+    certificate->count = count;
+    certificate->expiry_s = (int64_t)gnutls_x509_crt_get_expiration_time(certificate->chain[0]);
+    return ERR_OK;
 }
 
 static enum err read_key(struct certificate *certificate, const char *path, struct errmsg *detail)
 {
     gnutls_datum_t text;
     if (gnutls_load_file(path, &text) < 0)
-        return errmsg_set(detail, ERR_IO, "cannot read %.300s", path);
-    int result = gnutls_privkey_init(&certificate->key);
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
+    int result = gnutls_x509_privkey_init(&certificate->key);
     if (result == 0)
-        result =
-            gnutls_privkey_import_x509_raw(certificate->key, &text, GNUTLS_X509_FMT_PEM, NULL, 0);
+        result = gnutls_x509_privkey_import2(certificate->key, &text, GNUTLS_X509_FMT_PEM, NULL, 0);
     gnutls_memset(text.data, 0, text.size);
     gnutls_free(text.data);
     return result == 0 ? ERR_OK
-                       : errmsg_set(detail, ERR_INVALID, "%.300s holds no key as PEM: %s", path,
-                                    gnutls_strerror(result));
+                       : errmsg_set(detail, ERR_INVALID, "%.300s contains no PEM private key: %s",
+                                    path, gnutls_strerror(result));
 }
 
-// Whether what the key signs is of the certificate.
-static bool is_pair(const struct certificate *certificate)
+static bool key_matches(const struct certificate *certificate)
 {
-    gnutls_pubkey_t own;
     uint8_t ids[2][64];
     size_t sizes[2] = {sizeof ids[0], sizeof ids[1]};
-    if (gnutls_pubkey_init(&own) != 0)
-        return false;
-    bool same = gnutls_pubkey_import_privkey(own, certificate->key, 0, 0) == 0 &&
-                gnutls_pubkey_get_key_id(own, 0, ids[0], &sizes[0]) == 0 &&
-                gnutls_pubkey_get_key_id(certificate->chain[0].pubkey, 0, ids[1], &sizes[1]) == 0 &&
-                sizes[0] == sizes[1] && memcmp(ids[0], ids[1], sizes[0]) == 0;
-    gnutls_pubkey_deinit(own);
-    return same;
+    return gnutls_x509_privkey_get_key_id(certificate->key, 0, ids[0], &sizes[0]) == 0 &&
+           gnutls_x509_crt_get_key_id(certificate->chain[0], 0, ids[1], &sizes[1]) == 0 &&
+           sizes[0] == sizes[1] && memcmp(ids[0], ids[1], sizes[0]) == 0;
 }
 
 enum err certificate_load(const char *certificate_path, const char *key_path, struct errmsg *detail)
@@ -93,49 +78,42 @@ enum err certificate_load(const char *certificate_path, const char *key_path, st
     enum err error = read_chain(fresh, certificate_path, detail);
     if (error == ERR_OK)
         error = read_key(fresh, key_path, detail);
-    if (error == ERR_OK && !is_pair(fresh))
-        error = errmsg_set(detail, ERR_INVALID, "%.200s is not the key of %.200s", key_path,
+    if (error == ERR_OK && !key_matches(fresh))
+        error = errmsg_set(detail, ERR_INVALID,
+                           "the private key %.200s does not match the certificate %.200s", key_path,
                            certificate_path);
     if (error != ERR_OK) {
         release(fresh);
         return error;
     }
-    release(former);
-    former = current;
+    release(current);
     current = fresh;
     return ERR_OK;
 }
 
 void certificate_release(void)
 {
-    release(former);
     release(current);
-    former = NULL;
     current = NULL;
 }
 
-int64_t certificate_end_s(void)
+int64_t certificate_expiry_s(void)
 {
-    return current != NULL ? current->end_s : 0;
+    return current != NULL ? current->expiry_s : 0;
 }
 
-static int choose(gnutls_session_t session, const gnutls_datum_t *authorities, int authority_count,
-                  const gnutls_pk_algorithm_t *algorithms, int algorithm_count,
-                  gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)
+bool certificate_copy(gnutls_pcert_st **chain, unsigned *count, gnutls_privkey_t *key)
 {
-    (void)session;
-    (void)authorities;
-    (void)authority_count;
-    (void)algorithms;
-    (void)algorithm_count;
     CHECK(current != NULL);
-    *chain = current->chain;
+    if (gnutls_privkey_init(key) != 0)
+        return false;
     *count = current->count;
-    *key = current->key;
-    return 0;
-}
-
-void *certificate_chooser(void)
-{
-    return (void *)(uintptr_t)choose;
+    *chain = gnutls_calloc(*count, sizeof **chain);
+    if (*chain != NULL &&
+        gnutls_privkey_import_x509(*key, current->key, GNUTLS_PRIVKEY_IMPORT_COPY) == 0 &&
+        gnutls_pcert_import_x509_list(*chain, current->chain, count, 0) == 0)
+        return true;
+    gnutls_free(*chain);
+    gnutls_privkey_deinit(*key);
+    return false;
 }

@@ -1,26 +1,34 @@
-// The certificate by which clients know this process, for HTTPS.
+// The server certificate and private key for HTTPS and Redis over TLS.
 //
-// Promise: a new one counts for the next connection; connections that are beginning end with the
-// one that they began with. What cannot be used changes nothing.
+// Guarantees
+//  1. A newly loaded certificate applies to the next handshake. Each handshake gets its own copy,
+//     so a reload never affects a connection that is already open.
+//  2. A failed load keeps the previous certificate.
 //
-// The library asks a function without a context, so that there is one for the whole process.
+// The certificate is global, because GnuTLS passes no context to its certificate callback.
 #ifndef BRUSIO_ADAPTER_TLS_CERTIFICATE_H
 #define BRUSIO_ADAPTER_TLS_CERTIFICATE_H
 
 #include "base/err.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
-// Takes both files, as PEM: the certificate first, then those that vouch for it. ERR_IO, or
-// ERR_INVALID, also when the key is of another certificate.
+struct gnutls_pcert_st;
+struct gnutls_privkey_st;
+
+// Loads a PEM certificate chain (leaf first) and its PEM private key. Returns ERR_IO if a file
+// cannot be read, and ERR_INVALID if it cannot be parsed or the key does not match the certificate.
 WARN_UNUSED enum err certificate_load(const char *certificate_path, const char *key_path,
                                       struct errmsg *detail);
 void certificate_release(void);
 
-// When it ends, in seconds since 1970; 0: there is none.
-int64_t certificate_end_s(void);
+// Returns the expiry time in seconds since 1970, or 0 if no certificate is loaded.
+int64_t certificate_expiry_s(void);
 
-// As the HTTP library takes it: a gnutls_certificate_retrieve_function2.
-void *certificate_chooser(void);
+// Copies the loaded chain and key. The caller owns the copies, which are allocated as
+// GNUTLS_CERT_RETR_DEINIT_ALL requires. Returns false if GnuTLS runs out of memory.
+bool certificate_copy(struct gnutls_pcert_st **chain, unsigned *count,
+                      struct gnutls_privkey_st **key);
 
 #endif

@@ -27,11 +27,11 @@ static const struct permit *find_permit(const struct cluster_map *map, struct sl
     return found;
 }
 
-enum err access_find(struct slice given, struct slice own, const struct cluster_map *map,
+enum err access_find(struct slice given, struct slice root, const struct cluster_map *map,
                      struct access *out)
 {
     struct slice start = slice_of_text(ACCESS_TOKEN_START);
-    if (token_is(given, own)) {
+    if (token_is(given, root)) {
         *out = access_of_cluster();
         return ERR_OK;
     }
@@ -42,6 +42,11 @@ enum err access_find(struct slice given, struct slice own, const struct cluster_
         return ERR_DENIED;
     *out = access_of_permit(map, permit);
     return ERR_OK;
+}
+
+bool access_is_root(const struct access *access)
+{
+    return access->permit.role == ROLE_ADMIN && access->permit.name[0] == '\0';
 }
 
 bool access_counts(struct access *access, const struct cluster_map *map)
@@ -107,12 +112,17 @@ static bool is_inside(const struct permit *permit, struct request *request)
 }
 
 const struct request *access_narrow(const struct access *access, const struct request *request,
-                                    struct request *room)
+                                    struct request *copy)
 {
     if (!permit_is_limited(&access->permit))
         return request;
-    *room = *request;
-    return is_inside(&access->permit, room) ? room : NULL;
+    *copy = *request;
+    return is_inside(&access->permit, copy) ? copy : NULL;
+}
+
+bool access_has_key(const struct access *access, uint32_t keyspace, struct slice key)
+{
+    return has_key(&access->permit, keyspace, key);
 }
 
 bool access_has_all_of(const struct access *access, uint32_t keyspace)

@@ -1,50 +1,56 @@
-// What a client may do, by the token that it has shown: the cluster's own, which may do all, or
-// that of a permit (model/permit.h).
+// A client's permissions, derived from its token. The root token allows everything. A named token
+// (model/permit.h) has a role, and may be scoped to some keyspaces or to a key prefix.
 //
-// Promise
-//  1. A permit that was revoked counts no more as soon as this node has the map that says so.
-//  2. Requests for keys outside of a permit are refused, and listings show none of them.
+// Guarantees
+//  1. A revoked token is rejected as soon as this node has the cluster map that revokes it.
+//  2. Requests for keys outside a token's scope are refused, and listings omit those keys.
 //
-// It does not judge roles: those belong to the routes of HTTP and the commands of Redis.
+// This module does not check roles. The HTTP routes and the Redis command table do.
 #ifndef BRUSIO_FRONT_ENTRY_ACCESS_H
 #define BRUSIO_FRONT_ENTRY_ACCESS_H
 
 #include "model/cluster_map.h"
 #include "model/request.h"
 
-// How the token of a permit begins, so that people and programs that look for leaked secrets know
-// it.
+// The prefix of every named token. It lets people and secret scanners recognize a leaked token.
 #define ACCESS_TOKEN_START "brusio_"
 
-// Zeroed: of nobody, who may do nothing but is bound by no limits either.
+// A zeroed value describes an unauthenticated client, which has no role and no scope.
 struct access {
-    struct permit permit; // without a name: the cluster's own token
-    uint64_t epoch;       // of the map in which the permit was seen last
+    struct permit permit; // has an empty name for the root token
+    uint64_t epoch;       // of the last cluster map in which the token was found
 };
 
-// Who has the cluster's own token.
+// Returns the permissions of the root token.
 struct access access_of_cluster(void);
 
-// Who has the token of this permit, which stands in `map`.
+// Returns the permissions of a named token that is in `map`.
 struct access access_of_permit(const struct cluster_map *map, const struct permit *permit);
 
-// Finds whose token was given. `own` is the cluster's, `map` NULL while there is none. ERR_DENIED:
-// nobody's; ERR_UNAVAILABLE: it may be that of a permit, which this node cannot know yet.
-WARN_UNUSED enum err access_find(struct slice given, struct slice own,
+// Authenticates the token `given`. `root` is the root token, and `map` is NULL until the node has a
+// cluster map. Returns ERR_DENIED for an unknown token, and ERR_UNAVAILABLE for what looks like a
+// named token while there is no map to check it against.
+WARN_UNUSED enum err access_find(struct slice given, struct slice root,
                                  const struct cluster_map *map, struct access *out);
 
-// Whether it still counts; to be asked again with each map.
+// Whether the client authenticated with the root token.
+bool access_is_root(const struct access *access);
+
+// Returns false if `map` shows that the named token was revoked. Call it for every new map.
 bool access_counts(struct access *access, const struct cluster_map *map);
 
-// The request as it may be asked: itself, or in `room` a listing that is bound to what may be seen.
-// NULL when all of it is outside.
+// Applies the token's scope to a request. Returns the request itself, or a copy in `copy` (a
+// listing is narrowed to the token's prefix), or NULL if the request is outside the scope.
 const struct request *access_narrow(const struct access *access, const struct request *request,
-                                    struct request *room);
+                                    struct request *copy);
 
-// Whether it may see and change all of a keyspace.
+// Whether the token's scope includes this key.
+bool access_has_key(const struct access *access, uint32_t keyspace, struct slice key);
+
+// Whether the token's scope includes every key of the keyspace.
 bool access_has_all_of(const struct access *access, uint32_t keyspace);
 
-// Who that is, for logs and people: the name of the permit, or "default".
+// Returns the token's name for logs and messages. The root token is called "default".
 const char *access_name(const struct access *access);
 
 #endif

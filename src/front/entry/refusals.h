@@ -8,6 +8,9 @@
 
 #define REFUSAL_US (UINT64_C(1) * 1000 * 1000)
 
+// The reason that is logged when a scoped token is used for other keys.
+#define REFUSAL_OUT_OF_SCOPE "the request is outside the token's scope"
+
 struct sockaddr;
 
 // Zeroed: nobody has been refused.

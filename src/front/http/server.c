@@ -190,6 +190,8 @@ static bool take_body(struct exchange *exchange, struct slice piece)
 static enum MHD_Result finish(struct exchange *exchange)
 {
     intake_shrink(exchange, exchange->body.length);
+    if (!exchange_is_answered(exchange))
+        (void)admission_recheck(exchange);
     if (!exchange_is_answered(exchange) && !intake_pass(exchange, GATE_WORK, exchange->body.length))
         return MHD_YES;
     if (!exchange_is_answered(exchange) && !aside_parse(exchange))
@@ -270,9 +272,10 @@ static enum err watch(struct http_server *server, int library_fd, struct errmsg 
     return errmsg_set(detail, ERR_IO, "cannot watch for requests: %s", strerror(errno));
 }
 
-static enum err start(struct http_server *server, int listener, void *chooser,
-                      struct errmsg *detail)
+static enum err start(struct http_server *server, int listener,
+                      const struct http_server_config *config, struct errmsg *detail)
 {
+    bool has_tls = config->certificate_callback != NULL;
     const struct MHD_OptionItem options[] = {
         {MHD_OPTION_LISTEN_SOCKET, listener, NULL},
         // At this limit the library stops accepting.
@@ -283,11 +286,13 @@ static enum err start(struct http_server *server, int listener, void *chooser,
         {MHD_OPTION_NOTIFY_COMPLETED, (intptr_t)on_end, NULL},
         {MHD_OPTION_NOTIFY_CONNECTION, (intptr_t)on_connection, server},
         {MHD_OPTION_UNESCAPE_CALLBACK, (intptr_t)keep_escapes, NULL},
-        {chooser != NULL ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, 0, chooser},
+        {has_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK2 : MHD_OPTION_END, 0,
+         config->certificate_callback},
+        {MHD_OPTION_HTTPS_PRIORITIES, 0, (void *)(uintptr_t)config->tls_priorities},
         {MHD_OPTION_END, 0, NULL},
     };
     unsigned flags =
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (chooser != NULL ? (unsigned)MHD_USE_TLS : 0);
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (has_tls ? (unsigned)MHD_USE_TLS : 0);
     server->daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, server, MHD_OPTION_ARRAY,
                                       options, MHD_OPTION_END);
     if (server->daemon == NULL)
@@ -301,11 +306,16 @@ static enum err start(struct http_server *server, int listener, void *chooser,
 enum err http_server_set_token(struct http_server *server, const char *token, struct errmsg *detail)
 {
     size_t length;
+    if (token != NULL && server->front.token.length > 0 &&
+        token_is(slice_of_text(token), server->front.token))
+        return ERR_OK;
     enum err error = token_take(token, server->token, &length, detail);
     if (error != ERR_OK)
         return error;
     server->front.token = slice_of(server->token, length);
     server->front.guesses.seed = hash64(server->front.token, 0);
+    server->front.token_generation++;
+    stream_end_revoked(&server->front);
     return ERR_OK;
 }
 
@@ -367,7 +377,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     front_init(&server->front, config->host, config->clock);
     set_limits(&server->front, config);
     server->front.added = config->routes;
-    server->front.is_secret = config->certificate_chooser != NULL;
+    server->front.is_secret = config->certificate_callback != NULL;
     server->front.callers.is_secret = server->front.is_secret;
     server->front.reporter = config->routes != NULL ? config->routes->reporter : NULL;
     server->front.measure = config->measure;
@@ -379,7 +389,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     if (error != ERR_OK)
         goto done;
     server->front.listener = listener;
-    error = start(server, listener, config->certificate_chooser, detail);
+    error = start(server, listener, config, detail);
     if (error != ERR_OK)
         goto done;
     last_hour_begin(&server->front);

@@ -33,9 +33,10 @@ struct routes;
 struct http_server_config {
     // "host:port", "[address]:port" or ":port" for all addresses; port 0: any free one.
     const char *listen_address;
-    // Chooses a certificate, as MHD_OPTION_HTTPS_CERT_CALLBACK takes it: the server then speaks
-    // HTTPS only. NULL: HTTP.
-    void *certificate_chooser;
+    // The callback for MHD_OPTION_HTTPS_CERT_CALLBACK2 and a GnuTLS priority string. If they are
+    // set, the server accepts HTTPS only. Both are NULL for plain HTTP.
+    void *certificate_callback;
+    const char *tls_priorities;
     const char *token; // 1 to TOKEN_BYTES_MAX bytes, copied
     struct host *host; // borrowed; it may answer what it owes after the server was closed
     struct clock clock;
@@ -62,8 +63,9 @@ WARN_UNUSED enum err http_server_open(const struct http_server_config *config,
 // Answers those that still wait, as far as one run goes, and closes all connections. NULL is fine.
 void http_server_close(struct http_server *server);
 
-// The token counts from the next request on, and browsers must sign in again. ERR_INVALID when it
-// cannot be one: then the former one stays.
+// Sets the root token. If it changed, streams that were opened with the old one are closed, and
+// browsers must sign in again. Returns ERR_INVALID and keeps the old token if the new one is
+// invalid.
 WARN_UNUSED enum err http_server_set_token(struct http_server *server, const char *token,
                                            struct errmsg *detail);
 

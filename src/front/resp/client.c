@@ -160,7 +160,7 @@ void client_ask(struct client *client, unsigned place, const struct request *req
     const struct request *allowed = access_narrow(&client->access, request, &room);
     if (allowed == NULL) {
         resp_tell_refusal(client->resp, client->socket, access_name(&client->access),
-                          "it does not count for what was asked for");
+                          REFUSAL_OUT_OF_SCOPE);
         on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
     } else if (writes && client->stale > 0) {
         on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});

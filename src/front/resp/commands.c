@@ -185,15 +185,35 @@ bool commands_allow(struct client *client, const char *name, enum role needed)
     return false;
 }
 
-// Whether the client's token is good for the command; which keys it counts for, client_ask looks.
+void commands_refuse_scope(struct client *client)
+{
+    resp_tell_refusal(client->resp, client->socket, access_name(&client->access),
+                      REFUSAL_OUT_OF_SCOPE);
+    client_fail(client, ERR_FORBIDDEN);
+}
+
+static bool has_all_keys(const struct client *client, const struct command *command)
+{
+    int64_t count = (int64_t)client_argument_count(client);
+    int64_t last = command->last_key < 0 ? count + command->last_key : command->last_key;
+    for (int64_t i = command->first_key; i > 0 && i <= last && i < count; i += command->key_step)
+        if (!access_has_key(&client->access, client->database, client_argument(client, (size_t)i)))
+            return false;
+    return true;
+}
+
+// Checks the token's role and scope, and replies with NOPERM if they do not allow the command. All
+// keys of a write are checked before it starts, so that a refused command changes nothing.
+// client_ask checks the keys of other commands.
 static bool is_allowed(struct client *client, const struct command *command)
 {
     bool changes = (command->flags & (COMMAND_WRITES | COMMAND_POSTS)) != 0;
     if (!commands_allow(client, command->name, changes ? ROLE_WRITE : ROLE_READ))
         return false;
-    if ((command->flags & ALL) == 0 || !permit_is_limited(&client->access.permit))
+    if (!permit_is_limited(&client->access.permit) ||
+        ((command->flags & ALL) == 0 && (!changes || has_all_keys(client, command))))
         return true;
-    client_fail(client, ERR_FORBIDDEN);
+    commands_refuse_scope(client);
     return false;
 }
 

@@ -40,6 +40,9 @@ void commands_carry_out(struct client *client);
 // not. To be asked by handlers that need more than the table says.
 bool commands_allow(struct client *client, const char *name, enum role needed);
 
+// Logs that the command is outside the scope of the client's token, and replies with NOPERM.
+void commands_refuse_scope(struct client *client);
+
 // Answers the subcommand that argument 1 names, as `table` (up to a NULL name) has it; its arity
 // counts both names.
 void commands_carry_out_sub(struct client *client, const char *name, const struct command *table);

@@ -269,13 +269,23 @@ static void client_info(struct client *client)
     buf_release(&text);
 }
 
+// A scoped token sees only the connections that use the same token.
+static bool may_see(const struct client *client, const struct client *other)
+{
+    return !permit_is_limited(&client->access.permit) ||
+           strcmp(client->access.permit.name, other->access.permit.name) == 0;
+}
+
 static void client_list(struct client *client)
 {
     const struct resp *resp = client->resp;
     struct buf text;
     buf_init(&text, resp->client_count * (size_t)LINE_BYTES_MAX);
-    for (const struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
-        append_line(&text, LIST_ITEM(at, const struct client, link));
+    for (const struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
+        const struct client *other = LIST_ITEM(at, const struct client, link);
+        if (may_see(client, other))
+            append_line(&text, other);
+    }
     writer_report(&client->out, buf_slice(&text));
     buf_release(&text);
 }

@@ -119,8 +119,23 @@ void handle_flushdb(struct client *client)
     begin(client, client->database, client->database + 1);
 }
 
+// Whether the client's token applies to every database that FLUSHALL would empty.
+static bool may_flush_all(const struct client *client, uint32_t end)
+{
+    struct database database;
+    for (uint32_t i = 0; i < end; i++)
+        if (database_find(client->resp->host, i, &database) && database.is_here &&
+            !permit_has_keyspace(&client->access.permit, i))
+            return false;
+    return true;
+}
+
 void handle_flushall(struct client *client)
 {
     const struct cluster_map *map = host_map(client->resp->host);
-    begin(client, 0, map == NULL ? 0 : databases_end(map));
+    uint32_t end = map == NULL ? 0 : databases_end(map);
+    if (may_flush_all(client, end))
+        begin(client, 0, end);
+    else
+        commands_refuse_scope(client);
 }

@@ -137,7 +137,7 @@ static void info_keyspace(struct buf *out, const struct client *client)
     struct database database;
     uint32_t end = host_map(resp->host) == NULL ? 0 : databases_end(host_map(resp->host));
     for (uint32_t i = 0; i < end && i < DATABASES_COUNTED; i++)
-        if (resp->key_counts[i] > 0)
+        if (resp->key_counts[i] > 0 && access_has_all_of(&client->access, i))
             append_count(out, resp, i);
     for (uint32_t i = 0; i < end; i++)
         if (database_find(resp->host, i, &database))
@@ -208,6 +208,7 @@ void handle_info(struct client *client)
     if (!is_asked(client, "keyspace") || !host_is_serving(host))
         return;
     for (; request.keyspace < CLIENT_ASKED_MAX; request.keyspace++)
-        if (database_find(host, request.keyspace, &database) && database.is_here)
+        if (database_find(host, request.keyspace, &database) && database.is_here &&
+            access_has_all_of(&client->access, request.keyspace))
             client_ask(client, request.keyspace, &request, respond_keys);
 }

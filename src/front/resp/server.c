@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 enum {
@@ -21,13 +22,50 @@ enum {
     // Descriptors for all but these clients: stores, peers, those of HTTP.
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
+    HANDSHAKE_TIMEOUT_S = 10,
 };
 
 struct resp_server {
     struct resp resp;
-    int fd;    // of an epoll, which watches the listener and all clients
-    int spare; // given up for a moment to turn somebody away when no descriptor is left
+    int fd;              // of an epoll, which watches the listener and all clients
+    int spare;           // given up for a moment to turn somebody away when no descriptor is left
+    int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress
+    bool timer_is_running;
 };
+
+// --- the TLS handshake timeout
+
+static void run_handshake_timer(struct resp_server *server, bool run)
+{
+    struct itimerspec period = {.it_interval.tv_sec = run, .it_value.tv_sec = run};
+    if (run != server->timer_is_running)
+        CHECK(timerfd_settime(server->handshake_timer, 0, &period, NULL) == 0);
+    server->timer_is_running = run;
+}
+
+// Closes connections that have not completed the handshake in time, so that they cannot use up the
+// connection limit.
+static void expire_handshakes(struct resp_server *server)
+{
+    struct resp *resp = &server->resp;
+    struct list *next;
+    uint64_t ticks;
+    bool any_pending = false;
+    if (read(server->handshake_timer, &ticks, sizeof ticks) < 0)
+        return;
+    uint64_t now_us = resp_now_us(resp);
+    for (struct list *at = resp->clients.next; at != &resp->clients; at = next) {
+        struct client *client = LIST_ITEM(at, struct client, link);
+        next = at->next;
+        if (client->pipe == NULL || resp->pipes->is_established(client->pipe))
+            continue;
+        if (now_us - client->since_us >= HANDSHAKE_TIMEOUT_S * UINT64_C(1000000))
+            client_end(client);
+        else
+            any_pending = true;
+    }
+    run_handshake_timer(server, any_pending);
+}
 
 // --- who comes
 
@@ -67,6 +105,8 @@ static bool accept_one(struct resp_server *server, enum door_kind kind)
                                 .data.ptr = client};
     if (epoll_ctl(server->fd, EPOLL_CTL_ADD, socket, &event) != 0)
         client_end(client);
+    else if (resp->pipes != NULL)
+        run_handshake_timer(server, true);
     return true;
 }
 
@@ -95,12 +135,18 @@ static void take_events(struct resp_server *server)
     struct epoll_event events[EVENTS_MAX];
     int count = epoll_wait(server->fd, events, EVENTS_MAX, 0);
     bool any_comes = false;
+    bool timer_fired = false;
     for (int i = 0; i < count; i++) {
         if (events[i].data.ptr == NULL)
             any_comes = true;
+        else if (events[i].data.ptr == &server->handshake_timer)
+            timer_fired = true;
         else
             take_event(&server->resp, &events[i]);
     }
+    // This frees clients, so it must wait until `events` is no longer used.
+    if (timer_fired)
+        expire_handshakes(server);
     for (enum door_kind kind = 0; any_comes && kind < DOOR_KINDS; kind++)
         accept_some(server, kind);
 }
@@ -150,12 +196,29 @@ static uint32_t clients_standard(void)
     return listener_clients_max(CLIENTS_LEAST, RESP_CLIENTS_MAX, OTHER_DESCRIPTORS);
 }
 
+static void disconnect_root_clients(struct resp *resp)
+{
+    struct list *next;
+    for (struct list *at = resp->clients.next; at != &resp->clients; at = next) {
+        struct client *client = LIST_ITEM(at, struct client, link);
+        next = at->next;
+        if (access_is_root(&client->access))
+            client_end(client);
+    }
+}
+
 enum err resp_server_set_token(struct resp_server *server, const char *token, struct errmsg *detail)
 {
     struct resp *resp = &server->resp;
+    if (token != NULL && resp->token_bytes > 0 &&
+        token_is(slice_of_text(token), slice_of(resp->token, resp->token_bytes)))
+        return ERR_OK;
     enum err error = token_take(token, resp->token, &resp->token_bytes, detail);
+    if (error != ERR_OK)
+        return error;
     resp->guesses.seed = hash64(slice_of(resp->token, resp->token_bytes), 0);
-    return error;
+    disconnect_root_clients(resp);
+    return ERR_OK;
 }
 
 static void fill_in(struct resp *resp, const struct resp_server_config *config)
@@ -188,19 +251,27 @@ static enum err open_door(struct resp_server *server, enum door_kind kind, const
     return error;
 }
 
+static enum err open_epoll(struct resp_server *server, struct errmsg *detail)
+{
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = &server->handshake_timer};
+    server->fd = epoll_create1(EPOLL_CLOEXEC);
+    server->handshake_timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (server->fd < 0 || server->handshake_timer < 0 ||
+        epoll_ctl(server->fd, EPOLL_CTL_ADD, server->handshake_timer, &event) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot poll for Redis clients: %s", strerror(errno));
+    return ERR_OK;
+}
+
 enum err resp_server_open(const struct resp_server_config *config, struct resp_server **out,
                           struct errmsg *detail)
 {
     *out = NULL;
     struct resp_server *server = memory_zeroed(1, sizeof *server);
-    server->fd = epoll_create1(EPOLL_CLOEXEC);
     server->spare = open("/dev/null", O_RDONLY | O_CLOEXEC);
     fill_in(&server->resp, config);
     for (int i = 0; i < DOOR_KINDS; i++)
         server->resp.doors[i].listener = -1;
-    enum err error = server->fd >= 0 ? ERR_OK
-                                     : errmsg_set(detail, ERR_IO, "cannot watch for clients: %s",
-                                                  strerror(errno));
+    enum err error = open_epoll(server, detail);
     if (error == ERR_OK)
         error = resp_server_set_token(server, config->token, detail);
     if (error == ERR_OK)
@@ -225,8 +296,8 @@ void resp_server_close(struct resp_server *server)
     while (spares->count > 0)
         buf_release(&spares->bufs[--spares->count]);
     const int descriptors[] = {server->resp.doors[DOOR_ANY].listener,
-                               server->resp.doors[DOOR_CLUSTER].listener, server->fd,
-                               server->spare};
+                               server->resp.doors[DOOR_CLUSTER].listener, server->fd, server->spare,
+                               server->handshake_timer};
     for (size_t i = 0; i < sizeof descriptors / sizeof descriptors[0]; i++)
         if (descriptors[i] >= 0)
             close(descriptors[i]);

@@ -45,7 +45,8 @@ WARN_UNUSED enum err resp_server_open(const struct resp_server_config *config,
 // Closes all connections. NULL is fine.
 void resp_server_close(struct resp_server *server);
 
-// Another token counts from now on; who has shown the one before stays. ERR_INVALID with detail.
+// Sets the root token. If it changed, clients that authenticated with the old one are disconnected.
+// Returns ERR_INVALID and keeps the old token if the new one is invalid.
 WARN_UNUSED enum err resp_server_set_token(struct resp_server *server, const char *token,
                                            struct errmsg *detail);
 

@@ -70,7 +70,7 @@ static void answer_all(struct client *client)
 {
     struct walk *walk = client->work;
     if (walk->counts) {
-        if (!client->finds_nodes)
+        if (!client->finds_nodes && access_has_all_of(&client->access, client->database))
             resp_count_keys(client->resp, client->database, walk->count);
         writer_integer(&client->out, (int64_t)walk->count);
         return;

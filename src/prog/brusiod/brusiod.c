@@ -544,8 +544,10 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
                                         .room_bytes = room_bytes,
                                         .measure_context = daemon,
                                         .routes = &annotation_routes};
-    if (daemon->options->https_certificate != NULL)
-        config.certificate_chooser = certificate_chooser();
+    if (daemon->options->https_certificate != NULL) {
+        config.certificate_callback = client_tls_certificate_callback();
+        config.tls_priorities = client_tls_priorities;
+    }
     enum err error = http_server_open(&config, &daemon->http, detail);
     if (error != ERR_OK)
         return error;

@@ -10,8 +10,8 @@ enum { DAY_S = 24 * 3600 };
 void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms)
 {
     int64_t now_s = (int64_t)(wall_ms / 1000);
-    int64_t left_s = certificate_end_s() - now_s;
-    if (certificate_end_s() == 0 || now_s < watch->look_s)
+    int64_t left_s = certificate_expiry_s() - now_s;
+    if (certificate_expiry_s() == 0 || now_s < watch->look_s)
         return;
     watch->look_s = now_s + DAY_S;
     if (left_s <= 0)

@@ -87,8 +87,8 @@ void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out
     append_process(out);
     append_store(out, metrics);
     append_net(out, &counters);
-    if (certificate_end_s() > 0)
-        exposition_add(out, "brusio_certificate_end_seconds", EXPOSITION_GAUGE,
+    if (certificate_expiry_s() > 0)
+        exposition_add(out, "brusio_certificate_expiry_seconds", EXPOSITION_GAUGE,
                        "When the certificate for HTTPS ends, in seconds since 1970.",
-                       (double)certificate_end_s());
+                       (double)certificate_expiry_s());
 }

@@ -7,13 +7,14 @@ void reload(const struct daemon_options *running, struct host *host, struct http
 {
     struct daemon_options fresh;
     struct errmsg detail = {""};
-    enum err error = ERR_INVALID;
-    if (daemon_options_read_again(running, &fresh))
+    enum err error = daemon_options_read_again(running, &fresh) ? ERR_OK : ERR_INVALID;
+    // The certificate comes first: it is the only step that can fail for valid settings.
+    if (error == ERR_OK && running->https_certificate != NULL && fresh.https_certificate != NULL)
+        error = certificate_load(fresh.https_certificate, fresh.https_key, &detail);
+    if (error == ERR_OK)
         error = http_server_set_token(http, fresh.token, &detail);
     if (error == ERR_OK && redis != NULL)
         error = resp_server_set_token(redis, fresh.token, &detail);
-    if (error == ERR_OK && running->https_certificate != NULL && fresh.https_certificate != NULL)
-        error = certificate_load(fresh.https_certificate, fresh.https_key, &detail);
     if (error == ERR_OK) {
         struct node_config rates = {.sync_bytes_per_s = fresh.sync_bytes_per_s,
                                     .repair_delay_ms = fresh.repair_delay_ms,

@@ -57,10 +57,13 @@ void handle_keyspaces(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-// The channels of a family that this node keeps.
-static json_t *channels_json(const struct gossip *gossip, uint32_t family)
+// The channels of a family that this node keeps. A token must cover the whole family to see them.
+static json_t *channels_json(const struct exchange *exchange, uint32_t family)
 {
+    const struct gossip *gossip = host_gossip(exchange->front->host);
     json_t *channels = json_array();
+    if (!access_has_all_of(&exchange->access, family))
+        return channels;
     const struct list *end = gossip == NULL ? NULL : &gossip->replicas;
     for (const struct list *at = end == NULL ? NULL : end->next; at != end; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);
@@ -77,8 +80,7 @@ static json_t *named_json(const struct exchange *exchange, const struct named *n
         return strong_json(named->strong);
     json_t *object = optimistic_json(optimistic, exchange->keyspace_path);
     if (optimistic->is_family && named->channel.length == 0)
-        members_put(object, "channels",
-                    channels_json(host_gossip(exchange->front->host), optimistic->id));
+        members_put(object, "channels", channels_json(exchange, optimistic->id));
     else
         members_put(object, "kept", json_boolean(named_replica(exchange, named) != NULL));
     if (named->channel.length > 0)

@@ -43,13 +43,16 @@ static void add_name(struct kept_names *names, struct kept_name name)
 }
 
 // All that this node keeps, and all keyspaces of the map. Gives names to be freed.
-static struct kept_names *gather_names(const struct cluster_map *map, const struct gossip *gossip)
+// Channel names are user data, so they are omitted unless the token covers their whole keyspace.
+static struct kept_names *gather_names(const struct cluster_map *map, const struct gossip *gossip,
+                                       const struct access *access)
 {
     struct kept_names *names = memory_zeroed(1, sizeof *names);
     for (const struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);
         const struct optimistic_keyspace *keyspace = cluster_map_optimistic(map, replica->keyspace);
-        if (keyspace != NULL && !replica->leaving)
+        if (keyspace != NULL && !replica->leaving &&
+            (replica->channel[0] == '\0' || access_has_all_of(access, keyspace->id)))
             add_name(names, (struct kept_name){.id = replica->space.id,
                                                .keyspace = keyspace,
                                                .channel = replica->channel,
@@ -207,7 +210,7 @@ void handle_peers(struct exchange *exchange)
     if (gossip == NULL)
         return;
     const struct map_node *self = cluster_map_node_of_store(map, gossip->config.self);
-    struct kept_names *names = gather_names(map, gossip);
+    struct kept_names *names = gather_names(map, gossip, &exchange->access);
     json_t *answer = exchange_success();
     members_put(answer, "self", self_json(gossip, names, self == NULL ? NODE_NONE : self->id));
     members_put(answer, "counts", counts_json(gossip));

@@ -61,6 +61,10 @@ void handle_stability(struct exchange *exchange)
     struct named named;
     if (!target_space(exchange, exchange->rest, &named))
         return;
+    if (!access_has_all_of(&exchange->access, named.optimistic->id)) {
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
+        return;
+    }
     const struct replica *replica = target_replica(exchange, &named);
     if (replica == NULL)
         return;

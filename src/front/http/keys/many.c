@@ -77,15 +77,32 @@ static bool is_good(struct exchange *exchange)
     return false;
 }
 
+// Checks every key before the first write, so that a forbidden request changes nothing.
+static bool is_in_scope(struct exchange *exchange, uint32_t keyspace)
+{
+    struct cursor in = cursor_of(buf_slice(&exchange->body));
+    struct snapshot_entry entry;
+    while (permit_is_limited(&exchange->access.permit) && snapshot_entry_next(&in, &entry)) {
+        if (!access_has_key(&exchange->access, keyspace, entry.key)) {
+            exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
+            return false;
+        }
+    }
+    return true;
+}
+
 void handle_kv_post(struct exchange *exchange)
 {
     struct named named;
     // A channel comes to be by this.
     if (!target_holder(exchange, exchange->rest, &named) || !is_good(exchange))
         return;
+    uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
+    if (!is_in_scope(exchange, keyspace))
+        return;
     struct clock clock = exchange->front->clock;
     struct work *work = memory_zeroed(1, sizeof *work);
-    work->keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
+    work->keyspace = keyspace;
     if (named.strong == NULL && named.channel.length > 0) {
         CHECK(named.channel.length <= sizeof work->channel_bytes);
         memcpy(work->channel_bytes, named.channel.bytes, named.channel.length);

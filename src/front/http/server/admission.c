@@ -95,7 +95,7 @@ static bool has_reach(struct exchange *exchange)
             : cluster_map_optimistic_named(map, slice_of_text(route->keyspace));
     if (keyspace != NULL && access_has_all_of(access, keyspace->id))
         return true;
-    log_refusal(exchange, access_name(access), "it does not count for what was asked for");
+    log_refusal(exchange, access_name(access), REFUSAL_OUT_OF_SCOPE);
     exchange_fail(exchange, 403, "forbidden",
                   "this needs a token for %s%s, and \"%s\" counts for some keys only",
                   route->tells_all ? "all keyspaces" : "all of the keyspace ",
@@ -129,6 +129,7 @@ void admission_check(struct exchange *exchange)
 {
     const struct route *route = exchange->route;
     bool is_open = route != NULL && route->open;
+    exchange->token_generation = exchange->front->token_generation;
     if (caller_is_refused(exchange->caller)) {
         exchange_fail_busy(exchange);
         exchange->answer.close = true;
@@ -142,4 +143,20 @@ void admission_check(struct exchange *exchange)
     } else if ((is_open || (has_role(exchange) && has_reach(exchange))) && !reads(exchange)) {
         check_change(exchange);
     }
+}
+
+bool admission_is_valid(struct exchange *exchange)
+{
+    const struct front *front = exchange->front;
+    if (access_is_root(&exchange->access))
+        return exchange->token_generation == front->token_generation;
+    return access_counts(&exchange->access, host_map(front->host));
+}
+
+bool admission_recheck(struct exchange *exchange)
+{
+    if (admission_is_valid(exchange))
+        return true;
+    refuse_stranger(exchange, false);
+    return false;
 }

@@ -283,7 +283,7 @@ static void refuse(struct exchange *exchange)
 {
     struct front *front = exchange->front;
     refusals_tell(&front->refusals, front_now_us(front), exchange_address(exchange),
-                  access_name(&exchange->access), "it does not count for what was asked for");
+                  access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 

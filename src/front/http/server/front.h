@@ -84,7 +84,8 @@ struct front {
     const struct reporter *reporter; // borrowed; NULL without one
     void *report;                    // NULL until somebody follows
     struct callers callers;
-    struct slice token; // borrowed
+    struct slice token;        // borrowed
+    uint64_t token_generation; // incremented whenever the root token is replaced
     struct guesses guesses;
     struct refusals refusals;
     struct chronicle chronicle;

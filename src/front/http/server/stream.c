@@ -1,6 +1,7 @@
 #include "front/http/server/stream.h"
 
 #include "base/check.h"
+#include "front/http/server/admission.h"
 #include "front/http/server/answer.h"
 
 #include <errno.h>
@@ -94,7 +95,7 @@ void stream_end_revoked(struct front *front)
     struct list *all = &front->streams.all;
     for (struct list *at = all->next; at != all; at = at->next) {
         struct stream *stream = LIST_ITEM(at, struct stream, in_all);
-        if (!access_counts(&stream->exchange->access, host_map(front->host)))
+        if (!admission_is_valid(stream->exchange))
             stream_end(stream->exchange);
     }
 }
@@ -104,6 +105,8 @@ bool stream_begin(struct exchange *exchange, const struct stream_source *source)
     struct front *front = exchange->front;
     unsigned half = front->callers.max / 2;
     unsigned most = half < STREAMS_MAX ? half : STREAMS_MAX;
+    if (!admission_recheck(exchange))
+        return false;
     if (front->streams.count >= most)
         end_closed(front);
     if (front->streams.count >= most) {

@@ -64,7 +64,7 @@ void stream_run_some(struct front *front);
 bool stream_any_is_ready(const struct front *front);
 // Milliseconds until a stream has to say something; UINT64_MAX for never.
 uint64_t stream_expiry_ms(const struct front *front);
-// Ends those whose token does not count any more. To be called with each new map.
+// Ends the streams whose token was revoked or replaced. Call it when the map or root token changes.
 void stream_end_revoked(struct front *front);
 // Ends all streams, because the server ends.
 void stream_end_all(struct front *front);
