@@ -343,7 +343,7 @@ enum err cluster_start_change(struct cluster *cluster, const struct options *opt
         if (process_running(&file->nodes[i].process))
             return errmsg_set(
                 detail, ERR_MISMATCH,
-                "this cluster is running with --durability %s: stop it before you change "
+                "this cluster is running with --durability %s: stop it first, then change "
                 "the durability",
                 file->durability);
     }
