@@ -1,8 +1,8 @@
-// The one store of a test, in a scratch directory of its own.
+// A test fixture: one store in a temporary directory.
 //
 //     TEST_WITH(test_store_lmdb__keeps_what_it_reported, make_scratch, remove_scratch)
 //
-// make_scratch() makes the directory and opens nothing; the test closes what it opens.
+// make_scratch() only creates the directory. The test opens and closes the store.
 #ifndef BRUSIO_TESTS_ADAPTER_SCRATCH_STORE_H
 #define BRUSIO_TESTS_ADAPTER_SCRATCH_STORE_H
 
@@ -11,12 +11,13 @@
 
 extern struct scratch_directory scratch;
 extern struct store_fixture fixture;
-extern struct errmsg detail; // of the last opening; empty before it
+extern struct errmsg detail; // the error of the last open, if any
 
 int make_scratch(void **state);
 int remove_scratch(void **state);
 
-// Runs `work` in a child process, which dies at once after it as by a signal; gives its exit code.
+// Runs `work` in a child process that then exits without cleanup, as in a crash. Returns its exit
+// code.
 int in_child(int (*work)(void));
 
 #endif

@@ -6,16 +6,16 @@
 #include <setjmp.h>
 #include <signal.h>
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; // of installing
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; // serializes page_guard_install
 static struct sigaction former;
 
-// Where this thread goes on when a page cannot be read.
-static _Thread_local sigjmp_buf *way_out;
+// Where this thread resumes after an unreadable page. NULL outside page_guard_run.
+static _Thread_local sigjmp_buf *resume_point;
 
 void page_guard_leave(void)
 {
-    if (way_out != NULL)
-        siglongjmp(*way_out, 1);
+    if (resume_point != NULL)
+        siglongjmp(*resume_point, 1);
 }
 
 static void on_signal(int number, siginfo_t *info, void *context)
@@ -23,14 +23,14 @@ static void on_signal(int number, siginfo_t *info, void *context)
     page_guard_leave();
     if ((former.sa_flags & SA_SIGINFO) != 0)
         former.sa_sigaction(number, info, context);
-    else // the read is tried again, and ends as it would have without us
+    else // restore the old action; the read is retried and raises the signal again
         CHECK(sigaction(SIGBUS, &former, NULL) == 0);
 }
 
 void page_guard_install(void)
 {
     struct sigaction present;
-    // Not blocked while it is handled: the handler is left by a jump.
+    // SA_NODEFER keeps SIGBUS unblocked after the handler exits through siglongjmp.
     struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_NODEFER};
     sigemptyset(&action.sa_mask);
     CHECK(pthread_mutex_lock(&mutex) == 0);
@@ -43,13 +43,13 @@ void page_guard_install(void)
 bool page_guard_run(void (*work)(void *context), void *context)
 {
     sigjmp_buf here;
-    CHECK(way_out == NULL);
+    CHECK(resume_point == NULL);
     if (sigsetjmp(here, 0) != 0) {
-        way_out = NULL;
+        resume_point = NULL;
         return false;
     }
-    way_out = &here;
+    resume_point = &here;
     work(context);
-    way_out = NULL;
+    resume_point = NULL;
     return true;
 }

@@ -1,12 +1,13 @@
-// Reading a file through a memory map whose disk may fail to give a page, or that others cut short.
+// Turns SIGBUS into an error return. Reading a memory-mapped file raises that signal if the disk
+// fails or another process truncates the file.
 //
-// Promise
-//  1. A page that cannot be read while page_guard_run runs `work` ends `work` where it stands, and
-//     not the process: in each thread for itself.
-//  2. What others do with the signal (SIGBUS) outside of it stays as it was.
+// Guarantees
+//  1. A SIGBUS inside page_guard_run aborts `work` instead of the process. Each thread is guarded
+//     independently.
+//  2. A SIGBUS outside page_guard_run goes to the previously installed handler.
 //
-// `work` may be left at any read of the map: what it had opened is for the caller to close, if it
-// can, and it must not call page_guard_run.
+// `work` can be aborted at any read of the mapping, so the caller must release whatever `work` had
+// opened. `work` must not call page_guard_run.
 #ifndef BRUSIO_ADAPTER_OS_PAGE_GUARD_H
 #define BRUSIO_ADAPTER_OS_PAGE_GUARD_H
 
@@ -14,13 +15,14 @@
 
 #include <stdbool.h>
 
-// Takes over the signal, unless that is done.
+// Installs the SIGBUS handler, unless it is already installed.
 void page_guard_install(void);
 
-// False: `work` was left, for a page could not be read.
+// Runs `work`. Returns false if it was aborted because a page could not be read.
 WARN_UNUSED bool page_guard_run(void (*work)(void *context), void *context);
 
-// Leaves the `work` of this thread, as a page that cannot be read does. Returns when there is none.
+// Aborts the calling thread's `work`, as an unreadable page would. Returns normally if the thread
+// is not inside page_guard_run.
 void page_guard_leave(void);
 
 #endif

@@ -1,9 +1,9 @@
 #include "store/common/store_budget.h"
 
-// What is left of one of the two, the limit and the disk.
+// The free space under one constraint: the store's size limit or the disk.
 struct margin {
     uint64_t left;
-    uint64_t plenty; // from here on
+    uint64_t plenty; // below this amount, space is low
     bool none;
 };
 
@@ -45,8 +45,8 @@ uint64_t store_budget_left(const struct store_budget *budget)
     return minus(budget->file_bytes_max - slack_of(budget->size_bytes_max) / 4, budget->used_bytes);
 }
 
-// A leaf that was split is half full. A large value has a last page that it does not fill, and a
-// place in a leaf for each page; branches, and the keys of pieces, are counted by the part.
+// Small pairs count twice because a split leaf is half full. A large value wastes up to one page.
+// The added fractions cover branch pages and the keys of chunks.
 uint64_t store_budget_need(const struct store_budget *budget, const struct store_load *load)
 {
     uint64_t leaves = 2 * load->small_bytes;

@@ -38,12 +38,12 @@ static enum err lock_is_held(const struct store_directory *directory, struct err
     if (holder > 0)
         return errmsg_set(
             detail, ERR_LOCKED,
-            "the data directory %s is in use by process %ld: stop it, or name another "
+            "the data directory %s is in use by process %ld: stop it, or choose another "
             "directory",
             directory->path, holder);
     return errmsg_set(
         detail, ERR_LOCKED,
-        "the data directory %s is in use by another process: stop it, or name another "
+        "the data directory %s is in use by another process: stop it, or choose another "
         "directory",
         directory->path);
 }
@@ -82,7 +82,7 @@ enum err store_directory_open(const char *path, struct store_directory *out, str
     out->path = memory_copy(path, strlen(path) + 1);
     bool made = mkdir(path, 0700) == 0;
     if (!made && errno != EEXIST) {
-        error = errmsg_set(detail, ERR_IO, "cannot make the data directory %s: %s", path,
+        error = errmsg_set(detail, ERR_IO, "cannot create the data directory %s: %s", path,
                            strerror(errno));
         goto done;
     }
@@ -175,13 +175,13 @@ enum err store_directory_check_format(const struct store_directory *directory, u
     else if (format > STORE_FORMAT)
         error = errmsg_set(detail, ERR_VERSION,
                            "the data in %s has format %" PRIu64
-                           ", and this program reads up to format %u: start a newer brusio",
+                           ", and this program reads up to format %u: use a newer brusio",
                            directory->path, format, STORE_FORMAT);
     else if (format < STORE_FORMAT_LEAST)
         error = errmsg_set(detail, ERR_VERSION,
                            "the data in %s has format %" PRIu64
-                           ", and this program reads formats %u to %u: start the brusio that "
-                           "wrote it, or make the directory anew with `brusiod --rebuild`",
+                           ", and this program reads formats %u to %u: use the release that "
+                           "wrote it, or recreate the directory with `brusiod --rebuild`",
                            directory->path, format, STORE_FORMAT_LEAST, STORE_FORMAT);
     else
         *out = (unsigned)format;

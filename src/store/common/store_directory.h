@@ -20,8 +20,8 @@
 
 // What to do about a damaged directory, to end a sentence with.
 #define STORE_REMEDY                                                                               \
-    "start `brusiod --rebuild` to fetch its data from the other nodes, or put back a copy of the " \
-    "node's whole directory (one that is older fetches what it lacks from them)"
+    "run `brusiod --rebuild` to fetch the data from the other nodes, or restore a copy of the "    \
+    "whole data directory (an older copy catches up from the other nodes)"
 
 #define STORE_LOCK_FILE "brusio.lock"
 #define STORE_FORMAT_FILE "brusio.format"

@@ -1,23 +1,23 @@
 #include "store/engine/hot_store_parts.h"
 
-// So many operations have their memory fetched at once. With a table that no cache of the processor
-// holds, each alone would wait for it several times.
-enum { AT_ONCE = 16 };
+// The number of operations whose memory is prefetched together. In a memtable larger than the CPU
+// caches, each operation would otherwise stall on several cache misses.
+enum { PREFETCH_GROUP = 16 };
 
 struct addition {
     struct store_op op;
     uint64_t hash;
-    struct hot_shelf *shelf;
-    bool seen;                  // its shelf has the key
-    struct hot_descent descent; // to where it belongs, if not
+    struct hot_shard *shard;
+    bool seen;                  // the shard probably has the key already
+    struct hot_descent descent; // otherwise, the B+tree lookup to prefetch
 };
 
-static void fetch_places(struct addition *additions, size_t count)
+static void prefetch_index(struct addition *additions, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         struct addition *next = &additions[i];
         next->descent = next->seen ? (struct hot_descent){0}
-                                   : hot_table_descent(&next->shelf->table, next->op.table);
+                                   : hot_table_descent(&next->shard->table, next->op.table);
     }
     for (bool more = true; more;) {
         more = false;
@@ -26,26 +26,27 @@ static void fetch_places(struct addition *additions, size_t count)
     }
 }
 
-// The next operations of the open batch; 0: none is left.
+// Reads the next operations of the open batch and prefetches their memory. Returns their number, or
+// 0 at the end of the batch.
 static size_t next_additions(struct hot_store *store, size_t *position, struct addition *out)
 {
     size_t count = 0;
-    for (; count < AT_ONCE; count++) {
+    for (; count < PREFETCH_GROUP; count++) {
         struct addition *next = &out[count];
         if (!store_batch_next(&store->open_batch, position, &next->op))
             break;
-        next->shelf = hot_shelves_find(&store->shelves, next->op.table, next->op.key);
-        next->hash = hot_table_hash(&next->shelf->table, next->op.key);
-        read_cache_fetch(&store->cache, next->hash, 0);
+        next->shard = hot_shards_find(&store->shards, next->op.table, next->op.key);
+        next->hash = hot_table_hash(&next->shard->table, next->op.key);
+        read_cache_prefetch(&store->cache, next->hash, 0);
     }
     for (int step = 0; step < HOT_FETCH_STEPS; step++)
         for (size_t i = 0; i < count; i++)
-            out[i].seen = hot_table_fetch(&out[i].shelf->table, out[i].op.table, out[i].hash, step);
-    fetch_places(out, count);
+            out[i].seen = hot_table_fetch(&out[i].shard->table, out[i].op.table, out[i].hash, step);
+    prefetch_index(out, count);
     return count;
 }
 
-// Whether neither the frozen table nor the base says anything of a key.
+// Returns true if the key is in neither the frozen memtable nor the base store.
 static bool is_new(const struct hot_store *store, enum store_table table, struct slice key)
 {
     const struct store *base = &store->config.base;
@@ -54,22 +55,23 @@ static bool is_new(const struct hot_store *store, enum store_table table, struct
            base->ops->get(base->self, table, key, &found) == ERR_NOT_FOUND;
 }
 
-// A mark stands for a moment: one that the base never heard of leaves nothing.
+// A mark (write intent) is short-lived. Deleting one that was never flushed removes its entry and
+// leaves no tombstone.
 static void add(struct hot_store *store, const struct addition *addition)
 {
     const struct store_op *op = &addition->op;
-    if (store->sequence <= addition->shelf->stored)
-        return; // it is read back from the log, and the base has it
+    if (store->sequence <= addition->shard->stored)
+        return; // WAL replay of a change that the base store already has
     if (op->removes && op->table == STORE_MARKS && is_new(store, op->table, op->key))
-        hot_shelves_forget(&store->shelves, addition->shelf, op->table, op->key, addition->hash);
+        hot_shards_forget(&store->shards, addition->shard, op->table, op->key, addition->hash);
     else
-        hot_shelves_apply(&store->shelves, addition->shelf, op, addition->hash);
+        hot_shards_apply(&store->shards, addition->shard, op, addition->hash);
     read_cache_forget(&store->cache, addition->hash);
 }
 
 void hot_store_add(struct hot_store *store)
 {
-    struct addition additions[AT_ONCE];
+    struct addition additions[PREFETCH_GROUP];
     size_t position = 0;
     size_t count;
     while ((count = next_additions(store, &position, additions)) > 0)

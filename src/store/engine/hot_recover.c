@@ -14,11 +14,11 @@ static enum err replay_record(void *context, const struct log_record *record)
     return store->failed;
 }
 
-// Brings what the former log holds to the tables, or further.
+// Replays the existing WAL into the memtable, flushing when it fills.
 static enum err replay(struct hot_store *store, struct log_end *out)
 {
     store->replaying = true;
-    store->synced = UINT64_MAX; // store_log_replay sees to that
+    store->synced = UINT64_MAX; // store_log_replay syncs the files first
     enum err error = store_log_replay(&store->log, store->sequence + 1, replay_record, store, out);
     store->replaying = false;
     store->synced = store->sequence;
@@ -27,18 +27,18 @@ static enum err replay(struct hot_store *store, struct log_end *out)
     return error;
 }
 
-// Whether more is missing than a loss of power, or the death of the process, takes.
+// Returns true if the WAL lacks records that a crash or a power loss cannot explain.
 static bool is_damaged(const struct log_mark *former, const struct log_end *end)
 {
-    // With DURABILITY_COMMIT what was not synced was not reported: a gap there is the log's end.
-    // With DURABILITY_INTERVAL it is one after a restart of the machine only, which is known then.
+    // With DURABILITY_COMMIT, unsynced records were never acknowledged, so a gap is just the end of
+    // the WAL. With DURABILITY_INTERVAL, only a reboot can explain a gap.
     return end->lost_synced ||
            (end->gap && former->same_boot && former->durability == DURABILITY_INTERVAL);
 }
 
-// A log of DURABILITY_INTERVAL of another run of the machine was not closed (the base would say so,
-// whatever is left of it): what it had not synced may be lost. Noted before the mark that tells it
-// is replaced.
+// Marks the store as suspect if the machine rebooted while a WAL with DURABILITY_INTERVAL was open,
+// because acknowledged writes may then be lost. This must be persisted before the WAL's mark file,
+// which holds the old boot id, is replaced.
 static enum err note_suspicion(struct hot_store *store)
 {
     const struct log_mark *former = &store->log.former;
@@ -50,28 +50,28 @@ static enum err note_suspicion(struct hot_store *store)
     return store_suspicion_raise(&store->config.files);
 }
 
-// Opens the log, which the base says is there or not.
+// Reads the checkpoint and opens the WAL. A WAL that the checkpoint expects must exist.
 static enum err open_log(struct hot_store *store, const char *where, struct errmsg *detail)
 {
-    struct log_note note;
+    struct log_checkpoint checkpoint;
     const struct hot_store_config *config = &store->config;
-    enum err error = log_note_read(&config->base, &note);
+    enum err error = log_checkpoint_read(&config->base, &checkpoint);
     if (error != ERR_OK)
-        return errmsg_set(detail, error, "the store in %s cannot be read: %s", where,
+        return errmsg_set(detail, error, "cannot read the store in %s: %s", where,
                           err_sentence(error));
-    store->sequence = note.sequence;
-    store->stored = note.sequence;
-    hot_shelves_init(&store->shelves, config->seed, note.sequence);
-    hot_shelves_resume(&store->shelves, note.ranges, note.sequence);
-    store->has_log = note.has_log;
-    error = store_log_open(&config->files, config->boot, note.has_log, &store->log);
+    store->sequence = checkpoint.sequence;
+    store->stored = checkpoint.sequence;
+    hot_shards_init(&store->shards, config->seed, checkpoint.sequence);
+    hot_shards_resume(&store->shards, checkpoint.ranges, checkpoint.sequence);
+    store->has_log = checkpoint.has_log;
+    error = store_log_open(&config->files, config->boot, checkpoint.has_log, &store->log);
     if (error == ERR_NOT_FOUND)
-        return log_note_is_missed(where, detail);
+        return log_checkpoint_missing_wal(where, detail);
     if (error == ERR_CORRUPT)
-        return errmsg_set(detail, error, "%s/%s is missing beside a log, or damaged: " STORE_REMEDY,
-                          where, LOG_MARK_FILE);
+        return errmsg_set(detail, error, "%s/%s is missing or damaged: " STORE_REMEDY, where,
+                          LOG_MARK_FILE);
     if (error != ERR_OK)
-        return errmsg_set(detail, error, "cannot open the log in %s: %s", where,
+        return errmsg_set(detail, error, "cannot open the write-ahead log in %s: %s", where,
                           err_sentence(error));
     return ERR_OK;
 }
@@ -82,7 +82,7 @@ static enum err begin_log(struct hot_store *store, const struct log_end *end)
     const struct log_mark *former = &store->log.former;
     if (store->has_log && former->key.form == LOG_FORM && !end->gap)
         return store_log_resume(&store->log, end, config->durability, config->log_room_bytes);
-    enum err error = hot_store_fill_all(store);
+    enum err error = hot_store_flush_all(store);
     if (error == ERR_OK)
         error =
             store_log_begin(&store->log, config->seed, config->durability, config->log_room_bytes);
@@ -100,14 +100,14 @@ enum err hot_store_recover(struct hot_store *store, const char *where, struct er
         error = replay(store, &end);
     if (error == ERR_CORRUPT || (error == ERR_OK && is_damaged(&store->log.former, &end))) {
         error = errmsg_set(detail, ERR_CORRUPT,
-                           "the log in %s is damaged after record %llu: " STORE_REMEDY, where,
-                           (unsigned long long)store->sequence);
+                           "the write-ahead log in %s is damaged after record %llu: " STORE_REMEDY,
+                           where, (unsigned long long)store->sequence);
         goto done;
     }
     if (error == ERR_OK)
         error = begin_log(store, &end);
     if (error != ERR_OK)
-        error = errmsg_set(detail, error, "cannot bring the log in %s to its store: %s", where,
+        error = errmsg_set(detail, error, "cannot replay the write-ahead log in %s: %s", where,
                            err_sentence(error));
     hot_store_pace(store);
 done:

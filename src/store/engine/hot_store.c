@@ -17,7 +17,7 @@ static void put(void *self, enum store_table table, struct slice key, struct sli
 {
     struct hot_store *store = self;
     CHECK(!store->visiting);
-    CHECK(table != STORE_META || !slice_equal(key, log_note_name()));
+    CHECK(table != STORE_META || !slice_equal(key, log_checkpoint_key()));
     store_batch_put(&store->open_batch, table, key, value);
 }
 
@@ -25,7 +25,7 @@ static void remove_key(void *self, enum store_table table, struct slice key)
 {
     struct hot_store *store = self;
     CHECK(!store->visiting);
-    CHECK(table != STORE_META || !slice_equal(key, log_note_name()));
+    CHECK(table != STORE_META || !slice_equal(key, log_checkpoint_key()));
     store_batch_remove(&store->open_batch, table, key);
 }
 
@@ -39,7 +39,7 @@ static enum err append(struct hot_store *store)
             return error;
         if (store->has_frozen)
             store->config.wait(store->config.context);
-        hot_store_fill_next(store);
+        hot_store_flush_next(store);
         if (store->failed != ERR_OK)
             return store->failed;
     }
@@ -74,7 +74,7 @@ static uint64_t commit(void *self)
     }
     store_batch_clear(&store->open_batch);
     if (hot_store_is_full(store))
-        hot_store_fill_next(store);
+        hot_store_flush_next(store);
     return store->committed;
 }
 
@@ -95,8 +95,8 @@ static enum err read_base(struct hot_store *store, enum store_table table, struc
 static const struct hot_entry *find(struct hot_store *store, enum store_table table,
                                     struct slice key)
 {
-    const struct hot_shelf *shelf = hot_shelves_find(&store->shelves, table, key);
-    const struct hot_entry *entry = hot_table_find(&shelf->table, table, key);
+    const struct hot_shard *shard = hot_shards_find(&store->shards, table, key);
+    const struct hot_entry *entry = hot_table_find(&shard->table, table, key);
     return entry == NULL && store->has_frozen ? hot_table_find(&store->frozen, table, key) : entry;
 }
 
@@ -106,7 +106,7 @@ static enum err get(void *self, enum store_table table, struct slice key, struct
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
     *out = slice_of(NULL, 0);
-    if (table == STORE_META && slice_equal(key, log_note_name()))
+    if (table == STORE_META && slice_equal(key, log_checkpoint_key()))
         return ERR_NOT_FOUND;
     const struct hot_entry *entry = find(store, table, key);
     if (entry == NULL)
@@ -125,13 +125,13 @@ static void expect(void *self, enum store_table table, const struct slice *keys,
     uint64_t hashes[STORE_EXPECTED_MAX];
     CHECK(count <= STORE_EXPECTED_MAX);
     for (size_t i = 0; i < count; i++) {
-        tables[i] = &hot_shelves_find(&store->shelves, table, keys[i])->table;
+        tables[i] = &hot_shards_find(&store->shards, table, keys[i])->table;
         hashes[i] = hot_table_hash(tables[i], keys[i]);
     }
     for (int step = 0; step < HOT_FETCH_STEPS; step++)
         for (size_t i = 0; i < count; i++)
             if (!hot_table_fetch(tables[i], table, hashes[i], step))
-                read_cache_fetch(&store->cache, hashes[i], step);
+                read_cache_prefetch(&store->cache, hashes[i], step);
 }
 
 struct scanning {
@@ -147,22 +147,22 @@ static bool visit_pair(void *context, struct slice key, struct slice value)
     return !scanning->ended;
 }
 
-// Shelf by shelf.
-static enum err scan_shelves(struct hot_store *store, struct hot_range range, struct slice end,
-                             struct scanning *scanning)
+// Shard by shard.
+static enum err scan_shards(struct hot_store *store, struct hot_range range, struct slice end,
+                            struct scanning *scanning)
 {
-    struct hot_shelf *shelf = hot_shelves_find(&store->shelves, range.table, range.first);
-    for (;; shelf++) {
-        struct slice shelf_end = hot_shelves_end(&store->shelves, shelf, range.table);
-        bool last = shelf_end.length == 0 || (end.length > 0 && slice_compare(shelf_end, end) >= 0);
-        range.end = last ? end : shelf_end;
+    struct hot_shard *shard = hot_shards_find(&store->shards, range.table, range.first);
+    for (;; shard++) {
+        struct slice shard_end = hot_shards_end(&store->shards, shard, range.table);
+        bool last = shard_end.length == 0 || (end.length > 0 && slice_compare(shard_end, end) >= 0);
+        range.end = last ? end : shard_end;
         if (range.table == STORE_MARKS)
-            hot_shelves_order(&store->shelves, shelf);
-        enum err error = hot_merge_scan(&shelf->table, &store->frozen, &store->config.base, &range,
+            hot_shards_order(&store->shards, shard);
+        enum err error = hot_merge_scan(&shard->table, &store->frozen, &store->config.base, &range,
                                         visit_pair, scanning);
         if (error != ERR_OK || scanning->ended || last)
             return error;
-        range.first = shelf_end;
+        range.first = shard_end;
     }
 }
 
@@ -175,9 +175,9 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     struct hot_range range = {.table = table, .first = first};
     struct scanning scanning = {.visit = visit, .context = context};
     if (table == STORE_META)
-        range.hidden = log_note_name();
+        range.hidden = log_checkpoint_key();
     store->visiting = true;
-    enum err error = scan_shelves(store, range, end, &scanning);
+    enum err error = scan_shards(store, range, end, &scanning);
     store->visiting = false;
     return error;
 }
@@ -226,7 +226,7 @@ struct hot_store *hot_store_new(const struct hot_store_config *config)
     store->log_due = UINT64_MAX; // while a former log is read back
     store->budget =
         config->base_budget != NULL ? config->base_budget(config->context) : store_budget_endless();
-    hot_shelves_init(&store->shelves, config->seed, 0);
+    hot_shards_init(&store->shards, config->seed, 0);
     hot_table_init(&store->frozen, config->seed);
     store_batch_init(&store->open_batch);
     read_cache_init(&store->cache, config->table_bytes_max);
@@ -260,7 +260,7 @@ static uint64_t good_of(const struct hot_store *store)
 static bool is_crowded(const struct hot_store *store)
 {
     return store->has_frozen && !store->lacks_room &&
-           store->shelves.bytes >=
+           store->shards.bytes >=
                hot_store_table_max(store) + HOT_CROWDED * store->config.table_bytes_max;
 }
 
@@ -268,7 +268,7 @@ void hot_store_poll(struct hot_store *store)
 {
     CHECK(!store->visiting);
     if (store->stored < store->wanted || hot_store_is_full(store))
-        hot_store_fill_next(store);
+        hot_store_flush_next(store);
     enum err failed = store->failed;
     if (failed == ERR_OK && is_crowded(store))
         return;
@@ -306,7 +306,7 @@ void hot_store_log_files(const struct hot_store *store, struct file *out[LOG_FIL
 
 size_t hot_store_bytes(const struct hot_store *store)
 {
-    return store->shelves.bytes + store->frozen.bytes;
+    return store->shards.bytes + store->frozen.bytes;
 }
 
 bool hot_store_is_behind(const struct hot_store *store)
@@ -348,7 +348,7 @@ static bool leave_log(struct hot_store *store)
 {
     if (hot_store_bytes(store) <= store->config.table_bytes_max / LEFT_SHARE)
         return false;
-    while (store->fill_batch > 0)
+    while (store->flush_batch > 0)
         store->config.wait(store->config.context);
     return store->failed == ERR_OK && store_log_leave(&store->log) == ERR_OK;
 }
@@ -362,7 +362,7 @@ enum err hot_store_settle(struct hot_store *store)
     if (error == ERR_OK && leave_log(store))
         return ERR_OK;
     if (error == ERR_OK)
-        error = hot_store_fill_all(store);
+        error = hot_store_flush_all(store);
     if (error == ERR_OK)
         error = hot_store_note_log(store, false);
     if (error == ERR_OK)
@@ -375,7 +375,7 @@ void hot_store_free(struct hot_store *store)
     if (store == NULL)
         return;
     store_log_close(&store->log);
-    hot_shelves_release(&store->shelves);
+    hot_shards_release(&store->shards);
     hot_table_clear(&store->frozen);
     store_batch_release(&store->open_batch);
     read_cache_release(&store->cache);

@@ -2,7 +2,7 @@
 // store_logged is made of.
 //
 // A batch is appended to the log by one write, and then stands in hot tables: one for each range of
-// keys (hot_shelves). When these are full the range that has waited longest is frozen, and the base
+// keys (hot_shards). When these are full the range that has waited longest is frozen, and the base
 // gets it, sorted, each key once, while the batches go on. When each had its turn since the log
 // began to fill one of its files, the other one takes the records.
 //
@@ -114,7 +114,7 @@ void hot_store_poll(struct hot_store *store);
 // Begins to fill the base with all that it lacks now, table after table: hot_store_poll goes on.
 void hot_store_fill(struct hot_store *store);
 
-// Lets what is still missing there wait again until a shelf is due.
+// Lets what is still missing there wait again until a shard is due.
 void hot_store_fill_no_more(struct hot_store *store);
 
 // Tries again to fill the base after it had no room.

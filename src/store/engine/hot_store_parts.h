@@ -1,10 +1,11 @@
-// What the files of hot_store share: its state, and how the base is filled (hot_fill.c).
+// The internal state of hot_store, and the functions that its source files share. The base store is
+// the LMDB store beneath the WAL and the memtable.
 #ifndef BRUSIO_STORE_ENGINE_HOT_STORE_PARTS_H
 #define BRUSIO_STORE_ENGINE_HOT_STORE_PARTS_H
 
-#include "store/memtable/hot_shelves.h"
+#include "store/memtable/hot_shards.h"
 #include "store/engine/hot_store.h"
-#include "store/wal/log_note.h"
+#include "store/wal/log_checkpoint.h"
 #include "store/engine/read_cache.h"
 
 struct hot_store {
@@ -12,67 +13,66 @@ struct hot_store {
     struct store_log log;
     bool suspect;
 
-    uint64_t sequence; // of the last record
-    uint64_t synced;   // of the last one that is known to be synced
-    uint64_t origin;   // that of the last record before this opening
+    uint64_t sequence; // sequence number of the latest WAL record
+    uint64_t synced;   // latest record that is known to be synced
+    uint64_t origin;   // latest record before the store was opened
 
-    struct hot_shelves shelves; // they take the batches
-    struct hot_table frozen;    // what was taken from them, and the base does not have yet
+    struct hot_shards shards; // the active memtable
+    struct hot_table frozen;  // the shard that is being flushed
     bool has_frozen;
-    uint64_t frozen_last;       // the last record when it was taken
-    uint64_t stored;            // the base says that it has all records up to this one
-    uint64_t wanted;            // and is to have all up to this one
-    uint64_t log_due;           // the next shelf goes when the log's file has so much
-    uint64_t fill_batch;        // the batch of the base that is under way, or 0
-    bool lacks_room;            // the base had none for the frozen table
-    bool replaying;             // what the tables hold is in a former log
-    bool has_log;               // the base says so
-    struct store_budget budget; // of the base, as of its last report
+    uint64_t frozen_last;       // latest record when `frozen` was taken
+    uint64_t stored;            // the base store's checkpoint
+    uint64_t wanted;            // a flush was requested up to this record
+    uint64_t log_due;           // WAL file size that triggers the next flush
+    uint64_t flush_batch;       // the base store's batch in progress, or 0
+    bool lacks_room;            // the last flush failed with ERR_FULL
+    bool replaying;             // WAL replay is in progress
+    bool has_log;               // the checkpoint says that a WAL exists
+    struct store_budget budget; // the base store's space after its last batch
 
-    struct read_cache cache; // of the base; without the keys that a table has
+    struct read_cache cache; // base store values of keys that are not in a memtable
 
     struct store_batch open_batch;
     uint64_t committed;
-    uint64_t applied; // the last batch that was logged
+    uint64_t applied; // the last batch written to the WAL
     uint64_t reported;
-    enum err failed; // the first error, for ever
+    enum err failed; // the first error; never reset
     bool sync_failed;
     bool visiting;
 };
 
 void hot_store_fail(struct hot_store *store, enum err error);
 
-// Puts the open batch, which is logged, into the tables.
+// Applies the open batch to the memtable. The batch must already be in the WAL.
 void hot_store_add(struct hot_store *store);
 
-// What the tables ask of the base.
+// Returns the combined size of the unflushed changes.
 struct store_load hot_store_load(const struct hot_store *store);
 
-// Gives the base the next shelf, unless that is under way or nothing is missing there.
-void hot_store_fill_next(struct hot_store *store);
+// Starts to flush the next shard, unless a flush is in progress or there is nothing to flush.
+void hot_store_flush_next(struct hot_store *store);
 
-// Whether the base may need more for what the tables have, and for `batch`, than what is left of
-// it.
+// Returns true if the unflushed changes and `batch` might not fit into the base store.
 bool hot_store_overflows(const struct hot_store *store, const struct store_batch *batch);
 
-// Makes place for `batch` in the tables, if that can be had.
+// Flushes and waits until `batch` fits, or until flushing cannot free any more space.
 void hot_store_make_room(struct hot_store *store, const struct store_batch *batch);
 
-// What the shelves may have together by now.
+// Returns the current size limit of the active memtable, which grows with the base store.
 size_t hot_store_table_max(const struct hot_store *store);
 
-// Plans when shelves go although there is room for more: each has its turn while a file of the log
-// fills, and evenly, so that they do not all go at the file's end, with little in most of them.
+// Sets `log_due` so that the flushes of the shards are spread evenly over the time in which a WAL
+// file fills. Otherwise all shards, most of them small, would be flushed at the end of the file.
 void hot_store_pace(struct hot_store *store);
 
-// Whether a shelf has to be given to the base.
+// Returns true if a shard is due to be flushed.
 bool hot_store_is_full(const struct hot_store *store);
 
-// Fills the base with all that the tables have; all of it is synced. ERR_FULL, or the store's
-// error.
-WARN_UNUSED enum err hot_store_fill_all(struct hot_store *store);
+// Flushes all shards and waits. The WAL must be fully synced. Returns ERR_FULL or the store's
+// permanent error on failure.
+WARN_UNUSED enum err hot_store_flush_all(struct hot_store *store);
 
-// Tells the base, which has everything, whether there is a log beside it from now on.
+// Records in the checkpoint whether a WAL exists. Everything must have been flushed.
 WARN_UNUSED enum err hot_store_note_log(struct hot_store *store, bool has_log);
 
 #endif

@@ -1,18 +1,18 @@
 #include "store/engine/read_cache.h"
 
-#include "adapter/os/fetch.h"
-#include "adapter/os/large.h"
+#include "adapter/os/prefetch.h"
+#include "adapter/os/huge_pages.h"
 
 enum { COUNT_FIRST = 16, WAYS = 4, GROWTH = 4, PAIR_BYTES = READ_CACHE_PAIR_BYTES_MAX };
 
-struct read_place {
+struct read_slot {
     uint16_t table;
     uint16_t key_length;
     uint32_t value_length;
     uint8_t pair[PAIR_BYTES];
 };
 
-_Static_assert(sizeof(struct read_place) == 256, "a place begins a line of memory");
+_Static_assert(sizeof(struct read_slot) == 256, "slots are aligned to cache lines");
 
 void read_cache_init(struct read_cache *cache, size_t bytes_max)
 {
@@ -21,13 +21,14 @@ void read_cache_init(struct read_cache *cache, size_t bytes_max)
 
 void read_cache_release(struct read_cache *cache)
 {
-    large_free(cache->tags, cache->count * sizeof cache->tags[0]);
-    large_free(cache->places, cache->count * sizeof cache->places[0]);
+    huge_pages_free(cache->tags, cache->count * sizeof cache->tags[0]);
+    huge_pages_free(cache->slots, cache->count * sizeof cache->slots[0]);
     read_cache_init(cache, cache->bytes_max);
 }
 
-// A key stands at the place that its hash names, or near it: their tags share a line of memory.
-static size_t place_of(const struct read_cache *cache, uint64_t hash, unsigned way)
+// The cache is set-associative: a key can be in any of WAYS adjacent slots, whose tags share a
+// cache line.
+static size_t slot_of(const struct read_cache *cache, uint64_t hash, unsigned way)
 {
     return (hash & (cache->count - 1)) ^ way;
 }
@@ -37,16 +38,16 @@ static uint32_t tag_of(uint64_t hash)
     return (uint32_t)(hash >> 32) | 1;
 }
 
-void read_cache_fetch(const struct read_cache *cache, uint64_t hash, int step)
+void read_cache_prefetch(const struct read_cache *cache, uint64_t hash, int step)
 {
     if (cache->count == 0 || step > 1)
         return;
     if (step == 0)
-        __builtin_prefetch(&cache->tags[place_of(cache, hash, 0)]);
+        __builtin_prefetch(&cache->tags[slot_of(cache, hash, 0)]);
     for (unsigned way = 0; way < WAYS && step == 1; way++) {
-        size_t at = place_of(cache, hash, way);
+        size_t at = slot_of(cache, hash, way);
         if (cache->tags[at] == tag_of(hash))
-            fetch(&cache->places[at], sizeof cache->places[at]);
+            prefetch(&cache->slots[at], sizeof cache->slots[at]);
     }
 }
 
@@ -54,11 +55,11 @@ bool read_cache_find(const struct read_cache *cache, uint64_t hash, enum store_t
                      struct slice key, struct slice *value)
 {
     for (unsigned way = 0; way < WAYS && cache->count > 0; way++) {
-        size_t at = place_of(cache, hash, way);
-        const struct read_place *place = &cache->places[at];
-        if (cache->tags[at] == tag_of(hash) && place->table == table &&
-            slice_equal(slice_of(place->pair, place->key_length), key)) {
-            *value = slice_of(place->pair + place->key_length, place->value_length);
+        size_t at = slot_of(cache, hash, way);
+        const struct read_slot *slot = &cache->slots[at];
+        if (cache->tags[at] == tag_of(hash) && slot->table == table &&
+            slice_equal(slice_of(slot->pair, slot->key_length), key)) {
+            *value = slice_of(slot->pair + slot->key_length, slot->value_length);
             return true;
         }
     }
@@ -68,12 +69,12 @@ bool read_cache_find(const struct read_cache *cache, uint64_t hash, enum store_t
 static void enlarge(struct read_cache *cache)
 {
     size_t count = cache->count > 0 ? GROWTH * cache->count : COUNT_FIRST;
-    if (count > cache->bytes_max / sizeof cache->places[0])
+    if (count > cache->bytes_max / sizeof cache->slots[0])
         return;
     read_cache_release(cache);
     cache->count = count;
-    cache->tags = large_new(count * sizeof cache->tags[0]);
-    cache->places = large_new(count * sizeof cache->places[0]);
+    cache->tags = huge_pages_new(count * sizeof cache->tags[0]);
+    cache->slots = huge_pages_new(count * sizeof cache->slots[0]);
 }
 
 void read_cache_keep(struct read_cache *cache, uint64_t hash, enum store_table table,
@@ -86,26 +87,26 @@ void read_cache_keep(struct read_cache *cache, uint64_t hash, enum store_table t
     if (cache->count == 0)
         return;
     cache->kept++;
-    // The first free one, or else each in turn.
+    // Use an empty slot of the set if there is one. Otherwise evict in rotation.
     size_t at;
     unsigned tried = 0;
     do
-        at = place_of(cache, hash, (unsigned)(cache->kept + tried) % WAYS);
+        at = slot_of(cache, hash, (unsigned)(cache->kept + tried) % WAYS);
     while (cache->tags[at] != 0 && ++tried < WAYS);
-    struct read_place *place = &cache->places[at];
-    *place = (struct read_place){.table = (uint16_t)table,
-                                 .key_length = (uint16_t)key.length,
-                                 .value_length = (uint32_t)value.length};
-    memcpy(place->pair, key.bytes, key.length);
+    struct read_slot *slot = &cache->slots[at];
+    *slot = (struct read_slot){.table = (uint16_t)table,
+                               .key_length = (uint16_t)key.length,
+                               .value_length = (uint32_t)value.length};
+    memcpy(slot->pair, key.bytes, key.length);
     if (value.length > 0)
-        memcpy(place->pair + key.length, value.bytes, value.length);
+        memcpy(slot->pair + key.length, value.bytes, value.length);
     cache->tags[at] = tag_of(hash);
 }
 
 void read_cache_forget(struct read_cache *cache, uint64_t hash)
 {
     for (unsigned way = 0; way < WAYS && cache->count > 0; way++) {
-        size_t at = place_of(cache, hash, way);
+        size_t at = slot_of(cache, hash, way);
         if (cache->tags[at] == tag_of(hash))
             cache->tags[at] = 0;
     }

@@ -1,10 +1,9 @@
-// Small values that were read from the base lately, so that the next reading looks at memory twice
-// and not at each level of a tree.
+// A cache of small values that were recently read from the base store. A hit costs two memory
+// accesses instead of one per level of the B+tree.
 //
-// Promise: a value is given as it was kept, or not at all.
-//
-// Its owner forgets a key before the base may have something else under it. The hash of a key is
-// the owner's, and always the same.
+// A lookup returns exactly the value that was stored, or misses. The owner must call
+// read_cache_forget before a key changes in the base store. The owner also computes the hashes, and
+// must always use the same hash for a key.
 #ifndef BRUSIO_STORE_ENGINE_READ_CACHE_H
 #define BRUSIO_STORE_ENGINE_READ_CACHE_H
 
@@ -12,31 +11,31 @@
 
 #include <stddef.h>
 
-// What a key and its value may have together.
+// The maximum combined length of a key and its value.
 #define READ_CACHE_PAIR_BYTES_MAX 248
 
-struct read_place;
+struct read_slot;
 
 struct read_cache {
     size_t bytes_max;
-    size_t count;   // of places: 0 or a power of two
-    uint32_t *tags; // what stands at each place, by its hash; 0: nothing
-    struct read_place *places;
-    size_t kept; // values since it was last enlarged
+    size_t count;   // number of slots: 0 or a power of two
+    uint32_t *tags; // per slot: the high bits of the key's hash, or 0 if empty
+    struct read_slot *slots;
+    size_t kept; // insertions since the cache last grew
 };
 
-// It grows to `bytes_max` when more is read than it has place for.
+// The cache starts empty and grows on demand up to `bytes_max`.
 void read_cache_init(struct read_cache *cache, size_t bytes_max);
 void read_cache_release(struct read_cache *cache);
 
-// Asks for the memory that a search for `hash` will need, in the steps of hot_table_fetch.
-void read_cache_fetch(const struct read_cache *cache, uint64_t hash, int step);
+// Prefetches the memory of a lookup. `step` has the same meaning as in hot_table_fetch.
+void read_cache_prefetch(const struct read_cache *cache, uint64_t hash, int step);
 
-// Borrowed until the next change.
+// Returns true on a hit. `value` is borrowed until the cache next changes.
 bool read_cache_find(const struct read_cache *cache, uint64_t hash, enum store_table table,
                      struct slice key, struct slice *value);
 
-// Nothing is kept of a pair that is too long.
+// Inserts a value. Does nothing if the pair exceeds READ_CACHE_PAIR_BYTES_MAX.
 void read_cache_keep(struct read_cache *cache, uint64_t hash, enum store_table table,
                      struct slice key, struct slice value);
 

@@ -243,7 +243,7 @@ static enum err open_hot(struct store_logged *store, struct errmsg *detail)
     if (store->directory.directory_fd < 0)
         return errmsg_set(detail, ERR_IO, "cannot open %s: %s", path, strerror(errno));
     if (getrandom(&config.seed, sizeof config.seed, 0) != (ssize_t)sizeof config.seed)
-        return errmsg_set(detail, ERR_IO, "the system gives no random bytes");
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the kernel");
     store->hot = hot_store_new(&config);
     return hot_store_recover(store->hot, path, detail);
 }

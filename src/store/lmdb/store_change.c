@@ -1,9 +1,9 @@
 #include "store/lmdb/store_change.h"
 
-#include "store/lmdb/store_pieces.h"
+#include "store/lmdb/store_chunks.h"
 
-// What an operation frees beside the value's own pages. A put copies its leaf; a delete perhaps the
-// neighbour too, with which its leaf is merged.
+// The pages that an operation frees, in addition to the value's overflow pages. A put copies its
+// leaf. A delete may also copy the neighbour that its leaf is merged with.
 enum { PUT_PAGES = 1, REMOVE_PAGES = 2, PAGE_BYTES_LEAST = 4096 };
 
 static MDB_val value_of(struct slice slice)
@@ -26,7 +26,7 @@ static int open_cursor(struct store_change *change, int table, MDB_cursor **out)
     return result;
 }
 
-// The pages of its own that a stored value may have.
+// Returns an upper bound on the overflow pages of a stored value.
 static size_t pages_of(size_t stored_bytes)
 {
     return stored_bytes > STORE_LARGE_VALUE_BYTES ? stored_bytes / PAGE_BYTES_LEAST + 1 : 0;
@@ -47,29 +47,29 @@ static int remove_pair(struct store_change *change, int table, struct slice key)
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 
-// --- pieces
+// --- chunks
 
-static int put_piece(struct store_change *change, const struct store_op *op, uint32_t number)
+static int put_chunk(struct store_change *change, const struct store_op *op, uint32_t number)
 {
     MDB_cursor *cursor = NULL;
-    struct store_piece_key key = store_piece_key_of(op->table, op->key, number);
+    struct store_chunk_key key = store_chunk_key_of(op->table, op->key, number);
     MDB_val name = {.mv_size = key.length, .mv_data = key.bytes};
-    MDB_val piece = value_of(store_piece_of(op->value, number));
+    MDB_val chunk = value_of(store_chunk_of(op->value, number));
     int result = open_cursor(change, STORE_ENV_PIECES, &cursor);
     change->pages += 1 + PUT_PAGES;
-    return result == MDB_SUCCESS ? mdb_cursor_put(cursor, &name, &piece, 0) : result;
+    return result == MDB_SUCCESS ? mdb_cursor_put(cursor, &name, &chunk, 0) : result;
 }
 
-static int drop_piece(struct store_change *change, const struct store_op *op, uint32_t number)
+static int drop_chunk(struct store_change *change, const struct store_op *op, uint32_t number)
 {
-    struct store_piece_key key = store_piece_key_of(op->table, op->key, number);
+    struct store_chunk_key key = store_chunk_key_of(op->table, op->key, number);
     return remove_pair(change, STORE_ENV_PIECES, slice_of(key.bytes, key.length));
 }
 
-// --- the pair in its own table
+// --- the pair itself: a whole value or a head
 
-// Whether a value lies beside the one that was written last, where LMDB has its copies of pages and
-// none of its file: then its page was copied by this transaction, and is not freed again.
+// Returns true if `value` is close in memory to the last value written. It is then in LMDB's dirty
+// pages and not in the mapped file, so this transaction has already copied its page.
 static bool is_in_copy(const struct store_change *change, const void *value)
 {
     uintptr_t last = (uintptr_t)change->written;
@@ -77,7 +77,7 @@ static bool is_in_copy(const struct store_change *change, const void *value)
     return last != 0 && (here > last ? here - last : last - here) < PAGE_BYTES_LEAST;
 }
 
-// How many pieces the former value of the key has, if there is one.
+// Sets `*out` to the number of chunks of the key's current value, or to 0.
 static int count_former(struct store_change *change, const struct store_op *op, uint32_t *out)
 {
     MDB_cursor *cursor = NULL;
@@ -91,7 +91,7 @@ static int count_former(struct store_change *change, const struct store_op *op, 
     if (result == MDB_SUCCESS) {
         change->pages += pages_of(former.mv_size);
         if (store_head_open(op->table, op->key, slice_of(former.mv_data, former.mv_size), &head))
-            *out = store_pieces_count(head.length);
+            *out = store_chunks_count(head.length);
     }
     if (!is_in_copy(change, former.mv_data))
         change->pages += PUT_PAGES;
@@ -102,17 +102,17 @@ static int put_pair(struct store_change *change, const struct store_op *op)
 {
     MDB_cursor *cursor = NULL;
     MDB_val name = value_of(op->key);
-    bool cut = store_pieces_count(op->value.length) > 0;
-    MDB_val sealed = {.mv_size = cut ? STORE_HEAD_BYTES : op->value.length + STORE_SUM_BYTES};
+    bool chunked = store_chunks_count(op->value.length) > 0;
+    MDB_val sealed = {.mv_size = chunked ? STORE_HEAD_BYTES : op->value.length + STORE_SUM_BYTES};
     int result = open_cursor(change, (int)op->table, &cursor);
     if (result == MDB_SUCCESS)
         result = mdb_cursor_put(cursor, &name, &sealed, MDB_RESERVE);
     if (result != MDB_SUCCESS)
         return result;
     if (change->written == NULL)
-        change->pages += PUT_PAGES; // the former value was perhaps looked for by the one before
+        change->pages += PUT_PAGES; // in case count_former ran in the previous transaction
     change->written = sealed.mv_data;
-    if (cut)
+    if (chunked)
         store_head_seal(op->table, op->key, store_head_of(op->table, op->key, op->value),
                         sealed.mv_data);
     else
@@ -122,18 +122,18 @@ static int put_pair(struct store_change *change, const struct store_op *op)
 
 // --- an operation
 
-// Drops the pieces that the new value does not put anew, from the last one on, and then changes the
+// Deletes the chunks that the new value will not overwrite, last first. Then puts or removes the
 // pair.
 static int step_drop(struct store_change *change, const struct store_op *op,
                      struct store_stage *stage)
 {
-    uint32_t kept = store_pieces_count(op->value.length);
+    uint32_t kept = store_chunks_count(op->value.length);
     int result = MDB_SUCCESS;
-    while (result == MDB_SUCCESS && stage->piece > kept && !store_change_is_full(change)) {
-        result = drop_piece(change, op, stage->piece - 1);
-        stage->piece--;
+    while (result == MDB_SUCCESS && stage->chunk > kept && !store_change_is_full(change)) {
+        result = drop_chunk(change, op, stage->chunk - 1);
+        stage->chunk--;
     }
-    if (result != MDB_SUCCESS || stage->piece > kept)
+    if (result != MDB_SUCCESS || stage->chunk > kept)
         return result;
     *stage = (struct store_stage){.at = STAGE_PUT};
     return op->removes ? remove_pair(change, (int)op->table, op->key) : put_pair(change, op);
@@ -142,11 +142,11 @@ static int step_drop(struct store_change *change, const struct store_op *op,
 static int step_put(struct store_change *change, const struct store_op *op,
                     struct store_stage *stage, bool *out_ended)
 {
-    uint32_t count = store_pieces_count(op->value.length);
+    uint32_t count = store_chunks_count(op->value.length);
     int result = MDB_SUCCESS;
-    while (result == MDB_SUCCESS && stage->piece < count && !store_change_is_full(change))
-        result = put_piece(change, op, stage->piece++);
-    *out_ended = result == MDB_SUCCESS && stage->piece == count;
+    while (result == MDB_SUCCESS && stage->chunk < count && !store_change_is_full(change))
+        result = put_chunk(change, op, stage->chunk++);
+    *out_ended = result == MDB_SUCCESS && stage->chunk == count;
     return result;
 }
 
@@ -156,7 +156,7 @@ int store_change_step(struct store_change *change, const struct store_op *op,
     int result = MDB_SUCCESS;
     *out_ended = false;
     if (stage->at == STAGE_BEGIN) {
-        result = count_former(change, op, &stage->piece);
+        result = count_former(change, op, &stage->chunk);
         stage->at = STAGE_DROP;
     }
     if (result == MDB_SUCCESS && stage->at == STAGE_DROP)
@@ -166,7 +166,7 @@ int store_change_step(struct store_change *change, const struct store_op *op,
     return result;
 }
 
-// Wholly in this transaction.
+// Applies the whole operation in this transaction.
 static int apply(struct store_change *change, const struct store_op *op)
 {
     struct store_stage stage = {0};

@@ -1,19 +1,18 @@
-// One writing transaction of a store on disk: pairs are put and removed, then all of them count or
-// none.
+// An LMDB write transaction that puts and removes pairs atomically.
 //
-// Promise
-//  1. What was put is found, and what was removed is absent, once store_change_commit returned
-//     success; until then, and after store_change_abort, nothing has changed.
-//  2. An operation on a long value may be spread over several transactions (store_change_step).
-//     Until the last one its key may read as damaged; taking up the operation from its beginning
-//     also leads to its end.
+// Guarantees
+//  1. The changes become visible when store_change_commit succeeds. Before that, and after
+//     store_change_abort, the store is unchanged.
+//  2. An operation on a long value may span several transactions (see store_change_step). Its key
+//     may read as corrupt until the last one commits. Restarting the operation from the beginning
+//     is safe.
 //
 // Invariants
-//  1. Each piece in the store is below the number of pieces that its key's head names: pieces go
-//     before the head that has them goes, and come after it.
+//  1. Every stored chunk has an index below the chunk count in its key's head. Chunks are therefore
+//     written after their head and deleted before it.
 //
-// It is cheapest when keys come in order: each table has one cursor, and the next key is often in
-// the page where that stands. Results are LMDB's.
+// Operations are cheapest in key order, because each table has one cursor and the next key is often
+// on the same page. The functions return LMDB result codes.
 #ifndef BRUSIO_STORE_LMDB_STORE_CHANGE_H
 #define BRUSIO_STORE_LMDB_STORE_CHANGE_H
 
@@ -23,37 +22,38 @@
 struct store_change {
     const struct store_env *env;
     MDB_txn *txn;
-    MDB_cursor *cursors[STORE_ENV_TABLES]; // they end with the transaction
-    size_t pages;           // that it frees, but for branches; rather too many than too few
-    const uint8_t *written; // the last value; its page is the transaction's own
+    MDB_cursor *cursors[STORE_ENV_TABLES]; // closed when the transaction ends
+    size_t pages;           // upper estimate of the pages freed, excluding branch pages
+    const uint8_t *written; // the last value written; its page is already dirty
     size_t pages_max;
 };
 
-// How far an operation came. All zeros: it is not begun.
+// The progress of an operation. A zeroed struct means that it has not started.
 struct store_stage {
     enum { STAGE_BEGIN, STAGE_DROP, STAGE_PUT } at;
-    uint32_t piece; // the next one to put, or the number of those that are left to drop
+    uint32_t chunk; // next chunk to write, or number of chunks left to delete
 };
 
-// Borrows `env`. `pages_max` is where store_change_step stops. After an error nothing is open.
+// Begins a transaction and borrows `env`. store_change_step stops once `pages_max` pages are freed.
+// On failure, no transaction is open.
 int store_change_begin(struct store_change *change, const struct store_env *env, size_t pages_max);
 
-// Does `op`, or as much of it as this transaction takes: `*out_ended` tells. If it is not ended, it
-// is to be taken up, at the same `stage`, in a next transaction.
+// Applies as much of `op` as fits into this transaction, and sets `*out_ended` if it is complete.
+// Otherwise, call again with the same `stage` in the next transaction.
 int store_change_step(struct store_change *change, const struct store_op *op,
                       struct store_stage *stage, bool *out_ended);
 
-// All operations of `batch`, in their order.
+// Applies all operations of `batch` in order, regardless of `pages_max`.
 int store_change_batch(struct store_change *change, const struct store_batch *batch);
 
-// Whether the transaction has its maximum.
+// Returns true if the transaction has reached `pages_max`.
 static inline bool store_change_is_full(const struct store_change *change)
 {
     return change->pages >= change->pages_max;
 }
 
-// Counts the pages in use and commits, or aborts after an error. `budget` is changed only when all
-// went well.
+// Measures the pages in use and commits. Updates `budget` on success, and aborts the transaction on
+// failure.
 int store_change_commit(struct store_change *change, struct store_budget *budget);
 
 void store_change_abort(struct store_change *change);

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 enum {
-    BLOCK_BYTES = 512, // the unit of st_blocks, whatever the file system's own
-    STEP_SHARE = 16,   // less than this part of the room is not worth a call
+    BLOCK_BYTES = 512, // the unit of st_blocks on every file system
+    STEP_SHARE = 16,   // a shortfall below this fraction is not worth a system call
     LEAST_BYTES = 1 << 16
 };
 
@@ -23,21 +23,22 @@ enum err store_disk_measure(int fd, struct store_budget *budget)
     return ERR_OK;
 }
 
-// Three quarters: users are refused while the last one is still to be had, that is, at once when
-// others take what is left of the disk.
+// Only three quarters of the reserve are preallocated. When another program fills the disk, the
+// missing quarter makes the store refuse new user writes immediately.
 static uint64_t ahead_of(const struct store_budget *budget)
 {
     return budget->disk_reserve_bytes / 4 * 3;
 }
 
-// The file's length stays, for what is behind it was never written.
+// Preallocates a range without changing the file size. Returns false if a smaller range is worth
+// trying.
 static bool take(int fd, uint64_t from, uint64_t to)
 {
     int result;
     do
         result = fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)from, (off_t)(to - from));
     while (result != 0 && errno == EINTR);
-    return result == 0 || errno != ENOSPC; // others will not pass with less
+    return result == 0 || errno != ENOSPC; // a smaller range cannot fix other errors
 }
 
 void store_disk_reserve(int fd, const struct store_budget *budget)
@@ -49,7 +50,7 @@ void store_disk_reserve(int fd, const struct store_budget *budget)
     uint64_t present = (uint64_t)file.st_blocks * BLOCK_BYTES;
     uint64_t wanted = budget->used_bytes + ahead_of(budget);
     uint64_t most = budget->file_bytes_max;
-    // What is present begins at the file's start, unless a copy left holes.
+    // The allocated blocks are at the start of the file, unless copying has made it sparse.
     uint64_t from = present < length ? present : length;
     uint64_t until = present < length ? length : present;
     uint64_t missing = wanted > present ? wanted - present : 0;
@@ -68,6 +69,6 @@ bool store_disk_is_full(int fd)
         return false;
     if (fallocate(fd, 0, file.st_size, LEAST_BYTES) != 0)
         return errno == ENOSPC || errno == EDQUOT || errno == EFBIG;
-    (void)!ftruncate(fd, file.st_size); // a longer file is as good
+    (void)!ftruncate(fd, file.st_size); // if this fails, the longer file is harmless
     return false;
 }

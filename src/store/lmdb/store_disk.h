@@ -1,24 +1,22 @@
-// The room that a store's data file has on its disk.
+// Measures and preallocates disk space for a store's data file.
 //
-// Promise
-//  1. As long as the disk has it, most of the reserve belongs to the
-//     file: deletes, and what was admitted elsewhere, go on when others fill the disk.
+// Most of the store's reserve is allocated to the file in advance. Deletes, and writes that other
+// replicas have accepted, can therefore continue when another program fills the disk.
 //
-// A file system that cannot give room ahead gives none, and a full disk then fails what is written.
+// On a file system without fallocate, nothing is reserved, and writes fail when the disk is full.
 #ifndef BRUSIO_STORE_LMDB_STORE_DISK_H
 #define BRUSIO_STORE_LMDB_STORE_DISK_H
 
 #include "store/common/store_budget.h"
 
-// Asks for `budget->disk_bytes`, which takes as long as it takes. ERR_IO.
+// Sets `budget->disk_bytes`. The call may block on a slow file system. Fails with ERR_IO.
 WARN_UNUSED enum err store_disk_measure(int fd, struct store_budget *budget);
 
-// Takes the room, unless the file has it: what is beside the pages in use counts. `budget` is as
-// measured.
+// Preallocates the reserve. The file's unused pages count towards it. `budget` must be up to date.
 void store_disk_reserve(int fd, const struct store_budget *budget);
 
-// Whether the file cannot become longer. To LMDB a write that the disk took in part is an error
-// like any other; this tells what it was.
+// Returns true if the file cannot grow. LMDB reports a short write as a generic I/O error, and this
+// function identifies a full disk as the cause.
 bool store_disk_is_full(int fd);
 
 #endif

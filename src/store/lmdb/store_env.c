@@ -93,9 +93,9 @@ static enum err reserve_lock(const struct store_directory *directory, struct err
         close(fd);
     if (result == 0)
         return ERR_OK;
-    return errmsg_set(detail, store_env_error(result), "cannot make room for %s/%s: %s%s",
+    return errmsg_set(detail, store_env_error(result), "cannot allocate disk space for %s/%s: %s%s",
                       directory->path, LOCK_FILE, strerror(result),
-                      result == ENOSPC ? "; free some, and start again" : "");
+                      result == ENOSPC ? "; free some space and restart the node" : "");
 }
 
 // LMDB takes a missing or empty file for a new environment; after a first use that is a loss.
@@ -106,9 +106,10 @@ static enum err check_present(const struct store_directory *directory, bool fres
     bool present = fstatat(directory->fd, STORE_DATA_FILE, &status, 0) == 0 && status.st_size > 0;
     if (present || fresh)
         return ERR_OK;
-    return errmsg_set(detail, ERR_CORRUPT,
-                      "%s/%s is missing or empty, but there was a store here: " STORE_REMEDY,
-                      directory->path, STORE_DATA_FILE);
+    return errmsg_set(
+        detail, ERR_CORRUPT,
+        "%s/%s is missing or empty, although the directory has held a store: " STORE_REMEDY,
+        directory->path, STORE_DATA_FILE);
 }
 
 // How many pages from `first` on are in LMDB's free list, whose records are a count and as many
@@ -142,7 +143,7 @@ static int count_free(MDB_env *lmdb, size_t first, size_t *out)
 static enum err cut_short(const struct store_directory *directory, off_t length, off_t needed,
                           struct errmsg *detail)
 {
-    return errmsg_set(detail, ERR_CORRUPT, "%s/%s is cut short (%lld of %lld bytes): " STORE_REMEDY,
+    return errmsg_set(detail, ERR_CORRUPT, "%s/%s is truncated (%lld of %lld bytes): " STORE_REMEDY,
                       directory->path, STORE_DATA_FILE, (long long)length, (long long)needed);
 }
 
@@ -223,7 +224,7 @@ static enum err check_tables(const struct store_directory *directory, bool fresh
         return failure(directory, result, detail);
     if (fresh && pairs > 0)
         return errmsg_set(detail, ERR_CORRUPT,
-                          "%s/%s is missing beside a store that holds data: " STORE_REMEDY,
+                          "%s/%s is missing although the store contains data: " STORE_REMEDY,
                           directory->path, STORE_FORMAT_FILE);
     return ERR_OK;
 }
@@ -307,8 +308,8 @@ void store_env_lost_page(struct store_env *env)
     if (atomic_exchange(&env->lost_page, true) || mdb_env_get_path(env->lmdb, &path) != MDB_SUCCESS)
         return;
     log_line(LOG_ERROR,
-             "a page of %s/%s cannot be read: the disk fails, or the file was cut short or written "
-             "to by others",
+             "a page of %s/%s cannot be read: the disk is failing, or another program "
+             "truncated or modified the file",
              path, STORE_DATA_FILE);
 }
 

@@ -126,7 +126,8 @@ static enum err choose_size(const struct store_lmdb_config *config, uint64_t *ou
         config->size_bytes_max > 0 ? config->size_bytes_max : STORE_LMDB_SIZE_BYTES_DEFAULT;
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
     if (size < STORE_LMDB_SIZE_BYTES_MIN || size > STORE_LMDB_SIZE_BYTES_MAX)
-        return errmsg_set(detail, ERR_INVALID, "a store's size is from %llu to %llu bytes",
+        return errmsg_set(detail, ERR_INVALID,
+                          "the store's size limit must be between %llu and %llu bytes",
                           (unsigned long long)STORE_LMDB_SIZE_BYTES_MIN,
                           (unsigned long long)STORE_LMDB_SIZE_BYTES_MAX);
     *out = (size + page - 1) / page * page;
@@ -142,13 +143,13 @@ static enum err check_new_disk(const struct store_lmdb *store, struct errmsg *de
     budget.disk_reserve_bytes = store->disk_reserve_bytes;
     enum err error = store_disk_measure(store->directory.fd, &budget);
     if (error != ERR_OK)
-        return errmsg_set(detail, error, "cannot ask for the room on the disk of %s",
+        return errmsg_set(detail, error, "cannot determine the free disk space for %s",
                           store->directory.path);
     if (store_budget_lack(&budget, &nothing).of == STORE_LACK_NOTHING)
         return ERR_OK;
     return errmsg_set(detail, ERR_FULL,
                       "the disk of %s has %" PRIu64 " MiB free, and a new store needs %" PRIu64
-                      " MiB: free some, or name a directory on another disk",
+                      " MiB: free some space, or choose a directory on another disk",
                       store->directory.path, budget.disk_bytes >> 20,
                       budget.disk_reserve_bytes >> 20);
 }
@@ -250,7 +251,7 @@ void store_lmdb_poll(struct store_lmdb *store)
     CHECK(!store->visiting);
     struct store_progress progress = store_writer_progress(store->writer);
     if (progress.states != store->states)
-        store_reader_let_go(&store->reader); // the next read sees what is now written
+        store_reader_reset(&store->reader); // the next read sees what is now written
     store->states = progress.states;
     if (progress.ended == store->reported)
         return;

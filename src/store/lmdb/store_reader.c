@@ -1,16 +1,17 @@
 #include "store/lmdb/store_reader.h"
 
 #include "adapter/os/page_guard.h"
-#include "store/lmdb/store_pieces.h"
+#include "store/lmdb/store_chunks.h"
 #include "base/check.h"
 
-// One read, done under guard. Of a scan: the pair at `key` or behind it, or the next one.
+// One read under page_guard: a point lookup, the first pair of a scan at or after `key`, or the
+// next pair of that scan.
 struct reading {
     struct store_reader *reader;
     enum store_table table;
     enum { READ_KEY, READ_FIRST, READ_NEXT } what;
     struct slice key;
-    struct slice end; // of a scan; empty: the table's
+    struct slice end; // exclusive end of a scan; empty for the end of the table
     struct slice found;
     enum err error;
 };
@@ -38,14 +39,14 @@ void store_reader_close(struct store_reader *reader)
     buf_release(&reader->value);
 }
 
-void store_reader_let_go(struct store_reader *reader)
+void store_reader_reset(struct store_reader *reader)
 {
     if (reader->live)
         mdb_txn_reset(reader->txn);
     reader->live = false;
 }
 
-// --- under guard
+// --- inside page_guard_run
 
 static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out)
 {
@@ -53,7 +54,7 @@ static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out
     return mdb_cursor_renew(reader->txn, *out);
 }
 
-// Copies the value of what is stored under `key` to the reader.
+// Verifies a stored value, reassembles it if it is chunked, and copies it into `reader->value`.
 static enum err open_value(struct store_reader *reader, enum store_table table, struct slice key,
                            MDB_val stored)
 {
@@ -68,9 +69,9 @@ static enum err open_value(struct store_reader *reader, enum store_table table, 
     }
     if (!store_head_open(table, key, sealed, &head))
         return error;
-    MDB_cursor *pieces = NULL;
-    int result = renew_cursor(reader, STORE_ENV_PIECES, &pieces);
-    return result == MDB_SUCCESS ? store_pieces_read(pieces, table, key, head, &reader->value)
+    MDB_cursor *chunks = NULL;
+    int result = renew_cursor(reader, STORE_ENV_PIECES, &chunks);
+    return result == MDB_SUCCESS ? store_chunks_read(chunks, table, key, head, &reader->value)
                                  : store_env_error(result);
 }
 
@@ -119,7 +120,7 @@ static void read_pair(void *context)
     reading->error = open_value(reader, reading->table, reading->found, stored);
 }
 
-// ---
+// --- outside page_guard_run
 
 static enum err read_guarded(struct reading *reading)
 {
@@ -127,7 +128,7 @@ static enum err read_guarded(struct reading *reading)
     if (page_guard_run(read_pair, reading))
         return reading->error;
     store_env_lost_page(reader->env);
-    store_reader_let_go(reader);
+    store_reader_reset(reader);
     return ERR_IO;
 }
 

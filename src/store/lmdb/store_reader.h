@@ -1,10 +1,10 @@
-// What the event loop's thread sees of a store on disk.
+// The event loop's read transaction on an LMDB store.
 //
-// Promise
-//  1. It sees one state of the store, that of the first read since store_reader_let_go, and holds
-//     its pages until then.
-//  2. What it gives is a copy, whole and as it was put, or an error: ERR_CORRUPT, or ERR_IO also
-//     for a page that cannot be read.
+// Guarantees
+//  1. Reads see one snapshot, taken at the first read after store_reader_reset. The snapshot's
+//     pages cannot be reused until the next reset.
+//  2. A read returns a verified copy of the value. Otherwise it fails with ERR_CORRUPT or ERR_IO;
+//     an unreadable page gives ERR_IO.
 #ifndef BRUSIO_STORE_LMDB_STORE_READER_H
 #define BRUSIO_STORE_LMDB_STORE_READER_H
 
@@ -13,23 +13,23 @@
 
 struct store_reader {
     struct store_env *env;                                                   // borrowed
-    bool (*covers)(void *context, enum store_table table, struct slice key); // as of store_lmdb
+    bool (*covers)(void *context, enum store_table table, struct slice key); // see store_lmdb.h
     void *context;
     MDB_txn *txn;
-    bool live; // otherwise `txn` is to be renewed before its next use
+    bool live; // if false, `txn` must be renewed before use
     MDB_cursor *cursors[STORE_ENV_TABLES];
-    uint8_t key[STORE_KEY_BYTES_MAX]; // of a scan
-    struct buf value;                 // the last one that was read
+    uint8_t key[STORE_KEY_BYTES_MAX]; // the current key of a scan
+    struct buf value;                 // the value that was read last
 };
 
-// After an error it is to be closed too. A result of LMDB.
+// Returns an LMDB result code. Call store_reader_close even after a failure.
 int store_reader_open(struct store_reader *reader, struct store_env *env);
 void store_reader_close(struct store_reader *reader);
 
-// The next read sees the newest state.
-void store_reader_let_go(struct store_reader *reader);
+// Releases the snapshot, so that the next read sees the latest state.
+void store_reader_reset(struct store_reader *reader);
 
-// As of port/store.h; what `out` borrows lives until the next read.
+// These implement get and scan of port/store.h. `out` is valid until the next read.
 WARN_UNUSED enum err store_reader_get(struct store_reader *reader, enum store_table table,
                                       struct slice key, struct slice *out);
 WARN_UNUSED enum err store_reader_scan(struct store_reader *reader, enum store_table table,

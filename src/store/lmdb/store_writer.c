@@ -2,7 +2,7 @@
 
 #include "adapter/os/page_guard.h"
 #include "store/lmdb/store_disk.h"
-#include "store/lmdb/store_fill.h"
+#include "store/lmdb/store_flush.h"
 #include "base/check.h"
 
 #include <errno.h>
@@ -89,7 +89,7 @@ static enum err error_of(const struct store_writer *writer, int result)
 // One transaction: the next one of a fill, or a whole batch.
 struct transaction {
     struct store_writer *writer;
-    struct store_fill *fill;
+    struct store_flush *fill;
     const struct store_batch *batch;
     struct store_change change;
     int result;
@@ -114,12 +114,12 @@ static void write_transaction(void *context)
     struct transaction *transaction = context;
     struct store_writer *writer = transaction->writer;
     transaction->result = transaction->fill != NULL
-                              ? store_fill_step(transaction->fill, &transaction->change,
-                                                writer->config.env, &writer->budget)
+                              ? store_flush_step(transaction->fill, &transaction->change,
+                                                 writer->config.env, &writer->budget)
                               : write_batch(transaction);
 }
 
-static enum err write_guarded(struct store_writer *writer, struct store_fill *fill,
+static enum err write_guarded(struct store_writer *writer, struct store_flush *fill,
                               const struct store_batch *batch)
 {
     struct transaction transaction = {.writer = writer, .fill = fill, .batch = batch};
@@ -148,7 +148,7 @@ static void pause_for_reader(void)
 
 // What finds no free page is tried again some times, in the smallest steps: others may let go of
 // some.
-static enum err write_patiently(struct store_writer *writer, struct store_fill *fill,
+static enum err write_patiently(struct store_writer *writer, struct store_flush *fill,
                                 const struct store_batch *batch)
 {
     for (unsigned tries = 1;; tries++) {
@@ -156,7 +156,7 @@ static enum err write_patiently(struct store_writer *writer, struct store_fill *
         if (error != ERR_FULL || tries == TRIES_MAX)
             return error;
         if (fill != NULL)
-            fill->pages_max = STORE_FILL_PAGES_LEAST;
+            fill->pages_max = STORE_FLUSH_PAGES_LEAST;
         forget_dead_readers(writer);
         publish_state(writer);
         pause_for_reader();
@@ -165,8 +165,8 @@ static enum err write_patiently(struct store_writer *writer, struct store_fill *
 
 static enum err write_fill(struct store_writer *writer, const struct store_batch *batch)
 {
-    struct store_fill fill;
-    store_fill_init(&fill, batch->fill, batch);
+    struct store_flush fill;
+    store_flush_init(&fill, batch->fill, batch);
     while (!fill.ended) {
         enum err error = write_patiently(writer, &fill, NULL);
         if (error != ERR_OK)
@@ -296,7 +296,7 @@ static enum err measure_first(struct store_writer *writer, struct errmsg *detail
     look_after_disk(writer);
     writer->room_left.budget = writer->budget;
     return errmsg_set(result != MDB_SUCCESS ? detail : NULL, store_env_error(result),
-                      "cannot measure the store: %s", mdb_strerror(result));
+                      "cannot determine the size of the store: %s", mdb_strerror(result));
 }
 
 enum err store_writer_start(const struct store_writer_config *config, struct store_writer **out,

@@ -2,7 +2,7 @@
 //
 // Promise
 //  1. Batches are written in the order given, each wholly in one transaction; but a batch with a
-//     table to fill in takes many (store_fill).
+//     table to fill in takes many (store_flush).
 //  2. After the first error nothing more is written: all later batches end with the same error.
 //     But a table that finds no room (ERR_FULL) is no failure: it can be given again.
 //  3. `notify` is called after every advance of the progress, from the thread, which holds no lock

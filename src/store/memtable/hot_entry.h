@@ -1,4 +1,4 @@
-// One key in a hot table, with the last that was said of it.
+// A memtable entry: a key and its latest value or deletion.
 #ifndef BRUSIO_STORE_MEMTABLE_HOT_ENTRY_H
 #define BRUSIO_STORE_MEMTABLE_HOT_ENTRY_H
 
@@ -12,8 +12,8 @@ struct hot_entry {
     uint16_t key_length;
     uint16_t key_room;
     bool removed;
-    bool parts; // the index knows a range by it
-    bool loose; // the index does not have it yet
+    bool is_separator; // an inner node of the B+tree refers to this key
+    bool loose;        // not yet inserted into the B+tree
 };
 
 static inline struct slice hot_entry_key(const struct hot_entry *entry)

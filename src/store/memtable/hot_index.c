@@ -1,16 +1,15 @@
 #include "store/memtable/hot_index.h"
 
-#include "adapter/os/fetch.h"
+#include "adapter/os/prefetch.h"
 #include "base/check.h"
 
 #include <endian.h>
 
-// Nodes hold at least half of their places, but for those at the right edge, and those that entries
-// were taken out of.
-enum { PLACES = 24, HEIGHT_MAX = 16 };
+// A node is at least half full, unless it was split off by an append or has had entries removed.
+enum { SLOTS = 24, HEIGHT_MAX = 16 };
 
-// An entry, with the first bytes of its key as numbers: they decide most comparisons.
-struct place {
+// An entry and the first 16 bytes of its key as big-endian integers, which decide most comparisons.
+struct slot {
     uint64_t head;
     uint64_t tail;
     struct hot_entry *entry;
@@ -20,17 +19,16 @@ struct child {
     struct hot_node *node;
 };
 
-// Of an inner node, a place has the first entry below its child, as it was when the child was made.
-// That of the first child is never looked at.
+// In an inner node, slot i holds the separator of child i: that child's first entry at the time
+// when it was created. Searches ignore slot 0.
 struct hot_node {
-    struct hot_node *next; // of a leaf: what follows it
+    struct hot_node *next; // leaves only: the next leaf
     uint16_t count;
-    struct place places[PLACES];
-    struct child children[]; // of an inner node, PLACES
+    struct slot slots[SLOTS];
+    struct child children[]; // inner nodes only: SLOTS elements
 };
 
-// The way from the root to where a key stands, or would: at each height a node, and which of its
-// places.
+// The path from the root to a key's position: the node and the slot index at each height.
 struct path {
     struct hot_node *nodes[HEIGHT_MAX];
     unsigned at[HEIGHT_MAX];
@@ -48,28 +46,29 @@ static uint64_t number_of(struct slice key, size_t from)
     return number;
 }
 
-static struct place place_of(struct slice key, struct hot_entry *entry)
+static struct slot slot_of(struct slice key, struct hot_entry *entry)
 {
-    return (struct place){.head = number_of(key, 0), .tail = number_of(key, 8), .entry = entry};
+    return (struct slot){.head = number_of(key, 0), .tail = number_of(key, 8), .entry = entry};
 }
 
-static int compare(const struct place *place, const struct place *wanted, struct slice key)
+static int compare(const struct slot *slot, const struct slot *wanted, struct slice key)
 {
-    if (place->head != wanted->head)
-        return place->head < wanted->head ? -1 : 1;
-    if (place->tail != wanted->tail)
-        return place->tail < wanted->tail ? -1 : 1;
-    return slice_compare(hot_entry_key(place->entry), key);
+    if (slot->head != wanted->head)
+        return slot->head < wanted->head ? -1 : 1;
+    if (slot->tail != wanted->tail)
+        return slot->tail < wanted->tail ? -1 : 1;
+    return slice_compare(hot_entry_key(slot->entry), key);
 }
 
-// The first place from `from` on whose key is not less than `key`, or, with `beyond`, greater.
-static unsigned search(const struct hot_node *node, unsigned from, const struct place *wanted,
+// Returns the first slot at or after `from` whose key is at least `key`. If `beyond` is set, the
+// key must be greater than `key`.
+static unsigned search(const struct hot_node *node, unsigned from, const struct slot *wanted,
                        struct slice key, bool beyond)
 {
     unsigned end = node->count;
     while (from < end) {
         unsigned middle = (from + end) / 2;
-        if (compare(&node->places[middle], wanted, key) < (beyond ? 1 : 0))
+        if (compare(&node->slots[middle], wanted, key) < (beyond ? 1 : 0))
             from = middle + 1;
         else
             end = middle;
@@ -77,9 +76,8 @@ static unsigned search(const struct hot_node *node, unsigned from, const struct 
     return from;
 }
 
-// Which child of an inner node has `key`, or would.
-static unsigned find_child(const struct hot_node *node, const struct place *wanted,
-                           struct slice key)
+// Returns the index of the child whose range contains `key`.
+static unsigned find_child(const struct hot_node *node, const struct slot *wanted, struct slice key)
 {
     return search(node, 1, wanted, key, true) - 1;
 }
@@ -93,29 +91,29 @@ bool hot_index_descend(struct hot_descent *descent, struct slice key)
 {
     if (descent->height == 0)
         return false;
-    struct place wanted = place_of(key, NULL);
+    struct slot wanted = slot_of(key, NULL);
     descent->node = descent->node->children[find_child(descent->node, &wanted, key)].node;
     descent->height--;
-    fetch(descent->node, sizeof *descent->node);
+    prefetch(descent->node, sizeof *descent->node);
     return descent->height > 0;
 }
 
 static void find_path(const struct hot_index *index, struct slice key, struct path *path)
 {
-    struct place wanted = place_of(key, NULL);
+    struct slot wanted = slot_of(key, NULL);
     struct hot_node *node = index->root;
     for (unsigned height = index->height; height > 0; height--) {
         unsigned at = find_child(node, &wanted, key);
         path->nodes[height] = node;
         path->at[height] = at;
         node = node->children[at].node;
-        fetch(node, sizeof *node); // so that a search in it waits for memory once
+        prefetch(node, sizeof *node); // load all cache lines of the node in parallel
     }
     path->nodes[0] = node;
     path->at[0] = search(node, 0, &wanted, key, false);
 }
 
-// Passes over leaves that have no entry any more.
+// Returns a cursor at the given position, skipping exhausted and empty leaves.
 static struct hot_cursor cursor_of(const struct hot_node *leaf, unsigned at)
 {
     while (leaf != NULL && at == leaf->count) {
@@ -136,7 +134,7 @@ struct hot_cursor hot_index_seek(const struct hot_index *index, struct slice key
 
 const struct hot_entry *hot_cursor_entry(const struct hot_cursor *cursor)
 {
-    return cursor->leaf != NULL ? cursor->leaf->places[cursor->at].entry : NULL;
+    return cursor->leaf != NULL ? cursor->leaf->slots[cursor->at].entry : NULL;
 }
 
 void hot_cursor_next(struct hot_cursor *cursor)
@@ -146,21 +144,21 @@ void hot_cursor_next(struct hot_cursor *cursor)
 
 // --- inserting
 
-static struct hot_node *node_new(bool inner, hot_take *take, void *context)
+static struct hot_node *node_new(bool inner, hot_allocator *allocate, void *context)
 {
-    size_t children = inner ? PLACES : 0;
-    struct hot_node *node = take(context, sizeof *node + children * sizeof node->children[0]);
+    size_t children = inner ? SLOTS : 0;
+    struct hot_node *node = allocate(context, sizeof *node + children * sizeof node->children[0]);
     node->next = NULL;
     node->count = 0;
     return node;
 }
 
-static void open_place(struct hot_node *node, unsigned at, const struct place *place,
-                       struct hot_node *child)
+static void open_slot(struct hot_node *node, unsigned at, const struct slot *slot,
+                      struct hot_node *child)
 {
     size_t behind = node->count - at;
-    memmove(node->places + at + 1, node->places + at, behind * sizeof node->places[0]);
-    node->places[at] = *place;
+    memmove(node->slots + at + 1, node->slots + at, behind * sizeof node->slots[0]);
+    node->slots[at] = *slot;
     if (child != NULL) {
         memmove(node->children + at + 1, node->children + at, behind * sizeof node->children[0]);
         node->children[at].node = child;
@@ -168,13 +166,13 @@ static void open_place(struct hot_node *node, unsigned at, const struct place *p
     node->count++;
 }
 
-// Moves the places from `kept` on to a new node, the next one.
-static struct hot_node *split(struct hot_node *node, unsigned kept, bool inner, hot_take *take,
-                              void *context)
+// Moves the slots from index `kept` onward into a new right sibling, and returns it.
+static struct hot_node *split(struct hot_node *node, unsigned kept, bool inner,
+                              hot_allocator *allocate, void *context)
 {
-    struct hot_node *right = node_new(inner, take, context);
+    struct hot_node *right = node_new(inner, allocate, context);
     right->count = (uint16_t)(node->count - kept);
-    memcpy(right->places, node->places + kept, right->count * sizeof node->places[0]);
+    memcpy(right->slots, node->slots + kept, right->count * sizeof node->slots[0]);
     if (inner)
         memcpy(right->children, node->children + kept, right->count * sizeof node->children[0]);
     right->next = node->next;
@@ -183,32 +181,33 @@ static struct hot_node *split(struct hot_node *node, unsigned kept, bool inner, 
     return right;
 }
 
-// A new root over the old one, which became full, and `right`.
-static void grow(struct hot_index *index, const struct place *place, struct hot_node *right,
-                 hot_take *take, void *context)
+// Adds a new root above the old root and its new sibling `right`.
+static void grow(struct hot_index *index, const struct slot *slot, struct hot_node *right,
+                 hot_allocator *allocate, void *context)
 {
-    struct hot_node *root = node_new(true, take, context);
-    open_place(root, 0, &index->root->places[0], index->root);
-    open_place(root, 1, place, right);
+    struct hot_node *root = node_new(true, allocate, context);
+    open_slot(root, 0, &index->root->slots[0], index->root);
+    open_slot(root, 1, slot, right);
     index->root = root;
     index->height++;
     CHECK(index->height < HEIGHT_MAX);
 }
 
-static void begin(struct hot_index *index, const struct place *place, hot_take *take, void *context)
+static void begin(struct hot_index *index, const struct slot *slot, hot_allocator *allocate,
+                  void *context)
 {
-    index->root = node_new(false, take, context);
-    open_place(index->root, 0, place, NULL);
+    index->root = node_new(false, allocate, context);
+    open_slot(index->root, 0, slot, NULL);
 }
 
-void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_take *take,
+void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allocator *allocate,
                       void *context)
 {
-    struct place place = place_of(hot_entry_key(entry), entry);
+    struct slot slot = slot_of(hot_entry_key(entry), entry);
     struct hot_node *child = NULL;
     struct path path;
     if (index->root == NULL) {
-        begin(index, &place, take, context);
+        begin(index, &slot, allocate, context);
         return;
     }
     find_path(index, hot_entry_key(entry), &path);
@@ -216,22 +215,22 @@ void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_take
         bool inner = height > 0;
         struct hot_node *node = path.nodes[height];
         unsigned at = path.at[height] + inner;
-        if (node->count < PLACES) {
-            open_place(node, at, &place, child);
+        if (node->count < SLOTS) {
+            open_slot(node, at, &slot, child);
             return;
         }
-        // What comes in order fills its nodes.
-        unsigned kept = at == PLACES ? PLACES : PLACES / 2;
-        struct hot_node *right = split(node, kept, inner, take, context);
-        if (at > kept || kept == PLACES)
-            open_place(right, at - kept, &place, child);
+        // An append leaves the old node full, so that ascending inserts fill nodes completely.
+        unsigned kept = at == SLOTS ? SLOTS : SLOTS / 2;
+        struct hot_node *right = split(node, kept, inner, allocate, context);
+        if (at > kept || kept == SLOTS)
+            open_slot(right, at - kept, &slot, child);
         else
-            open_place(node, at, &place, child);
-        place = right->places[0];
-        place.entry->parts = true;
+            open_slot(node, at, &slot, child);
+        slot = right->slots[0];
+        slot.entry->is_separator = true;
         child = right;
     }
-    grow(index, &place, child, take, context);
+    grow(index, &slot, child, allocate, context);
 }
 
 void hot_index_remove(struct hot_index *index, struct slice key)
@@ -241,5 +240,5 @@ void hot_index_remove(struct hot_index *index, struct slice key)
     struct hot_node *leaf = path.nodes[0];
     unsigned at = path.at[0];
     leaf->count--;
-    memmove(leaf->places + at, leaf->places + at + 1, (leaf->count - at) * sizeof leaf->places[0]);
+    memmove(leaf->slots + at, leaf->slots + at + 1, (leaf->count - at) * sizeof leaf->slots[0]);
 }

@@ -1,9 +1,10 @@
-// Entries of a hot table, ordered by key: a B+-tree whose places hold the first bytes of the keys,
-// so that finding one touches few lines of memory however many there are.
+// The memtable's ordered index: a B+tree of entries. Each slot stores the first 16 bytes of its
+// key, so a lookup touches few cache lines.
 //
-// Promise: keys rise strictly from place to place, and so a cursor goes through them.
+// A cursor visits the entries in strictly ascending key order.
 //
-// Nodes stay when their entries go: whoever owns the memory drops the whole tree at once.
+// Nodes are never merged or freed individually. The owner of the memory frees the whole tree at
+// once.
 #ifndef BRUSIO_STORE_MEMTABLE_HOT_INDEX_H
 #define BRUSIO_STORE_MEMTABLE_HOT_INDEX_H
 
@@ -12,26 +13,26 @@
 struct hot_node;
 
 struct hot_index {
-    struct hot_node *root; // NULL: empty
-    unsigned height;       // of the root; that of a leaf is 0
+    struct hot_node *root; // NULL if the index is empty
+    unsigned height;       // 0 if the root is a leaf
 };
 
-// Where a walk stands: it ends behind the last entry. Valid until something is inserted.
+// A position in key order. An insertion invalidates it.
 struct hot_cursor {
     const struct hot_node *leaf;
     unsigned at;
 };
 
-// Gives memory that lives as long as the index, aligned for pointers.
-typedef void *hot_take(void *context, size_t length);
+// Returns pointer-aligned memory that lives as long as the index.
+typedef void *hot_allocator(void *context, size_t length);
 
-// Borrows an entry whose key is not there yet.
-void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_take *take,
+// Inserts an entry, which the index borrows. Its key must not be present.
+void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allocator *allocate,
                       void *context);
 
-// A search that asks for the memory of the next node at each step; false when that was the last
-// one. Whoever does each step for many keys waits once for all. Nothing changes in the index
-// meanwhile.
+// A lookup that advances one level at a time and prefetches the next node. Interleaving the steps
+// of many lookups overlaps their cache misses. hot_index_descend returns false once it has reached
+// a leaf. The index must not change during a descent.
 struct hot_descent {
     const struct hot_node *node;
     unsigned height;
@@ -40,14 +41,14 @@ struct hot_descent {
 struct hot_descent hot_index_descent(const struct hot_index *index);
 bool hot_index_descend(struct hot_descent *descent, struct slice key);
 
-// Takes out the entry of `key`, which is there. It has to stay as it is, and where it is, if it
-// `parts`.
+// Removes the entry of `key`, which must be present. If the entry has `is_separator` set, the tree
+// still refers to its key, so the caller must not modify or reuse it.
 void hot_index_remove(struct hot_index *index, struct slice key);
 
-// At the first entry whose key is not less than `key`.
+// Returns a cursor at the first entry whose key is not less than `key`.
 struct hot_cursor hot_index_seek(const struct hot_index *index, struct slice key);
 
-// NULL: the walk is at its end.
+// Returns NULL if the cursor is past the last entry.
 const struct hot_entry *hot_cursor_entry(const struct hot_cursor *cursor);
 void hot_cursor_next(struct hot_cursor *cursor);
 

@@ -1,7 +1,7 @@
 #include "store/memtable/hot_table.h"
 
-#include "adapter/os/fetch.h"
-#include "adapter/os/large.h"
+#include "adapter/os/prefetch.h"
+#include "adapter/os/huge_pages.h"
 #include "base/check.h"
 #include "base/hash.h"
 
@@ -29,19 +29,19 @@ void hot_table_clear(struct hot_table *hot)
 {
     while (hot->blocks != NULL) {
         struct hot_block *next = hot->blocks->next;
-        large_free(hot->blocks, hot->blocks->length);
+        huge_pages_free(hot->blocks, hot->blocks->length);
         hot->blocks = next;
     }
     for (unsigned i = 0; i < STORE_TABLE_COUNT; i++)
-        hot_names_release(&hot->names[i]);
+        hot_hash_release(&hot->names[i]);
     hot_table_init(hot, hot->seed);
 }
 
 // Blocks are as large as all that is there before them.
 static size_t next_block(const struct hot_table *hot)
 {
-    if (hot->bytes >= LARGE_PAGE_BYTES)
-        return LARGE_PAGE_BYTES;
+    if (hot->bytes >= HUGE_PAGE_BYTES)
+        return HUGE_PAGE_BYTES;
     return hot->bytes > BLOCK_BYTES_LEAST ? hot->bytes : BLOCK_BYTES_LEAST;
 }
 
@@ -54,7 +54,7 @@ static void *take(void *context, size_t length)
         size_t usual = next_block(hot);
         size_t least = sizeof(struct hot_block) + length;
         size_t room = (least > usual ? least : usual) / ALIGNMENT * ALIGNMENT;
-        struct hot_block *block = large_new(room);
+        struct hot_block *block = huge_pages_new(room);
         *block = (struct hot_block){.next = hot->blocks, .length = room};
         hot->blocks = block;
         hot->block_left = room - sizeof *block;
@@ -108,10 +108,10 @@ uint64_t hot_table_hash(const struct hot_table *hot, struct slice key)
 bool hot_table_fetch(const struct hot_table *hot, enum store_table table, uint64_t hash, int step)
 {
     if (step == 0) {
-        hot_names_fetch(&hot->names[table], hash);
+        hot_hash_prefetch(&hot->names[table], hash);
         return false;
     }
-    const struct hot_entry *entry = hot_names_guess(&hot->names[table], hash);
+    const struct hot_entry *entry = hot_hash_guess(&hot->names[table], hash);
     if (entry == NULL)
         return false;
     if (step == 1) {
@@ -120,7 +120,7 @@ bool hot_table_fetch(const struct hot_table *hot, enum store_table table, uint64
         return true;
     }
     size_t length = entry->value_length < VALUE_USUAL ? entry->value_length : VALUE_USUAL;
-    fetch(entry->value, length);
+    prefetch(entry->value, length);
     return true;
 }
 
@@ -131,7 +131,7 @@ struct hot_descent hot_table_descent(const struct hot_table *hot, enum store_tab
 
 void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t hash)
 {
-    struct hot_entry *entry = hot_names_find(&hot->names[op->table], hash, op->key);
+    struct hot_entry *entry = hot_hash_find(&hot->names[op->table], hash, op->key);
     if (entry == NULL) {
         entry = entry_new(hot, op->key);
         entry->loose = op->table == STORE_MARKS;
@@ -139,7 +139,7 @@ void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t 
             hot->loose++;
         else
             hot_index_insert(&hot->indexes[op->table], entry, take, hot);
-        hot->bytes += hot_names_add(&hot->names[op->table], hash, entry);
+        hot->bytes += hot_hash_add(&hot->names[op->table], hash, entry);
     } else {
         struct store_load former = store_load_of(entry->key_length, entry->value_length);
         store_load_part(&hot->load, &former);
@@ -160,17 +160,17 @@ void hot_table_add(struct hot_table *hot, const struct store_batch *batch)
 void hot_table_forget(struct hot_table *hot, enum store_table table, struct slice key,
                       uint64_t hash)
 {
-    struct hot_entry *entry = hot_names_find(&hot->names[table], hash, key);
+    struct hot_entry *entry = hot_hash_find(&hot->names[table], hash, key);
     if (entry == NULL)
         return;
     struct store_load load = store_load_of(entry->key_length, entry->value_length);
     store_load_part(&hot->load, &load);
-    hot_names_remove(&hot->names[table], hash, entry);
+    hot_hash_remove(&hot->names[table], hash, entry);
     if (entry->loose)
         hot->loose--;
     else
         hot_index_remove(&hot->indexes[table], key);
-    if (entry->parts)
+    if (entry->is_separator)
         return;
     spare_of(entry)->next = hot->spare;
     hot->spare = entry;
@@ -179,7 +179,7 @@ void hot_table_forget(struct hot_table *hot, enum store_table table, struct slic
 void hot_table_order(struct hot_table *hot)
 {
     for (size_t position = 0; hot->loose > 0;) {
-        struct hot_entry *mark = hot_names_next(&hot->names[STORE_MARKS], &position);
+        struct hot_entry *mark = hot_hash_next(&hot->names[STORE_MARKS], &position);
         CHECK(mark != NULL);
         if (!mark->loose)
             continue;
@@ -199,5 +199,5 @@ struct hot_cursor hot_table_seek(const struct hot_table *hot, enum store_table t
 const struct hot_entry *hot_table_find(const struct hot_table *hot, enum store_table table,
                                        struct slice key)
 {
-    return hot_names_find(&hot->names[table], hot_table_hash(hot, key), key);
+    return hot_hash_find(&hot->names[table], hot_table_hash(hot, key), key);
 }

@@ -14,14 +14,14 @@
 #define BRUSIO_STORE_MEMTABLE_HOT_TABLE_H
 
 #include "store/memtable/hot_index.h"
-#include "store/memtable/hot_names.h"
+#include "store/memtable/hot_hash.h"
 #include "store/common/store_batch.h"
 
 struct hot_block;
 
 struct hot_table {
     uint64_t seed;                               // of the keys' hashes
-    struct hot_names names[STORE_TABLE_COUNT];   // what finds one entry,
+    struct hot_hash names[STORE_TABLE_COUNT];    // what finds one entry,
     struct hot_index indexes[STORE_TABLE_COUNT]; // and what has them in order
     struct hot_block *blocks;                    // the newest first
     size_t block_left;                           // of the newest

@@ -182,7 +182,7 @@ enum err log_syncer_start(const struct log_syncer_config *config, struct log_syn
     pthread_sigmask(SIG_SETMASK, &former, NULL);
     if (result != 0) {
         free_syncer(syncer);
-        return errmsg_set(detail, ERR_IO, "cannot start the log's thread: %s", strerror(result));
+        return errmsg_set(detail, ERR_IO, "cannot start the WAL sync thread: %s", strerror(result));
     }
     *out = syncer;
     return ERR_OK;

@@ -5,7 +5,8 @@ enum { PAGE_BYTES = 4096 };
 
 static const uint64_t mebibyte = UINT64_C(1) << 20;
 
-// A store of 64 MiB whose reserve is 16, in it and on its disk, which has much room.
+// A 64 MiB store with a 16 MiB reserve for both the size limit and the disk. The disk has plenty of
+// space.
 static struct store_budget budget_with(uint64_t used_bytes)
 {
     return (struct store_budget){.size_bytes_max = 64 * mebibyte,
@@ -30,7 +31,7 @@ TEST(test_store_budget__keeps_a_reserve_of_the_limit)
     assert_int_equal(room_with(0, disk), STORE_ROOM_PLENTY);
     assert_int_equal(room_with(48 * mebibyte, disk), STORE_ROOM_PLENTY);
     assert_int_equal(room_with(48 * mebibyte + 1, disk), STORE_ROOM_LOW);
-    // What was admitted may pass the limit by some of the longest values.
+    // Writes that were already accepted may exceed the limit by a few maximum-size values.
     assert_int_equal(room_with(64 * mebibyte + 4 * STORE_VALUE_BYTES_MAX, disk), STORE_ROOM_LOW);
     assert_int_equal(room_with(store_budget_file_max(64 * mebibyte, 0), disk), STORE_ROOM_NONE);
 }
@@ -43,7 +44,7 @@ TEST(test_store_budget__keeps_a_reserve_of_the_disk)
     assert_int_equal(room_with(0, 4 * mebibyte - 1), STORE_ROOM_NONE);
 }
 
-// What is free within the file is as good as what is free beside it.
+// Free pages inside the file count like free space on the disk.
 TEST(test_store_budget__counts_free_pages_of_the_file_on_a_full_disk)
 {
     uint64_t file = 40 * mebibyte;
@@ -61,13 +62,13 @@ TEST(test_store_budget__names_what_is_short)
     struct store_lack lack = store_budget_lack(&budget, &nothing);
     assert_int_equal(lack.of, STORE_LACK_LIMIT);
     assert_int_equal(lack.bytes, 1000);
-    budget.disk_bytes = budget.used_bytes + mebibyte; // shorter still
+    budget.disk_bytes = budget.used_bytes + mebibyte; // even less disk space
     lack = store_budget_lack(&budget, &nothing);
     assert_int_equal(lack.of, STORE_LACK_DISK);
     assert_int_equal(lack.bytes, 15 * mebibyte);
 }
 
-// What users may still add ends where their writes begin to be refused.
+// The spare space reaches zero exactly when user writes start to be refused.
 TEST(test_store_budget__says_what_is_to_spare)
 {
     struct store_budget budget = budget_with(40 * mebibyte);

@@ -1,4 +1,5 @@
-// The cache against an array of what was kept last: it may have less, but nothing else.
+// Compares the cache with a reference array. The cache may miss, but must never return a stale
+// value.
 #include "store/engine/read_cache.h"
 #include "base/hash.h"
 #include "base/random.h"
@@ -30,10 +31,10 @@ static void keep(uint32_t key, struct slice value)
     read_cache_keep(&cache, hash_of(&key), STORE_RECORDS, slice_of(&key, sizeof key), value);
 }
 
-// How many of the keys it has at the end.
+// Returns the number of keys that are cached at the end.
 static unsigned churn(size_t bytes_max)
 {
-    static uint32_t last[KEYS]; // 0: forgotten, or never kept
+    static uint32_t last[KEYS]; // 0 if invalidated or never inserted
     struct rng rng;
     struct slice value;
     rng_init(&rng, bytes_max);

@@ -1,7 +1,7 @@
 #include "adapter/os/boot_id.h"
 #include "adapter/os/file_os.h"
 #include "store/wal/log_mark.h"
-#include "store/wal/log_note.h"
+#include "store/wal/log_checkpoint.h"
 #include "store/wal/log_record.h"
 #include "store/wal/store_log.h"
 #include "base/buf.h"

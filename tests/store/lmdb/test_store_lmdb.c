@@ -160,7 +160,7 @@ TEST_WITH(test_store_lmdb__damaged_data_file_is_refused, make_scratch, remove_sc
     store_fixture_close(&fixture);
 
     cut("data.mdb", length_of("data.mdb") / 2);
-    check_refused(ERR_CORRUPT, "cut short");
+    check_refused(ERR_CORRUPT, "truncated");
     cut("data.mdb", ROOTS_BYTES / 2);
     check_refused(ERR_CORRUPT, "data.mdb");
     memset(bytes, 0x5a, ROOTS_BYTES);

@@ -1,4 +1,4 @@
-// Pages that cannot be read any more: the data file of an open store is cut short.
+// Tests unreadable pages by truncating the data file of an open store.
 
 #include "adapter/os/page_guard.h"
 #include "store/lmdb/store_env.h"
@@ -15,7 +15,7 @@
 
 enum { PAIRS = 2000, VALUE_BYTES = 1500, KEPT_BYTES = 64 << 10, PAGE_BYTES = 4096 };
 
-// A cursor that LMDB was opening when the page was missed is lost with it.
+// LMDB leaks the cursor that it was opening when SIGBUS interrupted it.
 const char *__lsan_default_suppressions(void);
 const char *__lsan_default_suppressions(void)
 {
@@ -32,7 +32,7 @@ static uint64_t put_pairs(uint32_t first)
     return port.ops->commit(port.self);
 }
 
-// Fills and opens anew, so that all is in the file and nothing in memory, and cuts the file.
+// Fills the store, reopens it so that nothing is cached, and truncates the data file.
 static void open_cut(enum store_kind kind)
 {
     char path[SCRATCH_PATH_BYTES_MAX];
@@ -87,7 +87,7 @@ TEST_WITH(test_store_pages__writes_that_need_lost_ones_are_errors, make_scratch,
     open_cut(KIND_LMDB_COMMIT);
     enum err error = store_fixture_wait(&fixture, put_pairs(PAIRS / 2));
     assert_true(error == ERR_IO || error == ERR_CORRUPT);
-    assert_int_equal(store_fixture_wait(&fixture, put_pairs(0)), error); // and it stays failed
+    assert_int_equal(store_fixture_wait(&fixture, put_pairs(0)), error); // the failure is permanent
     assert_int_equal(fixture.port.ops->room(fixture.port.self), STORE_ROOM_NONE);
     store_fixture_close(&fixture);
 }
@@ -150,7 +150,7 @@ TEST_WITH(test_store_pages__without_a_guard_the_signal_ends_the_process, make_sc
     pid_t child = fork();
     CHECK(child >= 0);
     if (child == 0) {
-        CHECK(signal(SIGBUS, SIG_DFL) != SIG_ERR); // not the sanitizer's
+        CHECK(signal(SIGBUS, SIG_DFL) != SIG_ERR); // bypass the sanitizer's handler
         page_guard_install();
         struct mapping mapping = {.bytes = bytes};
         read_mapping(&mapping);

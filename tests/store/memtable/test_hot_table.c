@@ -1,4 +1,4 @@
-// A table in memory against plain arrays: what is there, and in which order.
+// Compares the memtable's contents and order with reference arrays.
 #include "store/memtable/hot_table.h"
 #include "base/check.h"
 #include "base/random.h"
@@ -11,7 +11,7 @@ enum { KEYS = 20000, KEY_BYTES = 24, SEEKS = 5000 };
 struct sample {
     uint8_t key[KEY_BYTES];
     size_t length;
-    uint32_t value; // 0: removed
+    uint32_t value; // 0 for a deletion
 };
 
 static struct sample samples[KEYS];
@@ -50,7 +50,7 @@ static void assert_is(const struct hot_entry *entry, const struct sample *sample
         assert_memory_equal(entry->value, &sample->value, sizeof sample->value);
 }
 
-// `samples` are sorted, and each key stands once.
+// `samples` must be sorted and free of duplicate keys.
 static void assert_holds(size_t count, struct rng *rng)
 {
     hot_table_order(&table);
@@ -61,7 +61,8 @@ static void assert_holds(size_t count, struct rng *rng)
     for (int i = 0; i < SEEKS && count > 0; i++) {
         size_t at = rng_below(rng, count);
         assert_is(hot_table_find(&table, tested, key_of(&samples[at])), &samples[at]);
-        // Between this one and the next: the longest possible key that begins with it.
+        // Seek to a key between this one and the next: the longest key that has this one as a
+        // prefix.
         uint8_t behind[STORE_KEY_BYTES_MAX];
         memset(behind, 0xff, sizeof behind);
         memcpy(behind, samples[at].key, samples[at].length);
@@ -86,7 +87,7 @@ static int clean_up(void **state)
     return 0;
 }
 
-// Keys of few different bytes: many are the beginnings of others, and many begin alike.
+// The keys use a small alphabet, so that many share a prefix or are prefixes of others.
 TEST_WITH(test_hot_table__keeps_keys_in_order_whatever_comes_when, NULL, clean_up)
 {
     struct rng rng;
@@ -113,7 +114,7 @@ TEST_WITH(test_hot_table__keeps_keys_in_order_whatever_comes_when, NULL, clean_u
     for (size_t i = 0; i < count; i++)
         write(&samples[order[i]]);
     assert_holds(count, &rng);
-    // The last word on a key counts.
+    // The latest change to a key wins.
     for (size_t i = 0; i < count; i += 3) {
         samples[i].value = (uint32_t)rng_below(&rng, 5);
         write(&samples[i]);
@@ -126,7 +127,7 @@ static void forget(const struct sample *sample)
     hot_table_forget(&table, tested, key_of(sample), hot_table_hash(&table, key_of(sample)));
 }
 
-// What is forgotten is as if it had never been, and makes place for others.
+// A forgotten key leaves no trace, and its memory is reused.
 static void check_forgetting(void)
 {
     struct rng rng;
@@ -162,7 +163,7 @@ TEST_WITH(test_hot_table__forgets_keys, NULL, clean_up)
     check_forgetting();
 }
 
-// They are in order only when somebody looks.
+// Marks are added to the ordered index only before a scan.
 TEST_WITH(test_hot_table__forgets_marks, NULL, clean_up)
 {
     tested = STORE_MARKS;

@@ -13,27 +13,28 @@ static struct store_budget budget_of(const struct hot_store *store)
                                              : store_budget_endless();
 }
 
-static size_t shelf_bytes(const struct hot_store *store)
+static size_t shard_bytes(const struct hot_store *store)
 {
-    return hot_store_table_max(store) / HOT_SHELVES_USUAL;
+    return hot_store_table_max(store) / HOT_SHARDS_USUAL;
 }
 
-// Gives the frozen table to the base, if there is one that may go.
+// Starts to flush the frozen memtable, if there is one and the WAL is synced up to its last record.
 static void begin(struct hot_store *store)
 {
-    if (!store->has_frozen || store->fill_batch > 0 || store->lacks_room ||
+    if (!store->has_frozen || store->flush_batch > 0 || store->lacks_room ||
         store->failed != ERR_OK || store->synced < store->frozen_last)
         return;
-    uint8_t bytes[LOG_NOTE_BYTES_MAX];
+    uint8_t bytes[LOG_CHECKPOINT_BYTES_MAX];
     struct buf ranges;
-    buf_init(&ranges, LOG_NOTE_RANGES_BYTES_MAX);
-    hot_shelves_append(&store->shelves, &ranges);
-    struct log_note note = {.sequence = hot_shelves_stored(&store->shelves),
-                            .has_log = true,
-                            .ranges = buf_slice(&ranges)};
+    buf_init(&ranges, LOG_CHECKPOINT_RANGES_BYTES_MAX);
+    hot_shards_append(&store->shards, &ranges);
+    struct log_checkpoint checkpoint = {.sequence = hot_shards_stored(&store->shards),
+                                        .has_log = true,
+                                        .ranges = buf_slice(&ranges)};
     store->has_log = true;
-    store->fill_batch = store->config.base_fill(store->config.context, &store->frozen,
-                                                log_note_name(), log_note_value(note, bytes));
+    store->flush_batch =
+        store->config.base_fill(store->config.context, &store->frozen, log_checkpoint_key(),
+                                log_checkpoint_value(checkpoint, bytes));
     buf_release(&ranges);
 }
 
@@ -45,10 +46,10 @@ static uint64_t log_max(const struct hot_store *store)
 
 void hot_store_pace(struct hot_store *store)
 {
-    const struct hot_shelves *shelves = &store->shelves;
-    unsigned left = hot_shelves_left(shelves, store_log_waits_for(&store->log));
-    unsigned given = shelves->count - (left > 0 ? left - 1 : 0);
-    store->log_due = log_max(store) / shelves->count * given;
+    const struct hot_shards *shards = &store->shards;
+    unsigned left = hot_shards_left(shards, store_log_waits_for(&store->log));
+    unsigned given = shards->count - (left > 0 ? left - 1 : 0);
+    store->log_due = log_max(store) / shards->count * given;
 }
 
 static void freeze(struct hot_store *store)
@@ -56,15 +57,15 @@ static void freeze(struct hot_store *store)
     if (!store->replaying && store_log_bytes(&store->log) > 0)
         store_log_turn(&store->log, store->stored);
     if (hot_store_is_behind(store)) {
-        size_t usual_bytes = store->stored < store->wanted ? 0 : shelf_bytes(store);
-        hot_shelves_take(&store->shelves, store->sequence, usual_bytes, &store->frozen);
+        size_t usual_bytes = store->stored < store->wanted ? 0 : shard_bytes(store);
+        hot_shards_take(&store->shards, store->sequence, usual_bytes, &store->frozen);
         store->has_frozen = true;
         store->frozen_last = store->sequence;
     }
     hot_store_pace(store);
 }
 
-void hot_store_fill_next(struct hot_store *store)
+void hot_store_flush_next(struct hot_store *store)
 {
     if (store->failed == ERR_OK && !store->has_frozen)
         freeze(store);
@@ -75,7 +76,7 @@ void hot_store_fill(struct hot_store *store)
 {
     CHECK(!store->visiting);
     store->wanted = store->sequence;
-    hot_store_fill_next(store);
+    hot_store_flush_next(store);
 }
 
 void hot_store_fill_no_more(struct hot_store *store)
@@ -98,14 +99,14 @@ void hot_store_synced(struct hot_store *store, uint64_t sequence)
 
 void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error)
 {
-    if (store->fill_batch == 0 || (error == ERR_OK && batch < store->fill_batch))
+    if (store->flush_batch == 0 || (error == ERR_OK && batch < store->flush_batch))
         return;
-    store->fill_batch = 0;
+    store->flush_batch = 0;
     store->budget = budget_of(store);
     if (error == ERR_OK) {
         hot_table_clear(&store->frozen);
         store->has_frozen = false;
-        store->stored = hot_shelves_stored(&store->shelves);
+        store->stored = hot_shards_stored(&store->shards);
     } else if (error == ERR_FULL && store->has_frozen) {
         store->lacks_room = true;
     } else {
@@ -120,7 +121,7 @@ bool hot_store_awaits_sync(const struct hot_store *store)
 
 struct store_load hot_store_load(const struct hot_store *store)
 {
-    struct store_load load = store->shelves.load;
+    struct store_load load = store->shards.load;
     store_load_join(&load, &store->frozen.load);
     return load;
 }
@@ -143,18 +144,19 @@ size_t hot_store_table_max(const struct hot_store *store)
 
 bool hot_store_is_full(const struct hot_store *store)
 {
-    return store->shelves.bytes >= hot_store_table_max(store) ||
-           hot_shelves_want_cut(&store->shelves, shelf_bytes(store)) ||
+    return store->shards.bytes >= hot_store_table_max(store) ||
+           hot_shards_should_split(&store->shards, shard_bytes(store)) ||
            store_log_bytes(&store->log) >= store->log_due || store_log_is_cramped(&store->log) ||
-           store_budget_need(&store->budget, &store->shelves.load) >
+           store_budget_need(&store->budget, &store->shards.load) >
                store_budget_free(&store->budget) / HOT_FILL_SHARE;
 }
 
-// Whether the shelves would have more than they ever may, unless by this batch alone. A start
-// leaves them as full as reports go on with, so that the first clients need not wait.
+// Returns true if `batch` would push a non-empty memtable past its hard limit. During WAL replay
+// the limit is the backpressure threshold, so that the first clients after a restart do not have to
+// wait.
 static bool outgrows(const struct hot_store *store, const struct store_batch *batch)
 {
-    size_t bytes = store->shelves.bytes;
+    size_t bytes = store->shards.bytes;
     unsigned growth = store->replaying ? HOT_CROWDED : HOT_GROWTH_MAX;
     return bytes > 0 && bytes + batch->ops.length >
                             hot_store_table_max(store) + growth * store->config.table_bytes_max;
@@ -163,22 +165,22 @@ static bool outgrows(const struct hot_store *store, const struct store_batch *ba
 void hot_store_make_room(struct hot_store *store, const struct store_batch *batch)
 {
     if (hot_store_is_full(store))
-        hot_store_fill_next(store);
+        hot_store_flush_next(store);
     while (store->failed == ERR_OK && !store->lacks_room &&
            (outgrows(store, batch) || hot_store_overflows(store, batch))) {
-        hot_store_fill_next(store);
+        hot_store_flush_next(store);
         if (!store->has_frozen)
-            return; // nothing can make more
+            return; // nothing is left to flush
         store->config.wait(store->config.context);
     }
 }
 
-enum err hot_store_fill_all(struct hot_store *store)
+enum err hot_store_flush_all(struct hot_store *store)
 {
     CHECK(store->synced >= store->sequence);
     for (;;) {
         hot_store_fill(store);
-        if (store->fill_batch == 0)
+        if (store->flush_batch == 0)
             break;
         store->config.wait(store->config.context);
     }
@@ -192,9 +194,10 @@ enum err hot_store_note_log(struct hot_store *store, bool has_log)
     CHECK(!store->has_frozen && !hot_store_is_behind(store));
     const struct store *base = &store->config.base;
     store->has_log = has_log;
-    log_note_put(base, (struct log_note){.sequence = store->sequence, .has_log = has_log});
-    store->fill_batch = base->ops->commit(base->self);
-    while (store->fill_batch > 0)
+    log_checkpoint_put(base,
+                       (struct log_checkpoint){.sequence = store->sequence, .has_log = has_log});
+    store->flush_batch = base->ops->commit(base->self);
+    while (store->flush_batch > 0)
         store->config.wait(store->config.context);
     return store->failed;
 }

@@ -1,4 +1,4 @@
-// When the base is given what the tables of a hot store have, under random writes.
+// Tests when hot_store flushes its memtable under random writes.
 #include "store/engine/hot_store.h"
 #include "base/check.h"
 #include "base/random.h"
@@ -11,7 +11,7 @@ enum {
     LOG_BYTES = 2 * TABLE_BYTES,
     VALUE_BYTES = 100,
     MARK_BYTES = 40,
-    ROUNDS = 4, // each writes as many bytes as the log's file may have
+    ROUNDS = 4, // each round writes as much as one WAL file holds
 };
 
 static struct file_sim *disk;
@@ -19,7 +19,7 @@ static struct timeline *timeline;
 static struct store_sim *base;
 static struct store base_port;
 static struct hot_store *store;
-static size_t least_bytes; // that the tables had when the base was given some
+static size_t least_bytes; // the smallest memtable size at the start of a flush
 
 static void on_base_done(void *context, uint64_t batch, enum err error)
 {
@@ -99,7 +99,7 @@ static int close_store(void **state)
     return 0;
 }
 
-// As a write that is told to others: a mark comes with it and goes, which only the log keeps.
+// Imitates a replicated write, which adds and removes a mark. Only the WAL records the mark.
 static void put(uint16_t number)
 {
     static const uint8_t value[VALUE_BYTES];
@@ -113,9 +113,9 @@ static void put(uint16_t number)
     (void)port.ops->commit(port.self);
 }
 
-// The log's file turns when the base had all ranges, which are given one after another while it
-// fills: not all that are left at its end, when the most of them have gathered little.
-TEST_WITH(test_hot_fill__tables_stay_full_whatever_the_log_has, open_store, close_store)
+// The WAL switches files once all shards have been flushed. The flushes must be spread over the
+// time in which a file fills, and not bunch up at its end with little data in each.
+TEST_WITH(test_hot_flush__tables_stay_full_whatever_the_log_has, open_store, close_store)
 {
     struct rng rng;
     rng_init(&rng, 1);

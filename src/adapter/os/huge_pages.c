@@ -1,4 +1,4 @@
-#include "adapter/os/large.h"
+#include "adapter/os/huge_pages.h"
 
 #include "base/check.h"
 
@@ -8,7 +8,7 @@
 
 static size_t whole_pages(size_t length)
 {
-    return (length + LARGE_PAGE_BYTES - 1) / LARGE_PAGE_BYTES * LARGE_PAGE_BYTES;
+    return (length + HUGE_PAGE_BYTES - 1) / HUGE_PAGE_BYTES * HUGE_PAGE_BYTES;
 }
 
 static void unmap(uint8_t *from, size_t length)
@@ -16,24 +16,24 @@ static void unmap(uint8_t *from, size_t length)
     CHECK(length == 0 || munmap(from, length) == 0);
 }
 
-void *large_new(size_t length)
+void *huge_pages_new(size_t length)
 {
-    if (length < LARGE_PAGE_BYTES)
+    if (length < HUGE_PAGE_BYTES)
         return memory_zeroed(1, length);
     size_t room = whole_pages(length);
-    uint8_t *mapped = mmap(NULL, room + LARGE_PAGE_BYTES, PROT_READ | PROT_WRITE,
+    uint8_t *mapped = mmap(NULL, room + HUGE_PAGE_BYTES, PROT_READ | PROT_WRITE,
                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     CHECK(mapped != MAP_FAILED);
     size_t before = whole_pages((uintptr_t)mapped) - (uintptr_t)mapped;
     unmap(mapped, before);
-    unmap(mapped + before + room, LARGE_PAGE_BYTES - before);
-    (void)madvise(mapped + before, room, MADV_HUGEPAGE); // without, it is only slower
+    unmap(mapped + before + room, HUGE_PAGE_BYTES - before);
+    (void)madvise(mapped + before, room, MADV_HUGEPAGE); // only a performance hint
     return mapped + before;
 }
 
-void large_free(void *memory, size_t length)
+void huge_pages_free(void *memory, size_t length)
 {
-    if (length < LARGE_PAGE_BYTES)
+    if (length < HUGE_PAGE_BYTES)
         free(memory);
     else if (memory != NULL)
         unmap(memory, whole_pages(length));

@@ -1,7 +1,7 @@
-// A frozen table that goes into LMDB: what is there after it, amid it, and after a death within.
+// Tests the store's contents after a flush, during a flush, and after a crash in the middle of one.
 
 #include "store/memtable/hot_table.h"
-#include "store/lmdb/store_fill.h"
+#include "store/lmdb/store_flush.h"
 #include "base/check.h"
 #include "base/random.h"
 #include "scratch_directory.h"
@@ -18,7 +18,7 @@ static struct scratch_directory scratch;
 static struct store_fixture fixture;
 static struct hot_table table;
 
-// What the store is to hold: the number that each value is made of, or 0 for none.
+// The expected contents: the number that each value is generated from, or 0 if the key is absent.
 static uint32_t expected[STORE_TABLE_COUNT][KEYS];
 
 static int prepare(void **state)
@@ -40,7 +40,7 @@ static int clean_up(void **state)
 
 static struct slice key_of(uint32_t key, uint8_t bytes[8])
 {
-    uint32_t spread = key * 2654435761u; // neighbours in number are none in the tree
+    uint32_t spread = key * 2654435761u; // scatter consecutive keys over the tree
     memcpy(bytes, &spread, sizeof spread);
     memcpy(bytes + sizeof spread, &key, sizeof key);
     return slice_of(bytes, 8);
@@ -55,7 +55,7 @@ static struct slice value_of(uint32_t number, uint8_t bytes[VALUE_BYTES_MAX])
     return slice_of(bytes, length);
 }
 
-// Draws a table of changes, and what the store is to hold once it has them.
+// Generates a memtable of random changes, and updates the expected contents.
 static void draw(struct rng *rng, unsigned changes)
 {
     struct store_batch batch;
@@ -105,7 +105,7 @@ static void check_content(void)
     }
 }
 
-TEST_WITH(test_store_fill__ends_with_what_the_table_says, prepare, clean_up)
+TEST_WITH(test_store_flush__ends_with_what_the_table_says, prepare, clean_up)
 {
     struct rng rng;
     rng_init(&rng, 1);
@@ -117,7 +117,7 @@ TEST_WITH(test_store_fill__ends_with_what_the_table_says, prepare, clean_up)
         assert_int_equal(store_fixture_wait(&fixture, fill(note)), ERR_OK);
         assert_true(store_fixture_holds(&fixture, STORE_META, "note", note));
         check_content();
-        store_fixture_put(&fixture, STORE_META, "between", note); // the port's batches go on
+        store_fixture_put(&fixture, STORE_META, "between", note); // ordinary batches still work
         assert_int_equal(store_fixture_wait(&fixture, store_fixture_commit(&fixture)), ERR_OK);
     }
     draw(&rng, 0);
@@ -130,7 +130,7 @@ TEST_WITH(test_store_fill__ends_with_what_the_table_says, prepare, clean_up)
     store_fixture_close(&fixture);
 }
 
-// The longest list of pages that one transaction freed, as the free list has them.
+// Returns the largest number of pages that one transaction freed, according to LMDB's free list.
 static size_t longest_free_list(void)
 {
     MDB_env *env = NULL;
@@ -154,7 +154,7 @@ static size_t longest_free_list(void)
     return longest;
 }
 
-TEST_WITH(test_store_fill__frees_few_pages_at_a_time, prepare, clean_up)
+TEST_WITH(test_store_flush__frees_few_pages_at_a_time, prepare, clean_up)
 {
     struct rng rng;
     rng_init(&rng, 2);
@@ -170,7 +170,7 @@ TEST_WITH(test_store_fill__frees_few_pages_at_a_time, prepare, clean_up)
     store_fixture_close(&fixture);
 }
 
-// Ends in the middle of a fill, after `states` of its transactions.
+// Exits in the middle of a flush, after `states` transactions.
 static int fill_and_die(unsigned states)
 {
     if (store_fixture_open(&fixture, KIND_LMDB_COMMIT, scratch.path, 0, NULL) != ERR_OK)
@@ -183,7 +183,7 @@ static int fill_and_die(unsigned states)
     return 0;
 }
 
-TEST_WITH(test_store_fill__is_begun_anew_after_a_death, prepare, clean_up)
+TEST_WITH(test_store_flush__is_begun_anew_after_a_death, prepare, clean_up)
 {
     struct rng rng;
     unsigned unfinished = 0;

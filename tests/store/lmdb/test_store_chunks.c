@@ -1,8 +1,8 @@
-// Long values: cut into pieces on disk, and what an older format left whole.
+// Tests chunked long values, and long values that an older format stored whole.
 
 #include "store/memtable/hot_table.h"
 #include "store/lmdb/store_env.h"
-#include "store/lmdb/store_pieces.h"
+#include "store/lmdb/store_chunks.h"
 #include "base/check.h"
 #include "base/random.h"
 #include "scratch_store.h"
@@ -51,7 +51,7 @@ static void check_value(const char *key, size_t length)
     assert_true(slice_equal(found, slice_of(bytes, length)));
 }
 
-// --- the closed store, seen by LMDB alone
+// --- inspecting the closed store directly through LMDB
 
 struct closed {
     MDB_env *env;
@@ -76,34 +76,34 @@ static void end_closed(struct closed *closed)
     mdb_env_close(closed->env);
 }
 
-static size_t count_pieces(void)
+static size_t count_chunks(void)
 {
     struct closed closed;
     MDB_stat stat;
-    MDB_dbi pieces = open_closed(&closed, "pieces");
-    CHECK(mdb_stat(closed.txn, pieces, &stat) == MDB_SUCCESS);
+    MDB_dbi chunks = open_closed(&closed, "pieces");
+    CHECK(mdb_stat(closed.txn, chunks, &stat) == MDB_SUCCESS);
     end_closed(&closed);
     return stat.ms_entries;
 }
 
 // --- tests
 
-TEST_WITH(test_store_pieces__every_length_comes_back, draw_bytes, remove_scratch)
+TEST_WITH(test_store_chunks__every_length_comes_back, draw_bytes, remove_scratch)
 {
     static const size_t lengths[] = {0,
                                      1,
                                      STORE_HEAD_BYTES - STORE_SUM_BYTES,
                                      STORE_WHOLE_BYTES_MAX,
                                      STORE_WHOLE_BYTES_MAX + 1,
-                                     STORE_PIECE_BYTES,
-                                     STORE_PIECE_BYTES + 1,
-                                     2 * STORE_PIECE_BYTES,
+                                     STORE_CHUNK_BYTES,
+                                     STORE_CHUNK_BYTES + 1,
+                                     2 * STORE_CHUNK_BYTES,
                                      100000,
                                      STORE_VALUE_BYTES_MAX,
-                                     3 * STORE_PIECE_BYTES + 7,
+                                     3 * STORE_CHUNK_BYTES + 7,
                                      5};
     enum { LENGTHS = sizeof lengths / sizeof lengths[0] };
-    // Each length after each other one, so that pieces come, stay and go.
+    // Overwrite each length with every other one, so that chunks are added, replaced and deleted.
     for (size_t i = 0; i < LENGTHS; i++) {
         open_store();
         for (size_t j = 0; j < LENGTHS; j++) {
@@ -113,17 +113,17 @@ TEST_WITH(test_store_pieces__every_length_comes_back, draw_bytes, remove_scratch
         }
         change("key", lengths[i], false);
         store_fixture_close(&fixture);
-        assert_int_equal(count_pieces(), store_pieces_count(lengths[i]));
+        assert_int_equal(count_chunks(), store_chunks_count(lengths[i]));
         open_store();
         check_value("key", lengths[i]);
         change("key", 0, true);
         store_fixture_close(&fixture);
-        assert_int_equal(count_pieces(), 0);
+        assert_int_equal(count_chunks(), 0);
     }
 }
 
-// A key that begins as another one and goes on as its pieces do.
-TEST_WITH(test_store_pieces__keys_do_not_share_pieces, draw_bytes, remove_scratch)
+// One key equals another key followed by a chunk number. Their chunks must not collide.
+TEST_WITH(test_store_chunks__keys_do_not_share_chunks, draw_bytes, remove_scratch)
 {
     static const uint8_t names[][4] = {{'a'}, {'a', 0, 0}, {'a', 0, 1}, {'a', 0, 0, 0}};
     static const size_t name_lengths[] = {1, 3, 3, 4};
@@ -165,38 +165,38 @@ static void check_damaged(void)
     store_fixture_close(&fixture);
 }
 
-TEST_WITH(test_store_pieces__damaged_and_missing_ones_are_told, draw_bytes, remove_scratch)
+TEST_WITH(test_store_chunks__damaged_and_missing_ones_are_told, draw_bytes, remove_scratch)
 {
-    enum { LENGTH = 5 * STORE_PIECE_BYTES + 9, PIECES = 6 };
+    enum { LENGTH = 5 * STORE_CHUNK_BYTES + 9, PIECES = 6 };
     for (uint32_t number = 0; number < PIECES; number++) {
         struct closed closed;
-        MDB_val piece;
-        struct store_piece_key key =
-            store_piece_key_of(STORE_RECORDS, slice_of_text("long"), number);
+        MDB_val chunk;
+        struct store_chunk_key key =
+            store_chunk_key_of(STORE_RECORDS, slice_of_text("long"), number);
         MDB_val name = {.mv_size = key.length, .mv_data = key.bytes};
         for (int missing = 0; missing <= 1; missing++) {
             open_store();
             change("long", LENGTH, false);
             store_fixture_close(&fixture);
-            MDB_dbi pieces = open_closed(&closed, "pieces");
-            CHECK(mdb_get(closed.txn, pieces, &name, &piece) == MDB_SUCCESS);
-            uint8_t copy[STORE_PIECE_BYTES];
-            memcpy(copy, piece.mv_data, piece.mv_size);
-            copy[piece.mv_size / 2] ^= 1;
-            piece.mv_data = copy;
-            CHECK((missing ? mdb_del(closed.txn, pieces, &name, NULL)
-                           : mdb_put(closed.txn, pieces, &name, &piece, 0)) == MDB_SUCCESS);
+            MDB_dbi chunks = open_closed(&closed, "pieces");
+            CHECK(mdb_get(closed.txn, chunks, &name, &chunk) == MDB_SUCCESS);
+            uint8_t copy[STORE_CHUNK_BYTES];
+            memcpy(copy, chunk.mv_data, chunk.mv_size);
+            copy[chunk.mv_size / 2] ^= 1;
+            chunk.mv_data = copy;
+            CHECK((missing ? mdb_del(closed.txn, chunks, &name, NULL)
+                           : mdb_put(closed.txn, chunks, &name, &chunk, 0)) == MDB_SUCCESS);
             end_closed(&closed);
             check_damaged();
         }
     }
     open_store();
-    change("long", 0, true); // a damaged one can go
+    change("long", 0, true); // a corrupt value can be deleted
     store_fixture_close(&fixture);
-    assert_int_equal(count_pieces(), 0);
+    assert_int_equal(count_chunks(), 0);
 }
 
-// Puts a long value as format 2 had it, and makes the store one of that format.
+// Stores a long value as format 2 did, and marks the store as format 2.
 static void make_format_2(const char *key, size_t length)
 {
     static const char format[] = "brusio store format 2\n";
@@ -208,8 +208,8 @@ static void make_format_2(const char *key, size_t length)
     CHECK(mdb_put(closed.txn, records, &name, &sealed, MDB_RESERVE) == MDB_SUCCESS);
     store_sum_seal(STORE_RECORDS, slice_of_text(key), slice_of(bytes, length), sealed.mv_data);
     end_closed(&closed);
-    MDB_dbi pieces = open_closed(&closed, "pieces");
-    CHECK(mdb_drop(closed.txn, pieces, 1) == MDB_SUCCESS);
+    MDB_dbi chunks = open_closed(&closed, "pieces");
+    CHECK(mdb_drop(closed.txn, chunks, 1) == MDB_SUCCESS);
     end_closed(&closed);
     scratch_directory_path(&scratch, STORE_FORMAT_FILE, path);
     int fd = open(path, O_WRONLY | O_TRUNC);
@@ -217,7 +217,7 @@ static void make_format_2(const char *key, size_t length)
     close(fd);
 }
 
-TEST_WITH(test_store_pieces__values_of_format_2_stay_whole_until_they_are_put_anew, draw_bytes,
+TEST_WITH(test_store_chunks__values_of_format_2_stay_whole_until_they_are_put_anew, draw_bytes,
           remove_scratch)
 {
     struct store_directory directory;
@@ -231,7 +231,7 @@ TEST_WITH(test_store_pieces__values_of_format_2_stay_whole_until_they_are_put_an
         check_value("short", 10);
         check_value("long", 300000);
         store_fixture_close(&fixture);
-        assert_int_equal(count_pieces(), 0);
+        assert_int_equal(count_chunks(), 0);
     }
     assert_int_equal(store_directory_open(scratch.path, &directory, NULL), ERR_OK);
     assert_int_equal(store_directory_check_format(&directory, &format, NULL), ERR_OK);
@@ -241,5 +241,5 @@ TEST_WITH(test_store_pieces__values_of_format_2_stay_whole_until_they_are_put_an
     change("long", 200000, false);
     check_value("long", 200000);
     store_fixture_close(&fixture);
-    assert_int_equal(count_pieces(), store_pieces_count(200000));
+    assert_int_equal(count_chunks(), store_chunks_count(200000));
 }

@@ -1,0 +1,82 @@
+#include "store/lmdb/store_flush.h"
+
+// If the current store table has no entries left, advances to the next one that has some.
+static void skip_empty_tables(struct store_flush *flush)
+{
+    while (hot_cursor_entry(&flush->next) == NULL && ++flush->at < STORE_TABLE_COUNT)
+        flush->next = hot_table_seek(flush->table, (enum store_table)flush->at, slice_of(NULL, 0));
+}
+
+void store_flush_init(struct store_flush *flush, const struct hot_table *table,
+                      const struct store_batch *last)
+{
+    *flush = (struct store_flush){
+        .table = table, .last = last, .at = -1, .pages_max = STORE_FLUSH_PAGES_MAX};
+    skip_empty_tables(flush);
+}
+
+static int put_entries(struct store_flush *flush, struct store_change *change)
+{
+    int result = MDB_SUCCESS;
+    const struct hot_entry *entry;
+    while (result == MDB_SUCCESS && (entry = hot_cursor_entry(&flush->next)) != NULL &&
+           !store_change_is_full(change)) {
+        struct store_op op = {.table = (enum store_table)flush->at,
+                              .removes = entry->removed,
+                              .key = hot_entry_key(entry),
+                              .value = hot_entry_value(entry)};
+        bool ended;
+        result = store_change_step(change, &op, &flush->stage, &ended);
+        if (!ended)
+            continue;
+        flush->stage = (struct store_stage){0};
+        hot_cursor_next(&flush->next);
+        skip_empty_tables(flush);
+    }
+    return result;
+}
+
+// Only the last transaction syncs LMDB's meta page. Losing the meta page of an earlier one just
+// rolls that transaction back.
+static int commit(struct store_change *change, struct store_budget *budget, bool last)
+{
+    MDB_env *lmdb = change->env->lmdb;
+    int result = mdb_env_set_flags(lmdb, MDB_NOMETASYNC, !last);
+    if (result != MDB_SUCCESS) {
+        store_change_abort(change);
+        return result;
+    }
+    result = store_change_commit(change, budget);
+    int restored = mdb_env_set_flags(lmdb, MDB_NOMETASYNC, 0);
+    return result != MDB_SUCCESS ? result : restored;
+}
+
+static size_t pages_max_of(const struct store_flush *flush, const struct store_budget *budget)
+{
+    uint64_t share = store_budget_left(budget) / budget->page_bytes / STORE_FLUSH_FREE_SHARE;
+    if (share >= flush->pages_max)
+        return flush->pages_max;
+    return share > STORE_FLUSH_PAGES_LEAST ? (size_t)share : STORE_FLUSH_PAGES_LEAST;
+}
+
+int store_flush_step(struct store_flush *flush, struct store_change *change,
+                     const struct store_env *env, struct store_budget *budget)
+{
+    struct store_flush before = *flush;
+    int result = store_change_begin(change, env, pages_max_of(flush, budget));
+    if (result != MDB_SUCCESS)
+        return result;
+    result = put_entries(flush, change);
+    bool last = hot_cursor_entry(&flush->next) == NULL;
+    if (result == MDB_SUCCESS && last)
+        result = store_change_batch(change, flush->last);
+    if (result == MDB_SUCCESS)
+        result = commit(change, budget, last);
+    else
+        store_change_abort(change);
+    if (result == MDB_SUCCESS)
+        flush->ended = last;
+    else
+        *flush = before;
+    return result;
+}

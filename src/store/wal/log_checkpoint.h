@@ -1,0 +1,38 @@
+// The WAL checkpoint. The base store saves it in the same transaction that completes a flush. It
+// holds the sequence number up to which all records are flushed, and whether a WAL exists.
+//
+// Because the flag is in the base store, a deleted WAL is always detected.
+//
+// Reads through hot_store do not see the checkpoint's key.
+#ifndef BRUSIO_STORE_WAL_LOG_CHECKPOINT_H
+#define BRUSIO_STORE_WAL_LOG_CHECKPOINT_H
+
+#include "port/store.h"
+
+struct log_checkpoint {
+    uint64_t sequence; // 0 if no record has been flushed
+    bool has_log;
+    struct slice ranges; // per-shard progress, from hot_shards_append; borrowed
+};
+
+// Returns the checkpoint's key in STORE_META.
+struct slice log_checkpoint_key(void);
+
+// Reads the checkpoint, or zeros if the store never had a WAL. `out->ranges` is valid until the
+// next read from the store. Fails with ERR_CORRUPT or ERR_IO.
+WARN_UNUSED enum err log_checkpoint_read(const struct store *store, struct log_checkpoint *out);
+
+#define LOG_CHECKPOINT_RANGES_BYTES_MAX 2048u
+#define LOG_CHECKPOINT_BYTES_MAX (9u + LOG_CHECKPOINT_RANGES_BYTES_MAX)
+
+// Encodes the checkpoint into `bytes`, and returns the part that is used.
+struct slice log_checkpoint_value(struct log_checkpoint checkpoint,
+                                  uint8_t bytes[LOG_CHECKPOINT_BYTES_MAX]);
+
+// Adds the checkpoint to the store's open batch.
+void log_checkpoint_put(const struct store *store, struct log_checkpoint checkpoint);
+
+// Returns ERR_CORRUPT, and explains in `detail` that the WAL is missing.
+enum err log_checkpoint_missing_wal(const char *where, struct errmsg *detail);
+
+#endif
