@@ -8,10 +8,10 @@ LEAST, MOST = 0.25, 32.0
 STYLE = """
     text { font: 13px system-ui, sans-serif; fill: #1d2524 }
     .quiet { fill: #5a6664 } .line { stroke: #b8c0be } .one { stroke: #5a6664 }
-    .bar { fill: #1f625e } .aim { stroke: #a8261c; stroke-width: 3 }
+    .bar { fill: #1f625e }
     @media (prefers-color-scheme: dark) {
         text { fill: #e6ebea } .quiet { fill: #a2afad } .line { stroke: #37423f } .one { stroke: #a2afad }
-        .bar { fill: #7fcac3 } .aim { stroke: #ff9a8f }
+        .bar { fill: #7fcac3 }
     }"""
 
 
@@ -20,8 +20,8 @@ def place(ratio: float) -> float:
     return LEFT + share * (WIDTH - LEFT - RIGHT)
 
 
-def ratios(title: str, rows: list[tuple[str, float, float]]) -> str:
-    """An SVG image: for each row its name, a ratio as a bar from 1 on, and a mark where it should reach."""
+def ratios(title: str, rows: list[tuple[str, float]]) -> str:
+    """Returns an SVG image that shows the name of each row and its ratio as a bar that starts at 1."""
     height = TOP + ROW * len(rows) + 8
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" role="img">',
              f"<title>{html.escape(title)}</title>", f"<style>{STYLE}</style>"]
@@ -30,11 +30,10 @@ def ratios(title: str, rows: list[tuple[str, float, float]]) -> str:
         parts.append(f'<line class="{"one" if tick == 1 else "line"}" x1="{at:.0f}" y1="{TOP - 8}" x2="{at:.0f}" '
                      f'y2="{height}"/><text class="quiet" x="{at:.0f}" y="{TOP - 14}" text-anchor="middle">{tick:g} ×'
                      "</text>")
-    for number, (name, ratio, aim) in enumerate(rows):
+    for number, (name, ratio) in enumerate(rows):
         top = TOP + ROW * number
         begin, end = sorted((place(1), place(ratio)))
         parts.append(f'<text x="{LEFT - 70}" y="{top + 16}" text-anchor="end">{html.escape(name)}</text>'
                      f'<text x="{LEFT - 14}" y="{top + 16}" text-anchor="end">{ratio:.2f}</text>'
-                     f'<rect class="bar" x="{begin:.0f}" y="{top + 3}" width="{max(end - begin, 2):.0f}" height="18"/>'
-                     f'<line class="aim" x1="{place(aim):.0f}" y1="{top}" x2="{place(aim):.0f}" y2="{top + 24}"/>')
+                     f'<rect class="bar" x="{begin:.0f}" y="{top + 3}" width="{max(end - begin, 2):.0f}" height="18"/>')
     return "\n".join(parts + ["</svg>", ""])

@@ -13,7 +13,6 @@ Result = dict[str, float]
 class Case:
     name: str
     sides: list[servers.Side]
-    aim: float  # of the first side's rate to the second's
 
 
 def side(name: str, load: str, reads: bool = False, depth: int = 1) -> servers.Side:
@@ -23,17 +22,16 @@ def side(name: str, load: str, reads: bool = False, depth: int = 1) -> servers.S
 INTERVAL = "brusio, interval"
 COMMIT = "brusio, commit"
 CASES = [
-    Case("read", [side(INTERVAL, "redis-get", True), side("Redis", "redis-get", True)], 1.2),
-    Case("read, 16 under way", [side(INTERVAL, "redis-get", True, 16), side("Redis", "redis-get", True, 16)], 2),
-    Case("write that all three have", [side(INTERVAL, "redis-set"), side("Redis", "redis-set-wait")], 1.7),
-    Case("that, 16 under way", [side(INTERVAL, "redis-set", False, 16),
-                                side("Redis", "redis-set-wait", False, 16)], 2),
-    Case("write that all three have synced", [side(COMMIT, "redis-set"),
-                                              side("Redis, synced", "redis-set-wait")], 2),
-    Case("write that all three have synced", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)], 10),
-    Case("19 reads for a write", [side(INTERVAL, "redis-mixed"), side("Redis", "redis-mixed")], 1.1),
-    Case("read of the newest", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)], 15),
-    Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")], 0.9),
+    Case("read", [side(INTERVAL, "redis-get", True), side("Redis", "redis-get", True)]),
+    Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side("Redis", "redis-get", True, 16)]),
+    Case("replicated write", [side(INTERVAL, "redis-set"), side("Redis", "redis-set-wait")]),
+    Case("replicated write, pipeline of 16", [side(INTERVAL, "redis-set", False, 16),
+                                              side("Redis", "redis-set-wait", False, 16)]),
+    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("Redis, synced", "redis-set-wait")]),
+    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
+    Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side("Redis", "redis-mixed")]),
+    Case("linearizable read", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)]),
+    Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")]),
 ]
 
 
@@ -55,7 +53,7 @@ def ratio(results: list[Result]) -> float:
 
 
 def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
-    lines = ["| | | each second | processor time for one | 50 % | 99 % | 99.9 % | ratio (aim) |",
+    lines = ["| Workload | Server | Requests/s | CPU per request | p50 | p99 | p99.9 | Ratio |",
              "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |"]
     for case, results in rows:
         for place, (each, result) in enumerate(zip(case.sides, results)):
@@ -63,5 +61,5 @@ def table(rows: list[tuple[Case, list[Result]]]) -> list[str]:
             lines.append(f"| {case.name if first else ''} | {each.servers} | {result['per_second']:,.0f} "
                          f"| {result['cpu_us']:.1f} µs | {result['p50_us'] / 1000:.2f} ms "
                          f"| {result['p99_us'] / 1000:.2f} ms | {result['p999_us'] / 1000:.2f} ms "
-                         f"| {f'**{ratio(results):.2f}** ({case.aim:g})' if first else ''} |")
+                         f"| {f'**{ratio(results):.2f}**' if first else ''} |")
     return lines

@@ -62,8 +62,8 @@ class Report:
                               **result} for side, result in zip(case.sides, results)]
         self.add("compare", compare.table(rows))
         names = [f"{case.name} / {case.sides[1].servers.partition(',')[0]}" for case, _ in rows]
-        self.image = chart.ratios("How many times as much brusio does as others", [
-            (name, compare.ratio(results), case.aim) for name, (case, results) in zip(names, rows)])
+        self.image = chart.ratios("Throughput of Brusio relative to other servers", [
+            (name, compare.ratio(results)) for name, (case, results) in zip(names, rows)])
 
     def scale(self, bench: servers.Bench, growth: str) -> None:
         of_all = scale.Scale(bench, self.arguments.rounds, self.arguments.seconds)

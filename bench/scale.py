@@ -34,7 +34,7 @@ class Scale:
         return result
 
     def by_nodes(self) -> list[str]:
-        lines = ["| nodes | a write, all nodes together | a read |", "| ---: | ---: | ---: |"]
+        lines = ["| Nodes | CPU per write | CPU per read |", "| ---: | ---: | ---: |"]
         for nodes in NODES:
             group = self.bench.start_brusio("interval", nodes)
             write, read = self.measure("nodes", group, SET), self.measure("nodes", group, GET)
@@ -44,7 +44,7 @@ class Scale:
 
     def by_size(self) -> list[str]:
         group = self.bench.servers(SET.servers)
-        lines = ["| bytes of a value | a write, three nodes together | each second | 99 % within |",
+        lines = ["| Value size (bytes) | CPU per write | Writes/s | p99 |",
                  "| ---: | ---: | ---: | ---: |"]
         for value_bytes in VALUE_BYTES:
             result = self.measure("sizes", group, SET, value_bytes)
@@ -55,11 +55,11 @@ class Scale:
     def at_a_rate(self) -> list[str]:
         group = self.bench.servers(SET.servers)
         most = self.measure("rate", group, SET)["per_second"]
-        lines = ["| writes each second | 50 % | 99 % | 99.9 % |", "| ---: | ---: | ---: | ---: |"]
+        lines = ["| Writes/s | p50 | p99 | p99.9 |", "| ---: | ---: | ---: | ---: |"]
         for share in SHARES:
             rate = round(most * share, -2)
             result = self.measure("rate", group, SET, per_second=rate)
-            lines.append(f"| {rate:,.0f} ({share:.0%} of the most) | {result['p50_us'] / 1000:.2f} ms "
+            lines.append(f"| {rate:,.0f} ({share:.0%} of the maximum) | {result['p50_us'] / 1000:.2f} ms "
                          f"| {result['p99_us'] / 1000:.2f} ms | {result['p999_us'] / 1000:.2f} ms |")
         return lines
 
@@ -70,7 +70,7 @@ class Scale:
         results = [json.loads(line) for line in output.splitlines()]
         self.results += results
         found = {(each["durability"], each["records"]): each for each in results}
-        lines = ["| records | writes each second, `interval` | for one | `commit` | for one |",
+        lines = ["| Keys | Writes/s, `interval` | CPU per write | Writes/s, `commit` | CPU per write |",
                  "| ---: | ---: | ---: | ---: | ---: |"]
         for count in sorted(records):
             of_count = [found[durability, count] for durability in ("interval", "commit")]
