@@ -1,4 +1,4 @@
-// GET /metrics: what Prometheus collects. docs/operations.md says what to watch.
+// GET /metrics: what Prometheus collects. docs/monitoring.md says what to watch.
 #include "base/exposition.h"
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
