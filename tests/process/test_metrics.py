@@ -8,6 +8,7 @@ import re
 import unittest
 
 import cluster
+import doc_pages
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 WITH_HTTPS = {"brusio_certificate_end_seconds"}
@@ -62,7 +63,7 @@ class Metrics(cluster.ClusterTest):
 
     def test_what_the_board_and_the_docs_name_is_there(self) -> None:
         names = {re.split("[{ ]", name)[0] for name in self.measure()}
-        for file in ("packaging/grafana.json", "docs/operations.md"):
+        for file in ("packaging/grafana.json", "docs/monitoring.md"):
             with open(os.path.join(ROOT, file), encoding="utf-8") as stream:
                 text = stream.read()
             if file.endswith(".json"):
@@ -70,6 +71,12 @@ class Metrics(cluster.ClusterTest):
             named = set(re.findall(r"\b(?:brusio|process)_[a-z_]+", text))
             self.assertGreater(len(named), 5, file)
             self.assertEqual(named - names - WITH_HTTPS, set(), file)
+
+    def test_the_reference_lists_every_metric_with_its_type(self) -> None:
+        text = self.cluster.client(1).ask("GET", "/metrics").body.decode()
+        exported = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.M)
+        documented = doc_pages.table_rows(doc_pages.read("docs/reference.md"), "Metrics")
+        self.assertEqual({name: kind for name, kind, _ in documented if name not in WITH_HTTPS}, dict(exported))
 
 
 if __name__ == "__main__":

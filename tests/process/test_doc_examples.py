@@ -1,0 +1,55 @@
+"""The shell examples of the README and the tutorial succeed and print what the pages quote."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import socket
+import tempfile
+import unittest
+
+import cluster
+import doc_pages
+
+END = "--- end of command"
+
+
+class Examples(cluster.ClusterTest):
+    def check(self, examples: list[tuple[str, str]], directory: str) -> None:
+        """Runs all commands in one shell, in a directory that has the programs in `build`."""
+        os.symlink(cluster.BUILD, os.path.join(directory, "build"))
+        script = "".join(f'{command}\necho "{END} $?"\n' for command, _ in examples)
+        ran = cluster.run_program("sh", "-c", f'exec 2>&1; cd "$0"\n{script}', directory)
+        printed = re.split(END + r" (\d+)\n", ran.output)
+        self.assertEqual(len(printed), 2 * len(examples) + 1, ran)
+        for (command, expected), output, status in zip(examples, printed[::2], printed[1::2]):
+            with self.subTest(command):
+                self.assertEqual(status, "0", output)
+                self.assertIn(expected, output)
+
+    def test_tutorial(self) -> None:
+        directory = tempfile.mkdtemp(prefix="brusio-process-")
+        self.addCleanup(shutil.rmtree, directory)
+        self.addCleanup(cluster.run_program, cluster.BRUSIO, "cluster", "stop", "--dir", os.path.join(directory, "try"))
+        examples = doc_pages.shell_examples(doc_pages.read("docs/tutorial.md"))
+        self.assertGreater(len(examples), 15)
+        self.check(examples, directory)
+
+    def test_readme(self) -> None:
+        """A cluster on free ports stands in for `make run`, which tools/smoke tests."""
+        examples = doc_pages.shell_examples(doc_pages.read("README.md"))
+        self.assertEqual([command.split()[:2] for command, _ in examples[:2]], [["make", "run"], ["make", "test"]])
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            first_port = probe.getsockname()[1]
+        made = self.new_cluster(3, "--redis-port", str(first_port))
+        os.symlink(made.directory, os.path.join(made.scratch, "run"))
+        ports = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
+        commands = [(re.sub("5000|6379", lambda found: str(ports[found[0]]), command), output)
+                    for command, output in examples[2:]]
+        self.assertGreater(len(commands), 2)
+        self.check(commands, made.scratch)
+
+
+if __name__ == "__main__":
+    unittest.main()
