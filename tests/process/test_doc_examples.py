@@ -45,7 +45,7 @@ class Examples(cluster.ClusterTest):
         made = self.new_cluster(3, "--redis-port", str(first_port))
         os.symlink(made.directory, os.path.join(made.scratch, "run"))
         ports = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
-        commands = [(re.sub("5000|6379", lambda found: str(ports[found[0]]), command), output)
+        commands = [(re.sub("5000|6379", lambda found: str(ports[str(found[0])]), command), output)
                     for command, output in examples[2:]]
         self.assertGreater(len(commands), 2)
         self.check(commands, made.scratch)
