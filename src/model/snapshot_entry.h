@@ -9,6 +9,9 @@
 #include "base/hash.h"
 #include "model/record.h"
 
+// The most bytes that an encoded entry takes in addition to its value.
+#define SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX (KEY_BYTES_MAX + 32u)
+
 struct snapshot_entry {
     uint32_t keyspace; // its id in the cluster that it is of
     uint8_t type;      // as in struct record

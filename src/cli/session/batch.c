@@ -74,7 +74,9 @@ enum err batch_write(struct client *client, const char *keyspace, const struct c
                      uint64_t *written, struct errmsg *detail)
 {
     struct slice bytes = buf_slice(&job->value);
-    return bytes.length > LARGE_BYTES
+    enum err error = kv_put_many(client, keyspace, bytes, written, detail);
+    // An older server takes the largest values only in a PUT, which rounds the expiry to seconds.
+    return error == ERR_TOO_LARGE && bytes.length > LARGE_BYTES
                ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
-               : kv_put_many(client, keyspace, bytes, written, detail);
+               : error;
 }

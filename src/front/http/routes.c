@@ -51,7 +51,7 @@ static const struct route own[] = {
     {.path = "/v1/kv/",
      .is_level = true,
      .changer = ROLE_WRITE,
-     .body = BODY_VALUE,
+     .body = BODY_ENTRIES,
      .allow = "GET, HEAD, POST",
      .handlers = {[METHOD_GET] = handle_kv_list,
                   [METHOD_HEAD] = handle_kv_list,

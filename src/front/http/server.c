@@ -12,6 +12,7 @@
 #include "front/http/routes.h"
 #include "front/http/server/stream.h"
 #include "front/http/server/worker.h"
+#include "model/snapshot_entry.h"
 
 #include <errno.h>
 #include <microhttpd.h>
@@ -82,6 +83,7 @@ static size_t body_bytes_max(const struct exchange *exchange)
         [BODY_DOCUMENT] = DOCUMENT_BYTES_MAX,
         [BODY_RECORD] = (value + KEY_BYTES_MAX) * JSON_BYTES_PER_BYTE + JSON_BYTES_BESIDES,
         [BODY_VALUE] = value,
+        [BODY_ENTRIES] = value + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX,
         [BODY_BUNDLE] = BUNDLE_BYTES_MAX,
     };
     bool sends = exchange->method == METHOD_PUT || exchange->method == METHOD_POST ||
