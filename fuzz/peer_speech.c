@@ -335,6 +335,10 @@ void peer_speech_request(struct peer_speech *speech, struct cursor *input, struc
                             .strategy = (enum strategy)input_below(input, STRATEGY_COUNT),
                             .replication_factor = (uint8_t)input_below(input, 4),
                             .min_in_sync = (uint8_t)input_below(input, 4)};
+        if (out->change.kind == CHANGE_COUNTERS) {
+            out->change.epoch = input_below(input, 200);
+            out->change.next_keyspace_id = input_below(input, 9);
+        }
         break;
     }
 }

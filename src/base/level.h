@@ -25,6 +25,7 @@ enum level {
     LEVEL_TRANSACTIONS, // changes of several keys in one step; sums of decimal numbers
     LEVEL_ENTRANCES,    // where members take Redis clients that find each key's node themselves
     LEVEL_DELETIONS,    // keyspaces that go
+    LEVEL_RESTORES,     // raised counters, imported token hashes, full-size annotations with proofs
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif

@@ -91,6 +91,8 @@ static enum err check_change(const struct change *change)
     if (change->kind == CHANGE_LEASE &&
         (change->lease_ms < LEASE_MS_LEAST || change->lease_ms > LEASE_MS_MOST))
         return ERR_INVALID;
+    if (change->epoch > RAISED_EPOCH_MAX || change->next_keyspace_id > RAISED_KEYSPACE_ID_MAX)
+        return ERR_INVALID;
     if (is_of_permit(change) && !permit_is_valid(&change->permit))
         return ERR_INVALID;
     return ERR_OK;
@@ -172,6 +174,8 @@ enum level request_level(const struct request *request)
         return LEVEL_PERMITS;
     if (request->kind == REQUEST_CHANGE && request->change.kind == CHANGE_KEYSPACE_DELETE)
         return LEVEL_DELETIONS;
+    if (request->kind == REQUEST_CHANGE && request->change.kind == CHANGE_COUNTERS)
+        return LEVEL_RESTORES;
     if (request->condition == CONDITION_OTHER)
         return LEVEL_POSTS;
     return request_has_expiry(request)       ? LEVEL_EXPIRY
@@ -204,6 +208,10 @@ static void encode_change(struct buf *out, const struct change *change)
         buf_append_varint(out, change->lease_ms);
     if (is_of_permit(change))
         permit_encode(out, &change->permit);
+    if (change->kind == CHANGE_COUNTERS) {
+        buf_append_varint(out, change->epoch);
+        buf_append_varint(out, change->next_keyspace_id);
+    }
 }
 
 // An enum's value below `count`; a greater one fails.
@@ -247,6 +255,10 @@ static void decode_change(struct cursor *in, struct change *out)
         out->lease_ms = (uint32_t)cursor_varint_max(in, LEASE_MS_MOST);
     if (is_of_permit(out))
         permit_decode(in, &out->permit);
+    if (out->kind == CHANGE_COUNTERS) {
+        out->epoch = cursor_varint_max(in, RAISED_EPOCH_MAX);
+        out->next_keyspace_id = (uint32_t)cursor_varint_max(in, RAISED_KEYSPACE_ID_MAX);
+    }
 }
 
 static void encode_list_cursor(struct buf *out, const struct list_cursor *cursor)

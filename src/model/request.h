@@ -61,8 +61,14 @@ enum change_kind {
     CHANGE_PERMIT_MAKE,       // permit
     CHANGE_PERMIT_REVOKE,     // permit, as the map has it
     CHANGE_KEYSPACE_DELETE,   // keyspace, of either kind
+    CHANGE_COUNTERS,          // epoch, next_keyspace_id: raises the map's values to at least these
     CHANGE_KIND_COUNT
 };
+
+// Limits of CHANGE_COUNTERS. The epoch's limit leaves half of all epochs for later maps, and keeps
+// fencing numbers within a signed 64-bit integer.
+#define RAISED_EPOCH_MAX (STAMP_EPOCH_MAX / 2)
+#define RAISED_KEYSPACE_ID_MAX (1u << 20)
 
 struct change {
     enum change_kind kind;
@@ -75,7 +81,9 @@ struct change {
     uint8_t min_in_sync;
     bool sets_primaries; // otherwise they are spread, and stay as they are in CHANGE_STRATEGY
     enum primaries primaries;
-    uint32_t lease_ms; // LEASE_MS_LEAST to LEASE_MS_MOST
+    uint32_t lease_ms;         // LEASE_MS_LEAST to LEASE_MS_MOST
+    uint64_t epoch;            // at most RAISED_EPOCH_MAX
+    uint32_t next_keyspace_id; // at most RAISED_KEYSPACE_ID_MAX
     struct optimistic_keyspace optimistic;
     struct permit permit;
 };

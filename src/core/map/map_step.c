@@ -1,5 +1,7 @@
 #include "core/map/map_step.h"
 
+#include "model/request.h"
+
 // An id and a store stay together: another store under an old id would inherit what the old one
 // held.
 static bool nodes_follow(const struct cluster_map *base, const struct cluster_map *next)
@@ -130,6 +132,14 @@ static bool optimistic_follow(const struct cluster_map *base, const struct clust
     return true;
 }
 
+// Rule 46: a step may skip epochs once every member accepts such a step.
+static bool epoch_follows(const struct cluster_map *base, const struct cluster_map *next)
+{
+    return next->epoch == base->epoch + 1 ||
+           (cluster_map_speaks(base, LEVEL_RESTORES) && next->epoch > base->epoch &&
+            next->epoch <= RAISED_EPOCH_MAX);
+}
+
 enum err map_step_check(const struct cluster_map *base, const struct cluster_map *next)
 {
     struct step step = {.base = base,
@@ -137,7 +147,7 @@ enum err map_step_check(const struct cluster_map *base, const struct cluster_map
                         .restarted = restarted(base, next),
                         .live_after = cluster_map_live(next)};
     bool same_cluster = cluster_id_equal(base->cluster, next->cluster) &&
-                        base->generation == next->generation && next->epoch == base->epoch + 1 &&
+                        base->generation == next->generation && epoch_follows(base, next) &&
                         next->level >= base->level;
     bool lease_fits = next->lease_ms == base->lease_ms ||
                       (next->lease_ms >= LEASE_MS_LEAST && next->lease_ms <= LEASE_MS_MOST);

@@ -191,10 +191,28 @@ static void delete_keyspaces(struct cluster_map *map, const struct wants *wants,
     }
 }
 
+// Rule 46. Runs first, because the rest of the step records the new epoch and assigns keyspace ids.
+static void raise_counters(struct cluster_map *map, const struct cluster_map *base,
+                           const struct wants *wants, struct progress *progress)
+{
+    for (unsigned i = 0; i < wants->change_count; i++) {
+        const struct change *change = &wants->changes[i];
+        if (change->kind != CHANGE_COUNTERS || next_map_check_change(base, change) != ERR_OK ||
+            next_map_satisfies(base, change))
+            continue;
+        if (change->epoch > map->epoch)
+            map->epoch = change->epoch;
+        if (change->next_keyspace_id > map->next_keyspace_id)
+            map->next_keyspace_id = change->next_keyspace_id;
+        progress->changed = true;
+    }
+}
+
 static void apply_change(struct cluster_map *map, const struct change *change, node_set spared,
                          struct progress *progress)
 {
-    if (change->kind == CHANGE_KEYSPACE_DELETE || next_map_check_change(map, change) != ERR_OK)
+    if (change->kind == CHANGE_KEYSPACE_DELETE || change->kind == CHANGE_COUNTERS ||
+        next_map_check_change(map, change) != ERR_OK)
         return;
     if (change->kind == CHANGE_FAIL || change->kind == CHANGE_RECOVER) {
         // A live node that cannot be heard is not failed: it could not release its lease. The wish
@@ -238,6 +256,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     struct progress progress = {.changed = wants->bump};
     cluster_map_copy(out, base);
     out->epoch = base->epoch + 1;
+    raise_counters(out, base, wants, &progress);
     // Who is taken for dead loses its lease first: nobody else is to wait for that.
     node_set spared = wants->fate.down != 0 ? ~UINT64_C(0) : wants->spared;
     delete_keyspaces(out, wants, spared, &progress);
@@ -366,6 +385,9 @@ static enum err check_permit(const struct cluster_map *map, const struct permit 
         return ERR_OK;
     if (cluster_map_permit_named(map, slice_of_text(permit->name)) != NULL)
         return ERR_EXISTS;
+    for (unsigned i = 0; i < map->permit_count; i++)
+        if (sha256_compare(&map->permits[i].sum, &permit->sum) == 0)
+            return ERR_EXISTS;
     return map->permit_count == PERMITS_MAX ? ERR_TOO_LARGE : ERR_OK;
 }
 
@@ -388,6 +410,8 @@ enum err next_map_check_change(const struct cluster_map *map, const struct chang
 {
     if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE)
         return ERR_OK;
+    if (change->kind == CHANGE_COUNTERS)
+        return cluster_map_speaks(map, LEVEL_RESTORES) ? ERR_OK : ERR_NOT_YET;
     if (change->kind == CHANGE_PERMIT_MAKE)
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)
@@ -446,6 +470,8 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
         return !has_permit(map, &change->permit);
     case CHANGE_KEYSPACE_DELETE:
         return !has_keyspace(map, change->keyspace);
+    case CHANGE_COUNTERS:
+        return map->epoch >= change->epoch && map->next_keyspace_id >= change->next_keyspace_id;
     case CHANGE_MIN_IN_SYNC:
         return keyspace != NULL && keyspace->keyspace.min_in_sync == change->min_in_sync;
     case CHANGE_NONE:

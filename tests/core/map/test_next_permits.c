@@ -59,6 +59,17 @@ TEST_WITH(test_next_permits__names_are_unique, map_walk_open, map_walk_close)
     assert_int_equal(next_map_check_change(&walk->map, &again), ERR_INVALID);
 }
 
+// A restore imports hashes, so two requests can carry the same one.
+TEST_WITH(test_next_permits__hashes_are_unique, map_walk_open, map_walk_close)
+{
+    struct map_walk *walk = *state;
+    begin(walk);
+    make(walk, "ann", "1");
+    struct change again = making("bob", "1");
+    assert_int_equal(next_map_check_change(&walk->map, &again), ERR_EXISTS);
+    assert_false(map_walk_change(walk, &again));
+}
+
 // An older member could not read such a map.
 TEST_WITH(test_next_permits__wait_for_the_last_member, map_walk_open, map_walk_close)
 {

@@ -1,8 +1,9 @@
-// Named tokens: making, showing and revoking them. The secret is told once, by the answer that
-// makes it, and kept by nobody but whoever asked.
+// Lists, creates and revokes named tokens. The cluster stores only a token's hash, so the token
+// appears only in the response that creates it. A restore creates tokens from their hashes.
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/utc_time.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -15,9 +16,9 @@
 
 enum { SECRET_BYTES = 20, TOKEN_TEXT_BYTES = sizeof ACCESS_TOKEN_START + 2 * SECRET_BYTES };
 
-// --- showing
+// --- listing
 
-// NULL: it was deleted.
+// Returns NULL if the keyspace was deleted.
 static const char *keyspace_name(const struct cluster_map *map, uint32_t id)
 {
     const struct map_keyspace *strong = cluster_map_keyspace(map, id);
@@ -43,8 +44,19 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
         members_put(object, "prefix", members_new_string("", permit_prefix(permit)));
 }
 
+static json_t *hash_json(const struct permit *permit)
+{
+    struct buf text;
+    buf_init(&text, (size_t)2 * SHA256_BYTES);
+    text_append_hex(&text, slice_of(permit->sum.bytes, SHA256_BYTES));
+    json_t *hash = members_new_string("", buf_slice(&text));
+    buf_release(&text);
+    return hash;
+}
+
 void handle_tokens(struct exchange *exchange)
 {
+    bool with_hashes = slice_equal(exchange_argument(exchange, "hashes"), slice_of_text("true"));
     const struct cluster_map *map = target_map(exchange);
     if (map == NULL)
         return;
@@ -53,42 +65,52 @@ void handle_tokens(struct exchange *exchange)
     for (unsigned i = 0; i < map->permit_count; i++) {
         json_t *object = json_object();
         put_permit(object, map, &map->permits[i]);
+        if (with_hashes)
+            members_put(object, "sha256", hash_json(&map->permits[i]));
         members_append(tokens, object);
     }
     members_put(answer, "tokens", tokens);
     exchange_answer(exchange, 200, answer);
 }
 
-// --- making
+// --- creating
 
 static void respond_make(struct exchange *exchange, const struct reply *reply)
 {
     const struct permit *permit = &exchange->change.permit;
     if (reply->error == ERR_EXISTS) {
         exchange_fail(exchange, 409, "exists",
-                      "there is a token \"%s\": revoke it first, or choose another name",
-                      permit->name);
+                      "cannot create token \"%s\": a token with this name%s already exists; "
+                      "revoke it first",
+                      permit->name, exchange->work == NULL ? " or hash" : "");
+        return;
+    }
+    if (reply->error == ERR_TOO_LARGE) {
+        exchange_fail(exchange, 413, "too_large",
+                      "cannot create token \"%s\": the limit is %d tokens; revoke one first",
+                      permit->name, PERMITS_MAX);
         return;
     }
     if (reply->error != ERR_OK) {
         exchange_fail_reply(exchange, reply);
         return;
     }
-    log_line(LOG_INFO, "the token \"%s\" with the role %s was made by \"%s\"", permit->name,
+    log_line(LOG_INFO, "token \"%s\" with role %s was created by \"%s\"", permit->name,
              role_name(permit->role), access_name(&exchange->access));
     json_t *answer = exchange_success();
     put_permit(answer, host_map(exchange->front->host), permit);
-    members_put(answer, "token", json_string(exchange->work));
+    if (exchange->work != NULL)
+        members_put(answer, "token", json_string(exchange->work));
     exchange_answer(exchange, 201, answer);
 }
 
-// The exchange's work is the token's text from now on.
-static bool draw_token(struct exchange *exchange, struct permit *permit)
+// Keeps the token's text in `exchange->work` for the response.
+static bool generate_token(struct exchange *exchange, struct permit *permit)
 {
     uint8_t secret[SECRET_BYTES];
     struct buf text;
     if (getrandom(secret, sizeof secret, 0) != (ssize_t)sizeof secret) {
-        exchange_fail(exchange, 500, "io", "the system gives no random bytes: %s", strerror(errno));
+        exchange_fail(exchange, 500, "io", "cannot get random bytes: %s", strerror(errno));
         return false;
     }
     buf_init(&text, TOKEN_TEXT_BYTES);
@@ -111,8 +133,8 @@ static enum err take_keyspaces(const struct cluster_map *map, const json_t *fiel
         return ERR_OK;
     if (!json_is_array(names) || count < 1 || count > PERMIT_KEYSPACES_MAX)
         return errmsg_set(problem, ERR_INVALID,
-                          "the field \"keyspaces\" must be a list of 1 to %d names: leave it out "
-                          "for all keyspaces",
+                          "the field \"keyspaces\" must be a list of 1 to %d names; omit it "
+                          "to allow all keyspaces",
                           PERMIT_KEYSPACES_MAX);
     for (size_t i = 0; i < count; i++) {
         const json_t *item = json_array_get(names, i);
@@ -121,7 +143,7 @@ static enum err take_keyspaces(const struct cluster_map *map, const json_t *fiel
         const struct optimistic_keyspace *optimistic = cluster_map_optimistic_named(map, name);
         if (strong == NULL && optimistic == NULL)
             return errmsg_set(problem, ERR_NOT_FOUND,
-                              "there is no keyspace \"%.*s\": see /v1/keyspaces",
+                              "keyspace \"%.*s\" does not exist; see /v1/keyspaces",
                               name.length < 64 ? (int)name.length : 64,
                               name.length > 0 ? (const char *)name.bytes : "");
         permit->keyspaces[permit->keyspace_count++] =
@@ -139,17 +161,32 @@ static enum err take_prefix(const json_t *fields, struct permit *permit, struct 
     if (error != ERR_OK)
         return error;
     if (prefix.length > PERMIT_PREFIX_BYTES_MAX)
-        return errmsg_set(problem, ERR_INVALID, "the prefix is too long: at most %d bytes",
+        return errmsg_set(problem, ERR_INVALID, "the prefix is too long: the limit is %d bytes",
                           PERMIT_PREFIX_BYTES_MAX);
     memcpy(permit->prefix, prefix.bytes, prefix.length);
     permit->prefix_bytes = (uint8_t)prefix.length;
     return ERR_OK;
 }
 
+// Reads the fields that describe an existing token: its hash and its creation time.
+static enum err take_imported(const json_t *fields, struct permit *permit, struct errmsg *problem)
+{
+    if (members_have(fields, "sha256") &&
+        !text_read_hex(members_slice(fields, "sha256"), permit->sum.bytes, SHA256_BYTES))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the field \"sha256\" must be 64 lowercase hexadecimal digits");
+    if (members_have(fields, "made") &&
+        (!members_have(fields, "sha256") ||
+         utc_time_parse(members_slice(fields, "made"), &permit->made_ms) != ERR_OK))
+        return errmsg_set(problem, ERR_INVALID,
+                          "the field \"made\" must be a UTC time, and requires \"sha256\"");
+    return ERR_OK;
+}
+
 static enum err take_permit(const struct cluster_map *map, const json_t *fields,
                             struct permit *permit, struct errmsg *problem)
 {
-    static const char *const known[] = {"name", "role", "keyspaces", "prefix"};
+    static const char *const known[] = {"name", "role", "keyspaces", "prefix", "sha256", "made"};
     struct slice name;
     struct slice role;
     enum err error = members_only(fields, known, sizeof known / sizeof *known, problem);
@@ -157,8 +194,8 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = members_text(fields, "name", &name, problem);
     if (error == ERR_OK && !permit_name_is_valid(name))
         error = errmsg_set(problem, ERR_INVALID,
-                           "the name must be 1 to %d of a-z 0-9 - _ ., beginning with a letter or "
-                           "digit, and not \"default\"",
+                           "a token name must have 1 to %d characters from a-z 0-9 - _ ., start "
+                           "with a letter or digit, and not be \"default\"",
                            PERMIT_NAME_BYTES_MAX);
     if (error == ERR_OK)
         error = members_text(fields, "role", &role, problem);
@@ -168,12 +205,14 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = take_keyspaces(map, fields, permit, problem);
     if (error == ERR_OK)
         error = take_prefix(fields, permit, problem);
+    if (error == ERR_OK)
+        error = take_imported(fields, permit, problem);
     if (error != ERR_OK)
         return error;
     memcpy(permit->name, name.bytes, name.length);
     if (!permit_is_valid(permit))
         return errmsg_set(problem, ERR_INVALID,
-                          "an admin may do everything: leave out keyspaces and prefix");
+                          "an admin token cannot be restricted; omit keyspaces and prefix");
     return ERR_OK;
 }
 
@@ -197,10 +236,13 @@ void handle_token_make(struct exchange *exchange)
     enum err error = fields_parse(buf_slice(&exchange->body), &fields, &problem);
     if (error == ERR_OK)
         error = take_permit(map, fields, permit, &problem);
+    bool imports = members_have(fields, "sha256");
     if (error != ERR_OK)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
-    else if (draw_token(exchange, permit))
+    else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET}); // rule 46
+    else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);
     json_decref(fields);
 }
@@ -213,7 +255,7 @@ static void respond_revoke(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    log_line(LOG_INFO, "the token \"%s\" was revoked by \"%s\"", exchange->change.permit.name,
+    log_line(LOG_INFO, "token \"%s\" was revoked by \"%s\"", exchange->change.permit.name,
              access_name(&exchange->access));
     exchange_empty(exchange, 204);
 }
@@ -226,7 +268,7 @@ void handle_token_revoke(struct exchange *exchange)
     if (map == NULL)
         return;
     if (permit == NULL) {
-        exchange_fail(exchange, 404, "not_found", "there is no token of this name: see /v1/tokens");
+        exchange_fail(exchange, 404, "not_found", "no token has this name; see /v1/tokens");
         return;
     }
     exchange->change = (struct change){.kind = CHANGE_PERMIT_REVOKE, .permit = *permit};

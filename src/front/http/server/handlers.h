@@ -52,6 +52,10 @@ void handle_watch(struct exchange *exchange);
 void handle_lease(struct exchange *exchange);
 void handle_lease_change(struct exchange *exchange);
 
+// counters.c: the epoch and the next keyspace id, which a restore raises.
+void handle_counters(struct exchange *exchange);
+void handle_counters_raise(struct exchange *exchange);
+
 // placement.c: where the keys of keyspace `default` are.
 void handle_set_strategy(struct exchange *exchange);
 void handle_nodes_for_key(struct exchange *exchange);
