@@ -39,10 +39,15 @@
 #define ANNOTATION_CHANNEL_BYTES_MAX 64
 // 9999-12-31T23:59:59.999Z: what ISO 8601 can write with four digits.
 #define ANNOTATION_TIME_MS_MAX UINT64_C(253402300799999)
-// An encoded value: the fields, each with two bytes for its length, and what is fixed.
-#define ANNOTATION_VALUE_BYTES_MAX                                                                 \
+// An encoded value without a proof: the fields, each with two bytes for its length, and what is
+// fixed.
+#define ANNOTATION_PLAIN_BYTES_MAX                                                                 \
     (ANNOTATION_CHANNEL_BYTES_MAX + LINK_BYTES_MAX + ANNOTATION_TEXT_BYTES_MAX +                   \
      ANNOTATION_TAGS_MAX * (ANNOTATION_TAG_BYTES_MAX + 2) + ANNOTATION_KEY_BYTES + 32)
+// What a proof adds to that: the signed header of the original write, its author and a parent.
+#define ANNOTATION_PROOF_OVERHEAD_BYTES_MAX 3072
+#define ANNOTATION_VALUE_BYTES_MAX                                                                 \
+    (ANNOTATION_PLAIN_BYTES_MAX + ANNOTATION_PROOF_OVERHEAD_BYTES_MAX)
 
 // Large (over 12 KiB), and without memory of its own: the slices borrow from what it was read from.
 struct annotation {
@@ -96,7 +101,7 @@ WARN_UNUSED enum err annotation_check(const struct annotation *annotation, struc
 WARN_UNUSED enum err annotation_check_linked(const struct annotation *annotation);
 
 // Appends the value under the key of the id, at most ANNOTATION_VALUE_BYTES_MAX bytes, of an
-// annotation that annotation_check accepts; with a proof it may be more.
+// annotation that annotation_check accepts.
 void annotation_encode(struct buf *out, const struct annotation *annotation);
 
 // The inverse, for the annotation of this id; `out` borrows from `value`. One annotation has one

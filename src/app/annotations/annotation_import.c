@@ -113,10 +113,11 @@ static struct slice first_proof(const struct annotation_import *import,
 }
 
 // Whether it can be stored with its proof.
-static bool fits(const struct annotation *annotation)
+static bool fits(const struct annotation_import *import, const struct annotation *annotation)
 {
     struct buf value;
-    buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
+    buf_init(&value,
+             import->has_older_members ? ANNOTATION_PLAIN_BYTES_MAX : ANNOTATION_VALUE_BYTES_MAX);
     annotation_encode(&value, annotation);
     bool does = !value.overflown;
     buf_release(&value);
@@ -148,7 +149,7 @@ static enum annotation_claim claim_of_other(struct annotation_import *import, co
         return ANNOTATION_FOREIGN; // it was said here first
     move_parent(own, out);
     adopt(import, own, out);
-    return fits(out) ? ANNOTATION_OURS : ANNOTATION_UNPROVEN;
+    return fits(import, out) ? ANNOTATION_OURS : ANNOTATION_UNPROVEN;
 }
 
 // One's own word needs no proof; what one took over keeps that of whoever said it.

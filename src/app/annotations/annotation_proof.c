@@ -1,6 +1,11 @@
 #include "app/annotations/annotation_proof.h"
 
+#include "app/annotations/annotation.h"
 #include "core/causal/operation.h"
+
+_Static_assert(OPERATION_HEADER_BYTES_MAX + ANNOTATION_VIA_BYTES_MAX + ANNOTATION_KEY_BYTES + 32 <=
+                   ANNOTATION_PROOF_OVERHEAD_BYTES_MAX,
+               "the largest annotation can be stored with its proof");
 
 // False unless it is a put that carries its value.
 static bool read_operation(struct slice bytes, struct operation *out)

@@ -244,6 +244,8 @@ static bool take_arguments(struct exchange *exchange, struct work *work)
     work->import.channel = slice_of(work->target.channel, work->target.channel_length);
     struct slice as = exchange_argument(exchange, "as");
     work->import.as_own = as.bytes != NULL;
+    const struct cluster_map *map = host_map(exchange->front->host);
+    work->import.has_older_members = map == NULL || !cluster_map_speaks(map, LEVEL_RESTORES);
     work->import.space_of = space_of;
     work->import.context = exchange;
     if (as.bytes == NULL || slice_equal(as, slice_of_text("own")))
