@@ -118,10 +118,10 @@ class Backup(cluster.ClusterTest):
         whole = self.backed_up("--keyspace", "good")
         middle = len(whole) // 2
         flipped = whole[:middle] + bytes([whole[middle] ^ 1]) + whole[middle + 1:]
-        for bytes_, why in ((whole[:-1], "was cut"), (whole[:middle], "was cut"), (whole[:16], "was cut"),
-                            (flipped, "damaged between bytes"), (whole + b"\n", "behind the backup's end"),
-                            (b"", "empty"), (b'{"key":"a"}\n', "no backup"),
-                            (whole.replace(b"backup 1", b"backup 2", 1), "newer")):
+        for bytes_, why in ((whole[:-1], "truncated"), (whole[:middle], "truncated"), (whole[:16], "truncated"),
+                            (flipped, "damaged between bytes"), (whole + b"\n", "after the end"),
+                            (b"", "empty"), (b'{"key":"a"}\n', "not a backup"),
+                            (whole.replace(b"backup 2", b"backup 3", 1), "newer")):
             with self.subTest(why=why, length=len(bytes_)):
                 ran = self.cluster.command("restore", "-", "--keyspace", "bad", standard_input=bytes_)
                 self.assertEqual(ran.status, 1)

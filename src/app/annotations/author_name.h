@@ -12,6 +12,8 @@
 #include "app/annotations/annotation_id.h"
 
 #define AUTHOR_NAME_BYTES_MAX 64u
+// The channel that holds the names. No channel of annotations can have this name.
+#define AUTHOR_NAMES_CHANNEL "authors/names"
 
 // ERR_INVALID or ERR_TOO_LARGE with `problem`.
 WARN_UNUSED enum err author_name_check(struct slice name, struct errmsg *problem);

@@ -1,8 +1,10 @@
 #include "cli/backup/backup_commands.h"
 
 #include "cli/backup/backup_file.h"
+#include "cli/backup/cluster_settings.h"
 #include "cli/backup/contents.h"
 #include "cli/util/interrupt.h"
+#include "cli/util/omissions.h"
 #include "cli/util/part_file.h"
 #include "cli/util/progress.h"
 
@@ -13,15 +15,18 @@ static const char *wanted_keyspace(const struct session *session)
     return session->options.text[OPTION_KEYSPACE];
 }
 
-static json_t *summary_of(const struct contents *contents, bool with_names)
+// The summary for users has names and leaves out the keyspaces whose keys were skipped.
+static json_t *summary_of(const struct contents *contents, bool for_users)
 {
     json_t *items = json_array();
     for (size_t i = 0; i < contents->count; i++) {
         const struct content *content = &contents->items[i];
         char digest[CONTENT_DIGEST_BYTES];
+        if (for_users && content->is_omitted)
+            continue;
         json_t *object = json_object();
         content_digest_text(content, digest);
-        if (with_names)
+        if (for_users)
             json_object_set_new(object, "name", json_string(content->name));
         json_object_set_new(object, "keys", json_integer((json_int_t)content->digest.count));
         json_object_set_new(object, "digest", json_string(digest));
@@ -32,27 +37,31 @@ static json_t *summary_of(const struct contents *contents, bool with_names)
 
 static void warn(const struct contents *contents)
 {
-    if (contents->left_out > 0)
-        fprintf(stderr,
-                "brusio: left out %zu signed keyspaces and channels, which only their authors can "
-                "write: see 'brusio bundle export'\n",
-                contents->left_out);
+    for (size_t i = 0; i < contents->count; i++)
+        if (contents->items[i].is_omitted)
+            fprintf(
+                stderr,
+                "brusio: not included: the contents of signed keyspace '%s': only their authors "
+                "could write them again; see 'brusio bundle export'\n",
+                contents->items[i].name);
     if (!contents->one_moment)
-        fprintf(stderr, "brusio: some node could not be asked, so what different nodes gave may "
-                        "be some milliseconds apart\n");
-    if (!contents->agreed)
-        fprintf(stderr, "brusio: not all nodes know the same of the optimistic keyspaces yet: what "
-                        "was written there in the last seconds may be missing\n");
+        fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
+                        "be a few milliseconds apart\n");
+    if (!contents->converged)
+        fprintf(stderr, "brusio: could not confirm that all members agree on the optimistic "
+                        "keyspaces, so the most recent writes to them may be missing\n");
 }
 
 // --- backup
 
 struct backup {
     struct backup_file file;
-    struct buf entries; // of the next block
+    struct buf entries; // the payload of the next block
     struct progress progress;
-    bool shows;
+    bool shows_progress;
     uint64_t keys;
+    json_t *settings;  // owned: see cluster_settings.h
+    json_t *omissions; // owned
 };
 
 static enum err flush_entries(struct backup *backup, struct errmsg *detail)
@@ -73,7 +82,7 @@ static enum err write_entry(void *context, size_t item, const struct snapshot_en
     placed.keyspace = (uint32_t)item;
     snapshot_entry_append(&backup->entries, &placed);
     backup->keys++;
-    if (backup->shows)
+    if (backup->shows_progress)
         progress_step(&backup->progress, left);
     return backup->entries.length >= BACKUP_BLOCK_BYTES ? flush_entries(backup, detail) : ERR_OK;
 }
@@ -82,11 +91,12 @@ static enum err write_all(struct backup *backup, struct session *session, struct
                           struct errmsg *detail)
 {
     enum err error = backup_file_begin(&backup->file, detail);
-    for (size_t i = 0; i < contents->count && error == ERR_OK; i++) {
-        json_t *settings = json_copy(contents->items[i].settings);
-        json_object_set_new(settings, "name", json_string(contents->items[i].name));
-        error = backup_file_write_json(&backup->file, BACKUP_KEYSPACE, settings, detail);
-    }
+    if (error == ERR_OK)
+        error = backup_file_write_json(&backup->file, BACKUP_CLUSTER, json_incref(backup->settings),
+                                       detail);
+    for (size_t i = 0; i < contents->count && error == ERR_OK; i++)
+        error = backup_file_write_json(&backup->file, BACKUP_KEYSPACE,
+                                       json_incref(contents->items[i].settings), detail);
     if (error == ERR_OK)
         error = contents_walk(contents, session, write_entry, backup, detail);
     if (error == ERR_OK && interrupt_seen())
@@ -104,13 +114,16 @@ static enum err back_up(struct session *session, struct backup *backup, struct c
     struct part_file file;
     enum err error = contents_find(contents, session, wanted_keyspace(session), detail);
     if (error == ERR_OK)
+        error = cluster_settings_fetch(session, wanted_keyspace(session) == NULL, backup->omissions,
+                                       &backup->settings, detail);
+    if (error == ERR_OK)
         error = part_file_begin(&file, session->words[0], detail);
     if (error != ERR_OK)
         return error;
     backup_file_init(&backup->file, file.stream);
     buf_init(&backup->entries, BACKUP_BLOCK_BYTES_MAX);
     progress_init(&backup->progress, &session->output, "slots");
-    backup->shows = file.path != NULL;
+    backup->shows_progress = file.path != NULL;
     error = part_file_end(&file, write_all(backup, session, contents, detail), detail);
     progress_end(&backup->progress);
     buf_release(&backup->entries);
@@ -123,10 +136,12 @@ enum exit_code backup_command(struct session *session)
     struct errmsg detail = {0};
     struct backup backup = {.keys = 0};
     struct contents contents = {.count = 0};
-    bool to_stdout = strcmp(session->words[0], "-") == 0;
+    bool to_stdout = part_file_is_stdout(session->words[0]);
     if (to_stdout && (session->output.terminal || session->output.json))
-        return session_usage(session, "standard output gets the backup itself: name a file, or "
-                                      "send it on");
+        return session_usage(
+            session,
+            "cannot write a backup to a terminal or together with --json; name a file or redirect the output");
+    backup.omissions = json_array();
     interrupt_init();
     enum err error = back_up(session, &backup, &contents, &detail);
     enum exit_code code;
@@ -134,6 +149,7 @@ enum exit_code backup_command(struct session *session)
         code = session_fail(session, error, &detail);
     } else {
         warn(&contents);
+        omissions_print(backup.omissions, "not included");
         if (session->output.json)
             output_json(json_pack("{ss,sb,so}", "status", "success", "one_moment",
                                   contents.one_moment, "keyspaces", summary_of(&contents, true)));
@@ -143,6 +159,8 @@ enum exit_code backup_command(struct session *session)
                     contents.count == 1 ? "" : "s");
         code = session_finish(session);
     }
+    json_decref(backup.settings);
+    json_decref(backup.omissions);
     contents_release(&contents);
     return code;
 }
@@ -156,6 +174,8 @@ static void print_digests(const struct session *session, const struct contents *
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < contents->count; i++) {
         char digest[CONTENT_DIGEST_BYTES];
+        if (contents->items[i].is_omitted)
+            continue;
         content_digest_text(&contents->items[i], digest);
         grid_add_bytes(&grid, slice_of_text(contents->items[i].name));
         grid_add(&grid, COLOR_NONE, "%llu", (unsigned long long)contents->items[i].digest.count);

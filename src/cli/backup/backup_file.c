@@ -5,14 +5,9 @@
 #include <errno.h>
 #include <string.h>
 
-static const char magic[] = "brusio backup 1\n";
+static const char magic[] = "brusio backup 2\n";
 
-enum {
-    MAGIC_BYTES = sizeof magic - 1,
-    NAME_BYTES = MAGIC_BYTES - 2,
-    HEAD_BYTES = 5,
-    SUM_BYTES = 8
-};
+enum { MAGIC_BYTES = sizeof magic - 1, FORMAT_AT = MAGIC_BYTES - 2, HEAD_BYTES = 5, SUM_BYTES = 8 };
 
 void backup_file_init(struct backup_file *file, FILE *stream)
 {
@@ -35,7 +30,7 @@ static void add_to_sum(struct backup_file *file, struct slice bytes)
 static enum err put(struct backup_file *file, struct slice bytes, struct errmsg *detail)
 {
     if (bytes.length > 0 && fwrite(bytes.bytes, 1, bytes.length, file->stream) != bytes.length)
-        return errmsg_set(detail, ERR_IO, "cannot write: %s", strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot write the backup: %s", strerror(errno));
     file->position += bytes.length;
     return ERR_OK;
 }
@@ -73,7 +68,8 @@ enum err backup_file_write_json(struct backup_file *file, enum backup_block kind
     uint8_t *text = buf_extend(&file->block, length);
     enum err error = ERR_OK;
     if (text == NULL)
-        error = errmsg_set(detail, ERR_TOO_LARGE, "there is too much to tell of the keyspaces");
+        error = errmsg_set(detail, ERR_TOO_LARGE,
+                           "the keyspace metadata does not fit into a backup; use --keyspace");
     else
         json_dumpb(object, (char *)text, length, JSON_COMPACT);
     json_decref(object);
@@ -82,7 +78,7 @@ enum err backup_file_write_json(struct backup_file *file, enum backup_block kind
 
 // --- reading
 
-// Reads exactly so many bytes to `to`.
+// Reads exactly `length` bytes.
 static enum err take(struct backup_file *file, void *to, size_t length, struct errmsg *detail)
 {
     size_t got = length > 0 ? fread(to, 1, length, file->stream) : 0;
@@ -90,9 +86,8 @@ static enum err take(struct backup_file *file, void *to, size_t length, struct e
     if (got == length)
         return ERR_OK;
     if (ferror(file->stream))
-        return errmsg_set(detail, ERR_IO, "cannot read: %s", strerror(errno));
-    return errmsg_set(detail, ERR_CORRUPT,
-                      "the backup was cut: it ends after %llu bytes, in the middle",
+        return errmsg_set(detail, ERR_IO, "cannot read the backup: %s", strerror(errno));
+    return errmsg_set(detail, ERR_CORRUPT, "the backup is truncated after %llu bytes",
                       (unsigned long long)file->position);
 }
 
@@ -103,24 +98,24 @@ enum err backup_file_open(struct backup_file *file, struct errmsg *detail)
     file->position = got;
     if (got == 0 && !ferror(file->stream))
         return errmsg_set(detail, ERR_INVALID, "the file is empty");
-    if (got < MAGIC_BYTES || memcmp(text, magic, NAME_BYTES) != 0)
-        return errmsg_set(detail, ERR_INVALID,
-                          "this is no backup: 'brusio backup' writes them, 'brusio import' reads "
-                          "what 'brusio export' wrote");
-    if (memcmp(text, magic, MAGIC_BYTES) != 0)
+    if (got < MAGIC_BYTES || memcmp(text, magic, FORMAT_AT) != 0)
+        return errmsg_set(
+            detail, ERR_INVALID,
+            "the file is not a backup; if 'brusio export' wrote it, use 'brusio import'");
+    file->format = (unsigned)(text[FORMAT_AT] - '0');
+    if (text[FORMAT_AT] < '1' || text[FORMAT_AT] > magic[FORMAT_AT] || text[FORMAT_AT + 1] != '\n')
         return errmsg_set(detail, ERR_VERSION,
-                          "a newer brusio wrote this backup: restore it with "
-                          "that one");
+                          "a newer release wrote this backup; restore it with that release");
     return ERR_OK;
 }
 
 static enum err read_end(struct backup_file *file, struct errmsg *detail)
 {
-    return fgetc(file->stream) == EOF ? ERR_OK
-                                      : errmsg_set(detail, ERR_CORRUPT,
-                                                   "there is something behind the backup's end, at "
-                                                   "byte %llu",
-                                                   (unsigned long long)file->position);
+    return fgetc(file->stream) == EOF
+               ? ERR_OK
+               : errmsg_set(detail, ERR_CORRUPT,
+                            "unexpected data after the end of the backup, at byte %llu",
+                            (unsigned long long)file->position);
 }
 
 enum err backup_file_read(struct backup_file *file, struct errmsg *detail)

@@ -1,16 +1,19 @@
-// The file that 'brusio backup' writes: keyspaces, their settings, keys and values, with checksums.
+// The backup file format.
 //
-//     "brusio backup 1\n"
-//     blocks: kind (a byte), length (4 bytes), so many bytes, checksum (8 bytes)
+//     "brusio backup 2\n"
+//     blocks: kind (1 byte), length (4 bytes), payload, checksum (8 bytes)
 //
-// First a block for each keyspace, a JSON object; then blocks of snapshot entries (their `keyspace`
-// is the place of that block); then one that ends the file, a JSON object with the number of keys
-// and the digest of each keyspace. Numbers are big-endian.
+// Numbers are big-endian. The blocks come in this order:
 //
-// Promise
-//  1. The checksum of a block is of all blocks up to it: none can be altered, missing, twice or at
-//     another place without notice, and a file that was cut does not end.
-//  2. Reading is total over any bytes, and takes memory for one block.
+//     'C'  the cluster's settings as a JSON object (cluster_settings.h); absent in format 1
+//     'K'  one per keyspace or channel: its settings as a JSON object (contents.h)
+//     'E'  snapshot entries, whose `keyspace` is the index of a 'K' block
+//     'Z'  a JSON array with the number of keys and the digest of each keyspace
+//
+// Guarantees
+//  1. A block's checksum covers all blocks up to it, so a changed, missing, repeated or reordered
+//     block is detected. A truncated file is detected because it has no 'Z' block.
+//  2. The reader accepts any input safely and holds one block in memory.
 #ifndef BRUSIO_CLI_BACKUP_BACKUP_FILE_H
 #define BRUSIO_CLI_BACKUP_BACKUP_FILE_H
 
@@ -19,23 +22,29 @@
 #include <jansson.h>
 #include <stdio.h>
 
-enum backup_block { BACKUP_KEYSPACE = 'K', BACKUP_ENTRIES = 'E', BACKUP_END = 'Z' };
+enum backup_block {
+    BACKUP_CLUSTER = 'C',
+    BACKUP_KEYSPACE = 'K',
+    BACKUP_ENTRIES = 'E',
+    BACKUP_END = 'Z'
+};
 
 #define BACKUP_BLOCK_BYTES ((size_t)1 << 20)
 #define BACKUP_BLOCK_BYTES_MAX (BACKUP_BLOCK_BYTES + (10u << 20))
 
 struct backup_file {
-    FILE *stream; // borrowed
-    uint64_t sum; // of all that was read or written
+    FILE *stream;    // borrowed
+    unsigned format; // set by backup_file_open
+    uint64_t sum;    // the checksum of all blocks so far
     uint64_t position;
-    enum backup_block kind; // that was read last
-    struct buf block;       // and its bytes
+    enum backup_block kind; // of the block that was read last
+    struct buf block;       // that block's payload
 };
 
 void backup_file_init(struct backup_file *file, FILE *stream);
 void backup_file_release(struct backup_file *file);
 
-// Each gives ERR_IO when the stream takes no more.
+// These return ERR_IO if the stream cannot be written.
 WARN_UNUSED enum err backup_file_begin(struct backup_file *file, struct errmsg *detail);
 WARN_UNUSED enum err backup_file_write(struct backup_file *file, enum backup_block kind,
                                        struct slice bytes, struct errmsg *detail);
@@ -43,11 +52,11 @@ WARN_UNUSED enum err backup_file_write(struct backup_file *file, enum backup_blo
 WARN_UNUSED enum err backup_file_write_json(struct backup_file *file, enum backup_block kind,
                                             json_t *object, struct errmsg *detail);
 
-// From the stream's beginning on. ERR_INVALID: it is no backup; ERR_VERSION: a newer program wrote
-// it.
+// Reads the header. Returns ERR_INVALID if the file is not a backup, and ERR_VERSION if its format
+// is newer than this release's.
 WARN_UNUSED enum err backup_file_open(struct backup_file *file, struct errmsg *detail);
-// Reads the next block. ERR_CORRUPT: the file is damaged, or was cut; after BACKUP_END, that it
-// goes on.
+// Reads the next block. Returns ERR_CORRUPT if the file is damaged, is truncated, or has data after
+// the BACKUP_END block.
 WARN_UNUSED enum err backup_file_read(struct backup_file *file, struct errmsg *detail);
 
 #endif

@@ -3,52 +3,48 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "base/utc_time.h"
-#include "cli/backup/agreement.h"
-#include "cli/session/crew.h"
 #include "cli/backup/cut.h"
-#include "cli/session/key_pages.h"
 #include "cli/client/kv.h"
 #include "cli/client/version_list.h"
+#include "cli/session/crew.h"
+#include "cli/session/key_pages.h"
+#include "json/members.h"
 #include "model/slot.h"
 
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { ITEMS_MAX = 65536, PATH_BYTES_MAX = 4096 };
+enum { PATH_BYTES_MAX = 4096, CONVERGENCE_WAIT_MS = 20000 };
 
-// --- which there are
+// --- listing
 
 static bool is_true(const json_t *object, const char *name)
 {
     return json_is_true(json_object_get(object, name));
 }
 
-static void add_item(struct contents *contents, const struct signed_family *family,
-                     const char *name, const json_t *settings, bool is_channel)
+void contents_add(struct contents *contents, const char *name, const json_t *settings)
 {
-    const char *mode = json_string_value(json_object_get(settings, "mode"));
-    bool is_signed = is_true(settings, "signed");
-    bool is_known = signed_family_channel(family, name) != NULL ||
-                    (family != NULL && strcmp(name, family->name) == 0);
-    if (is_signed && !is_known) {
-        contents->left_out++;
-        return;
-    }
+    bool is_channel = members_have(settings, "channel");
+    json_t *copy = json_deep_copy(settings);
+    members_put(copy, "name", json_string(name));
+    json_object_del(copy, "channels");
     contents->items =
         memory_resize(contents->items, (contents->count + 1) * sizeof *contents->items);
-    contents->items[contents->count++] =
-        (struct content){.name = memory_copy(name, strlen(name) + 1),
-                         .settings = json_deep_copy(settings),
-                         .is_strong = mode != NULL && strcmp(mode, "strong") == 0,
-                         .is_family = !is_channel && is_true(settings, "family"),
-                         .is_signed = is_signed,
-                         .is_channel = is_channel};
+    contents->items[contents->count++] = (struct content){
+        .name = memory_copy(name, strlen(name) + 1),
+        .settings = copy,
+        .is_strong = slice_equal(members_slice(settings, "mode"), slice_of_text("strong")),
+        .is_family = !is_channel && is_true(settings, "family"),
+        .is_signed = is_true(settings, "signed"),
+        .is_omitted = is_true(settings, CONTENT_OMITTED),
+        .is_channel = is_channel};
 }
 
-// One keyspace as the server tells of it alone: with its channels, if it is a family.
-static enum err ask_for(struct session *session, const char *name, json_t **keyspace,
-                        struct errmsg *detail)
+// Gives the settings of one keyspace. Those of a family include its channels.
+static enum err fetch_keyspace(struct session *session, const char *name, json_t **keyspace,
+                               struct errmsg *detail)
 {
     struct buf path;
     json_t *answer = NULL;
@@ -57,56 +53,101 @@ static enum err ask_for(struct session *session, const char *name, json_t **keys
     percent_append(&path, slice_of_text(name));
     buf_append_u8(&path, 0);
     enum err error = name[0] == '\0' || path.overflown
-                         ? errmsg_set(detail, ERR_INVALID, "that is no name of a keyspace")
+                         ? errmsg_set(detail, ERR_INVALID, "the keyspace name is empty or too long")
                          : client_ask_json(&session->client, METHOD_GET, (const char *)path.bytes,
                                            NULL, &answer, detail);
     *keyspace = json_incref(json_object_get(answer, "keyspace"));
     if (error == ERR_OK && *keyspace == NULL)
-        error = errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no keyspace");
+        error = errmsg_set(detail, ERR_CORRUPT, "the server's response contains no keyspace");
     json_decref(answer);
     buf_release(&path);
     return error;
 }
 
+static bool is_state_channel(const struct signed_family *family, const char *name)
+{
+    const char *channel = signed_family_channel(family, name);
+    return channel != NULL && strcmp(channel, family->state_channel) == 0;
+}
+
+// Asks every member, because the node that answers may not have heard of a new channel yet.
+static void add_channels(struct contents *contents, const struct session *session, const char *name,
+                         json_t *settings)
+{
+    json_t *names = json_object();
+    const json_t *listed = json_object_get(settings, "channels");
+    const char *channel;
+    json_t *unused;
+    for (size_t i = 0; i < json_array_size(listed); i++)
+        json_object_set_new(names, json_string_value(json_array_get(listed, i)), json_true());
+    convergence_add_channels(&contents->convergence, name, names);
+    json_object_del(settings, "channels");
+    json_object_foreach(names, channel, unused)
+    {
+        char path[PATH_BYTES_MAX];
+        snprintf(path, sizeof path, "%s/%s", name, channel);
+        members_put(settings, "channel", json_string(channel));
+        if (!is_state_channel(session->signed_family, path))
+            contents_add(contents, path, settings);
+    }
+    json_decref(names);
+}
+
 static enum err add_named(struct contents *contents, struct session *session, const char *name,
                           struct errmsg *detail)
 {
-    json_t *keyspace = NULL;
-    const json_t *channel;
-    size_t i;
-    enum err error = ask_for(session, name, &keyspace, detail);
-    if (error == ERR_OK) {
-        add_item(contents, session->signed_family, name, keyspace,
-                 json_object_get(keyspace, "channel") != NULL);
-        json_array_foreach(json_object_get(keyspace, "channels"), i, channel)
-        {
-            char path[PATH_BYTES_MAX];
-            snprintf(path, sizeof path, "%s/%s", name, json_string_value(channel));
-            add_item(contents, session->signed_family, path, keyspace, true);
-        }
+    const struct signed_family *family = session->signed_family;
+    json_t *settings = NULL;
+    enum err error = fetch_keyspace(session, name, &settings, detail);
+    if (error != ERR_OK)
+        return error;
+    bool is_channel = members_have(settings, "channel");
+    bool is_application = is_channel ? signed_family_channel(family, name) != NULL
+                                     : is_true(settings, "family") && family != NULL &&
+                                           strcmp(name, family->name) == 0;
+    bool is_omitted = is_true(settings, "signed") && !is_application;
+    if (is_channel && (is_omitted || is_state_channel(family, name)))
+        error = errmsg_set(detail, ERR_INVALID,
+                           "cannot read signed channel '%s' on its own; use 'brusio bundle export'",
+                           name);
+    if (is_omitted)
+        members_put(settings, CONTENT_OMITTED, json_true());
+    if (error == ERR_OK)
+        contents_add(contents, name, settings);
+    if (!is_channel && !is_omitted && is_true(settings, "family"))
+        add_channels(contents, session, name, settings);
+    json_decref(settings);
+    return error;
+}
+
+static enum err add_all(struct contents *contents, struct session *session, struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    enum err error =
+        client_ask_json(&session->client, METHOD_GET, "/v1/keyspaces", NULL, &answer, detail);
+    const json_t *keyspaces = json_object_get(answer, "keyspaces");
+    for (size_t i = 0; i < json_array_size(keyspaces) && error == ERR_OK; i++) {
+        const char *name = json_string_value(json_object_get(json_array_get(keyspaces, i), "name"));
+        error = name != NULL ? add_named(contents, session, name, detail) : ERR_OK;
+        error = error == ERR_NOT_FOUND ? ERR_OK : error; // deleted since it was listed
     }
-    json_decref(keyspace);
+    json_decref(answer);
     return error;
 }
 
 enum err contents_find(struct contents *contents, struct session *session, const char *name,
                        struct errmsg *detail)
 {
-    json_t *answer = NULL;
-    const json_t *keyspace;
-    size_t i;
-    *contents = (struct contents){.one_moment = true, .agreed = true};
-    if (name != NULL)
-        return add_named(contents, session, name, detail);
-    enum err error =
-        client_ask_json(&session->client, METHOD_GET, "/v1/keyspaces", NULL, &answer, detail);
-    json_array_foreach(json_object_get(answer, "keyspaces"), i, keyspace)
-    {
-        const char *text = json_string_value(json_object_get(keyspace, "name"));
-        if (error == ERR_OK && text != NULL && contents->count < ITEMS_MAX)
-            error = add_named(contents, session, text, detail);
-    }
-    json_decref(answer);
+    *contents = (struct contents){.one_moment = true, .converged = true};
+    convergence_init(&contents->convergence, session, CONVERGENCE_WAIT_MS);
+    enum err error = name == NULL ? add_all(contents, session, detail)
+                                  : add_named(contents, session, name, detail);
+    if (error == ERR_OK && name != NULL)
+        contents->items[0].is_requested = true;
+    if (error == ERR_OK && contents->count > CONTENTS_MAX)
+        error = errmsg_set(detail, ERR_TOO_LARGE,
+                           "too many keyspaces and channels: the limit is %d; use --keyspace",
+                           CONTENTS_MAX);
     return error;
 }
 
@@ -117,6 +158,7 @@ void contents_release(struct contents *contents)
         json_decref(contents->items[i].settings);
     }
     free(contents->items);
+    convergence_release(&contents->convergence);
     *contents = (struct contents){0};
 }
 
@@ -126,21 +168,22 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
              content->digest.sum_low);
 }
 
-struct hash128 content_entry_hash(bool is_signed, const struct snapshot_entry *entry)
+// A signed item is encoded differently in each cluster, but its key is a hash of its content.
+void content_add_entry(struct content *content, const struct snapshot_entry *entry)
 {
-    struct snapshot_entry named = {.key = entry->key};
-    return snapshot_entry_hash(is_signed ? &named : entry);
+    struct snapshot_entry key_only = {.key = entry->key};
+    digest_add(&content->digest, snapshot_entry_hash(content->is_signed ? &key_only : entry));
 }
 
-// --- what they hold
+// --- reading
 
 struct walk {
     struct contents *contents;
     contents_visit *visit;
     void *context;
-    const size_t *places; // of strong keyspaces, among the items
-    size_t item;          // the optimistic one that is read
-    uint64_t behind;      // slots of those after it
+    const size_t *places; // the index in `contents` of each strong keyspace
+    size_t item;          // the optimistic keyspace that is being read
+    uint64_t behind;      // the number of slots in the keyspaces after the current one
     pthread_mutex_t mutex;
     struct crew *crew;
 };
@@ -148,8 +191,7 @@ struct walk {
 static enum err take(struct walk *walk, size_t item, const struct snapshot_entry *entry,
                      uint64_t left, struct errmsg *detail)
 {
-    struct content *content = &walk->contents->items[item];
-    digest_add(&content->digest, content_entry_hash(content->is_signed, entry));
+    content_add_entry(&walk->contents->items[item], entry);
     return walk->visit == NULL ? ERR_OK : walk->visit(walk->context, item, entry, left, detail);
 }
 
@@ -186,7 +228,7 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
     return error;
 }
 
-// On a thread of the crew.
+// Runs on a worker thread.
 static enum err read_key(void *context, struct client *client, const struct crew_job *job,
                          struct errmsg *detail)
 {
@@ -213,14 +255,14 @@ static enum err read_key(void *context, struct client *client, const struct crew
     }
     version_list_release(&versions);
     answer_release(&answer);
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // deleted meanwhile
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // deleted since it was listed
 }
 
-static enum err take_signed(void *context, const struct sha256 *id, const json_t *thing,
+static enum err take_signed(void *context, const struct sha256 *id, const json_t *item,
                             struct errmsg *detail)
 {
     struct walk *walk = context;
-    char *text = json_dumps(thing, JSON_COMPACT);
+    char *text = json_dumps(item, JSON_COMPACT);
     CHECK(text != NULL);
     struct snapshot_entry entry = {.key = slice_of(id, sizeof *id), .value = slice_of_text(text)};
     enum err error = take(walk, walk->item, &entry, walk->behind, detail);
@@ -228,40 +270,57 @@ static enum err take_signed(void *context, const struct sha256 *id, const json_t
     return error;
 }
 
+static enum err read_keys(struct walk *walk, struct session *session, struct errmsg *detail)
+{
+    uint64_t number;
+    struct errmsg pool_detail = {""};
+    enum err error = crew_begin(session, read_key, walk, &walk->crew, detail);
+    if (error != ERR_OK)
+        return error;
+    error = key_pages_walk(&session->client, walk->contents->items[walk->item].name, NULL,
+                           crew_give_key, walk->crew, detail);
+    enum err pool_error = crew_end(walk->crew, &number, &pool_detail);
+    if (error != ERR_OK || pool_error == ERR_OK)
+        return error;
+    *detail = pool_detail;
+    return pool_error;
+}
+
+// Reads from a single node, because another node may not have every key that this one lists.
+static enum err read_at(struct walk *walk, const struct session *session,
+                        const struct client *client, struct errmsg *detail)
+{
+    const struct content *content = &walk->contents->items[walk->item];
+    const struct signed_family *family = session->signed_family;
+    struct session *pinned = memory_copy(session, sizeof *session);
+    pinned->client = *client;
+    client_keep_to_current(&pinned->client);
+    enum err error = content->is_signed ? family->read(&pinned->client,
+                                                       signed_family_channel(family, content->name),
+                                                       take_signed, walk, detail)
+                                        : read_keys(walk, pinned, detail);
+    free(pinned);
+    return error;
+}
+
 static enum err walk_optimistic(struct walk *walk, struct session *session, size_t item,
                                 struct errmsg *detail)
 {
-    uint64_t number;
-    struct errmsg other = {""};
+    const struct content *content = &walk->contents->items[item];
+    const struct client *holder;
     walk->item = item;
     walk->behind -= SLOTS;
-    if (walk->contents->items[item].is_family)
+    if (content->is_family || content->is_omitted)
         return ERR_OK;
-    walk->contents->agreed &= agreement_await(session, walk->contents->items[item].name);
-    // Another node may not have all that this one lists.
-    struct session *here = memory_copy(session, sizeof *session);
-    client_keep_to_current(&here->client);
-    const struct content *content = &walk->contents->items[item];
-    enum err error;
-    if (content->is_signed) {
-        error = here->signed_family->read(&here->client,
-                                          signed_family_channel(here->signed_family, content->name),
-                                          take_signed, walk, detail);
-        goto done;
-    }
-    error = crew_begin(here, read_key, walk, &walk->crew, detail);
-    if (error != ERR_OK)
-        goto done;
-    error = key_pages_walk(&here->client, walk->contents->items[item].name, NULL, crew_give_key,
-                           walk->crew, detail);
-    enum err worked = crew_end(walk->crew, &number, &other);
-    if (error == ERR_OK && worked != ERR_OK) {
-        *detail = other;
-        error = worked;
-    }
-done:
-    free(here);
-    return error;
+    bool converged = convergence_await(&walk->contents->convergence, content->name, &holder);
+    walk->contents->converged &= converged;
+    enum err error = read_at(walk, session, &session->client, detail);
+    if (error != ERR_NOT_FOUND || content->digest.count > 0)
+        return error;
+    // A node at its channel limit cannot hold another keyspace. If no member holds it, it is empty.
+    if (holder != NULL)
+        return read_at(walk, session, holder, detail);
+    return converged && !content->is_requested ? ERR_OK : error;
 }
 
 enum err contents_walk(struct contents *contents, struct session *session, contents_visit *visit,

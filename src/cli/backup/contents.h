@@ -1,56 +1,69 @@
-// What the keyspaces of a cluster hold, for backups and digests.
+// Lists and reads the keyspaces of a cluster, for backups and digests.
 //
-// Promise
-//  1. Strong keyspaces are read as one cut (cut.h). In optimistic ones there is no moment that all
-//     see: each key is read as the node that answers has it, once all nodes have told each other
-//     what was written there before contents_walk (agreement.h); of versions in conflict, the one
-//     that readers see.
-//  2. Each key is visited once, by one thread at a time.
+// Guarantees
+//  1. Strong keyspaces are read as one consistent snapshot (cut.h).
+//  2. An optimistic keyspace has no such snapshot. It is read from one node after the members have
+//     converged (convergence.h). Of conflicting versions, only the one that readers see is read.
+//  3. Each key is visited once, and by one thread at a time.
 //
-// A family is read channel by channel. What is signed is left out: nobody but its authors could
-// write it again.
+// A family is read channel by channel. The keys of a signed keyspace are skipped, because only
+// their authors could write them again. The session's signed family is the exception.
 #ifndef BRUSIO_CLI_BACKUP_CONTENTS_H
 #define BRUSIO_CLI_BACKUP_CONTENTS_H
 
-#include "cli/session/session.h"
+#include "cli/backup/convergence.h"
 #include "core/reconcile/digest.h"
 #include "model/snapshot_entry.h"
 
+enum { CONTENTS_MAX = 65536, CONTENT_DIGEST_BYTES = 33 };
+
+// This setting is true for a signed keyspace whose keys are skipped.
+#define CONTENT_OMITTED "omitted"
+
+// One keyspace or channel.
 struct content {
-    char *name;       // owned; of a channel with its family's
-    json_t *settings; // owned: as /v1/keyspaces tells; of a channel, its family's
+    char *name; // owned; a channel's name starts with its family's
+    // Owned, as /v1/keyspaces returns them. A channel has its family's settings and "channel".
+    json_t *settings;
     bool is_strong;
     bool is_channel;
-    bool is_family;       // it holds nothing itself
-    bool is_signed;       // it is of the session's signed family
-    struct digest digest; // of its keys and values, without where and when they were written
+    bool is_family; // holds channels and no keys
+    bool is_signed;
+    bool is_omitted;
+    bool is_requested;    // the user named it, so it must exist
+    struct digest digest; // of keys, values and expiry times; independent of versions
 };
 
 struct contents {
-    struct content *items; // owned
+    struct content *items; // owned; a family precedes its channels
     size_t count;
-    size_t left_out; // signed keyspaces and channels of others than the session's signed family
-    bool one_moment; // after contents_walk: see cut.h
-    bool agreed;     // after it: false if a node may know more of an optimistic keyspace
+    struct convergence convergence;
+    // Set by contents_walk:
+    bool one_moment; // see cut.h
+    bool converged;  // false if a member may have newer writes to an optimistic keyspace
 };
 
-// Of the keyspace or channel `name`, or of all for NULL. To be released in any case.
+// Lists the keyspace or channel `name`, or all keyspaces if it is NULL. Call contents_release even
+// after an error.
 WARN_UNUSED enum err contents_find(struct contents *contents, struct session *session,
                                    const char *name, struct errmsg *detail);
 void contents_release(struct contents *contents);
 
-// What an entry adds to the digest. The value of what is signed is written otherwise in each
-// cluster, and its key says all.
-struct hash128 content_entry_hash(bool is_signed, const struct snapshot_entry *entry);
+// Appends an item. Copies `name` and `settings`.
+void contents_add(struct contents *contents, const char *name, const json_t *settings);
 
-// The digest of contents as text: equal for equal contents, in any cluster.
-enum { CONTENT_DIGEST_BYTES = 33 };
+// Adds an entry to the content's digest.
+void content_add_entry(struct content *content, const struct snapshot_entry *entry);
+
+// Formats the digest. Equal contents have equal digests in any cluster.
 void content_digest_text(const struct content *content, char text[CONTENT_DIGEST_BYTES]);
 
-// Called for each key, after it was added to the digest; `visit` may be NULL. `left` counts the
-// slots that are to be read yet, as far as that is known. An error ends it.
+// Called for each key of `items[item]`. `left` estimates the remaining work. An error stops the
+// walk.
 typedef enum err contents_visit(void *context, size_t item, const struct snapshot_entry *entry,
                                 uint64_t left, struct errmsg *detail);
+
+// Reads every key and computes the digests. `visit` may be NULL; its `left` counts slots.
 WARN_UNUSED enum err contents_walk(struct contents *contents, struct session *session,
                                    contents_visit *visit, void *context, struct errmsg *detail);
 

@@ -4,6 +4,8 @@
 #include "app/annotations/annotation.h"
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/annotation_proof.h"
+#include "app/annotations/author_name.h"
+#include "app/annotations/cli/annotate_backup_state.h"
 #include "app/annotations/cli/channel_pieces.h"
 #include "base/base64.h"
 #include "json/members.h"
@@ -48,13 +50,19 @@ static enum err read_channel(struct client *client, const char *channel, signed_
 }
 
 static enum err write_channel(struct client *client, const char *channel, const json_t *things,
-                              uint64_t *written, struct errmsg *detail)
+                              struct signed_counts *counts, struct errmsg *detail)
 {
     long long sums[CHANNEL_SUMS] = {0};
     enum err e = channel_send(client, channel, things, sums, detail);
-    *written = (uint64_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
+    counts->stored =
+        (uint64_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
+    counts->rejected = (uint64_t)sums[CHANNEL_UNPROVEN];
     return e;
 }
 
-const struct signed_family annotate_backup = {
-    .name = "annotations", .read = read_channel, .write = write_channel};
+const struct signed_family annotate_backup = {.name = "annotations",
+                                              .state_channel = AUTHOR_NAMES_CHANNEL,
+                                              .read = read_channel,
+                                              .write = write_channel,
+                                              .save_state = annotate_backup_save_state,
+                                              .restore_state = annotate_backup_restore_state};

@@ -5,12 +5,10 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 
-#include "app/annotations/annotation_id.h"
+#include "app/annotations/author_name.h"
 #include "front/http/server/exchange.h"
 
 #include <jansson.h>
-
-#define AUTHOR_NAMES_CHANNEL "authors/names"
 
 // Gives the name of an author, null without one. To be called in a step of the exchange's
 // (exchange_later): within a reply of the host, which cannot read meanwhile, there are no names.

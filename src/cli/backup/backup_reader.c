@@ -1,0 +1,180 @@
+#include "cli/backup/backup_reader.h"
+
+#include "cli/backup/backup_file.h"
+#include "cli/util/interrupt.h"
+#include "json/members.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+
+enum { COPY_BYTES = 1 << 16 };
+
+// The file is read twice, so input from a pipe is first copied to a private temporary file.
+static enum err open_seekable(struct backup_reader *reader, const char *path, struct errmsg *detail)
+{
+    struct stat status;
+    FILE *stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    reader->stream = stream;
+    if (stream == NULL || fstat(fileno(stream), &status) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
+    if (S_ISREG(status.st_mode))
+        return ERR_OK;
+    FILE *copy = tmpfile();
+    if (copy == NULL)
+        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    char bytes[COPY_BYTES];
+    size_t length;
+    bool good = true;
+    while (good && (length = fread(bytes, 1, sizeof bytes, stream)) > 0)
+        good = fwrite(bytes, 1, length, copy) == length;
+    enum err error = ERR_OK;
+    if (ferror(stream))
+        error = errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
+    else if (!good || fflush(copy) != 0)
+        error = errmsg_set(detail, ERR_IO, "cannot copy the backup to a temporary file: %s",
+                           strerror(errno));
+    if (stream != stdin)
+        fclose(stream);
+    reader->stream = copy;
+    return error;
+}
+
+static enum err visit_entries(const struct backup_reader *reader, const struct backup_file *file,
+                              contents_visit *visit, void *context, struct errmsg *detail)
+{
+    struct cursor in = cursor_of(buf_slice(&file->block));
+    struct snapshot_entry entry;
+    uint64_t left = reader->bytes > file->position ? reader->bytes - file->position : 0;
+    enum err error = ERR_OK;
+    while (error == ERR_OK && !in.failed && snapshot_entry_next(&in, &entry)) {
+        in.failed = entry.keyspace >= reader->contents.count;
+        if (!in.failed)
+            error = visit(context, entry.keyspace, &entry, left, detail);
+    }
+    return in.failed ? errmsg_set(detail, ERR_CORRUPT, "the backup contains an invalid entry")
+                     : error;
+}
+
+// --- verifying
+
+static enum err add_to_digest(void *context, size_t item, const struct snapshot_entry *entry,
+                              uint64_t left, struct errmsg *detail)
+{
+    struct backup_reader *reader = context;
+    (void)left;
+    (void)detail;
+    content_add_entry(&reader->contents.items[item], entry);
+    reader->has_unsupported_types |= entry->type != 0;
+    return ERR_OK;
+}
+
+static bool matches_summary(const struct contents *contents, const json_t *summary)
+{
+    bool good = json_is_array(summary) && json_array_size(summary) == contents->count;
+    for (size_t i = 0; i < contents->count && good; i++) {
+        const json_t *stated = json_array_get(summary, i);
+        char digest[CONTENT_DIGEST_BYTES];
+        content_digest_text(&contents->items[i], digest);
+        good = slice_equal(members_slice(stated, "digest"), slice_of_text(digest)) &&
+               members_number(stated, "keys") == contents->items[i].digest.count;
+    }
+    return good;
+}
+
+// Format 1 gives a channel the settings of its family, which precedes it, and does not mark it.
+static void mark_channel(const struct contents *contents, json_t *settings)
+{
+    const char *name = json_string_value(json_object_get(settings, "name"));
+    for (size_t i = 0; i < contents->count; i++) {
+        const struct content *family = &contents->items[i];
+        size_t length = strlen(family->name);
+        if (family->is_family && strncmp(name, family->name, length) == 0 && name[length] == '/' &&
+            members_number(family->settings, "id") == members_number(settings, "id"))
+            json_object_set_new(settings, "channel", json_string(name + length + 1));
+    }
+}
+
+static bool take_json_block(struct backup_reader *reader, const struct backup_file *file,
+                            json_t *json)
+{
+    const char *name = json_string_value(json_object_get(json, "name"));
+    if (file->kind == BACKUP_CLUSTER && file->format >= 2 && reader->cluster == NULL &&
+        json_is_object(json)) {
+        reader->cluster = json_incref(json);
+        return true;
+    }
+    if (file->format >= 2 && reader->cluster == NULL)
+        return false;
+    if (file->kind == BACKUP_END)
+        return matches_summary(&reader->contents, json);
+    if (file->kind != BACKUP_KEYSPACE || name == NULL || reader->contents.count == CONTENTS_MAX)
+        return false;
+    if (file->format == 1)
+        mark_channel(&reader->contents, json);
+    contents_add(&reader->contents, name, json);
+    return true;
+}
+
+static bool take_block(struct backup_reader *reader, const struct backup_file *file)
+{
+    struct errmsg ignored;
+    if (file->kind == BACKUP_ENTRIES)
+        return visit_entries(reader, file, add_to_digest, reader, &ignored) == ERR_OK;
+    json_t *json =
+        json_loadb((const char *)file->block.bytes, file->block.length, JSON_ALLOW_NUL, NULL);
+    bool good = take_json_block(reader, file, json);
+    json_decref(json);
+    return good;
+}
+
+static enum err verify(struct backup_reader *reader, struct errmsg *detail)
+{
+    struct backup_file file;
+    backup_file_init(&file, reader->stream);
+    rewind(reader->stream);
+    enum err error = backup_file_open(&file, detail);
+    while (error == ERR_OK && file.kind != BACKUP_END) {
+        error = interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted")
+                                 : backup_file_read(&file, detail);
+        if (error == ERR_OK && !take_block(reader, &file))
+            error = errmsg_set(detail, ERR_CORRUPT,
+                               "the backup is inconsistent before byte %" PRIu64
+                               ", although its checksums match",
+                               file.position);
+    }
+    reader->bytes = file.position;
+    backup_file_release(&file);
+    return error;
+}
+
+enum err backup_reader_open(struct backup_reader *reader, const char *path, struct errmsg *detail)
+{
+    *reader = (struct backup_reader){.stream = NULL};
+    enum err error = open_seekable(reader, path, detail);
+    return error == ERR_OK ? verify(reader, detail) : error;
+}
+
+void backup_reader_release(struct backup_reader *reader)
+{
+    if (reader->stream != NULL && reader->stream != stdin)
+        fclose(reader->stream);
+    json_decref(reader->cluster);
+    contents_release(&reader->contents);
+}
+
+enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit, void *context,
+                            struct errmsg *detail)
+{
+    struct backup_file file;
+    backup_file_init(&file, reader->stream);
+    rewind(reader->stream);
+    enum err error = backup_file_open(&file, detail);
+    while (error == ERR_OK && file.kind != BACKUP_END) {
+        error = backup_file_read(&file, detail);
+        if (error == ERR_OK && file.kind == BACKUP_ENTRIES)
+            error = visit_entries(reader, &file, visit, context, detail);
+    }
+    backup_file_release(&file);
+    return error;
+}

@@ -1,0 +1,27 @@
+// Verifies a backup file and iterates over its entries.
+//
+// backup_reader_open reads the whole file, so a damaged backup is rejected before a restore writes
+// anything. Memory use does not depend on the number of entries.
+#ifndef BRUSIO_CLI_BACKUP_BACKUP_READER_H
+#define BRUSIO_CLI_BACKUP_BACKUP_READER_H
+
+#include "cli/backup/contents.h"
+
+struct backup_reader {
+    FILE *stream;               // owned unless it is stdin; seekable
+    uint64_t bytes;             // the file's size
+    json_t *cluster;            // owned: see cluster_settings.h; NULL in format 1
+    struct contents contents;   // the keyspaces and channels, with their digests
+    bool has_unsupported_types; // some value is not a string
+};
+
+// `path` "-" is standard input. Call backup_reader_release even after an error.
+WARN_UNUSED enum err backup_reader_open(struct backup_reader *reader, const char *path,
+                                        struct errmsg *detail);
+void backup_reader_release(struct backup_reader *reader);
+
+// Visits every entry. The visitor's `left` is the number of bytes that remain to be read.
+WARN_UNUSED enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit,
+                                        void *context, struct errmsg *detail);
+
+#endif

@@ -1,0 +1,249 @@
+#include "cli/backup/cluster_settings.h"
+
+#include "cli/session/node_clients.h"
+#include "cli/util/interrupt.h"
+#include "cli/util/omissions.h"
+#include "json/members.h"
+
+#include <inttypes.h>
+
+enum {
+    // The source cluster may have kept running after the backup. A restore skips this many epochs
+    // beyond the backup's, as voter recovery does, to get past the versions issued in that time.
+    EPOCH_MARGIN = 1 << 16,
+    // Format 1 does not record the epoch. This allows for 15 voter recoveries in the source.
+    EPOCH_AFTER_FORMAT_1 = 1 << 20,
+    MAP_WAIT_MS = 5000,
+    MAP_POLL_MS = 20,
+};
+
+#define NOT_NEW "the cluster is not new"
+
+bool cluster_settings_is_refusal(enum err error)
+{
+    return error == ERR_NOT_FOUND || error == ERR_NOT_YET || error == ERR_DENIED ||
+           error == ERR_FORBIDDEN || error == ERR_INVALID;
+}
+
+// Copies the member `name` of the response to GET `path` into `settings`.
+static enum err fetch(struct client *client, const char *path, const char *name, json_t *settings,
+                      struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    enum err error = client_ask_json(client, METHOD_GET, path, NULL, &answer, detail);
+    json_object_set(settings, name, json_object_get(answer, name));
+    json_decref(answer);
+    return error;
+}
+
+static enum err fetch_identity(struct client *client, json_t *settings, struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    enum err error = client_ask_json(client, METHOD_GET, "/v1/nodes", NULL, &answer, detail);
+    json_object_set(settings, "cluster", json_object_get(answer, "cluster"));
+    json_object_set(settings, "epoch", json_object_get(answer, "epoch"));
+    json_decref(answer);
+    return error;
+}
+
+static enum err fetch_tokens(struct client *client, json_t *settings, struct errmsg *detail)
+{
+    return fetch(client, "/v1/tokens?hashes=true", "tokens", settings, detail);
+}
+
+// --- saving
+
+static enum err fetch_whole(struct session *session, json_t *omissions, json_t *settings,
+                            struct errmsg *detail)
+{
+    struct client *client = &session->client;
+    json_t *state = NULL;
+    enum err error = fetch(client, "/v1/counters", "next_keyspace_id", settings, detail);
+    // An older server does not have that route.
+    if (error == ERR_OK || error == ERR_NOT_FOUND)
+        error = fetch(client, "/v1/lease", "lease_ms", settings, detail);
+    if (error == ERR_OK)
+        error = fetch_tokens(client, settings, detail);
+    const json_t *first = json_array_get(json_object_get(settings, "tokens"), 0);
+    if (first != NULL && !members_have(first, "sha256"))
+        omissions_add(omissions, "named tokens: the server runs a release that cannot export them");
+    if (error == ERR_OK && session->signed_family != NULL)
+        error = session->signed_family->save_state(client, &state, detail);
+    json_object_set_new(settings, "application", state);
+    return error;
+}
+
+enum err cluster_settings_fetch(struct session *session, bool is_whole, json_t *omissions,
+                                json_t **settings, struct errmsg *detail)
+{
+    *settings = json_object();
+    members_put(*settings, "whole", json_boolean(is_whole));
+    enum err error = fetch_identity(&session->client, *settings, detail);
+    return error == ERR_OK && is_whole ? fetch_whole(session, omissions, *settings, detail) : error;
+}
+
+// --- restoring
+
+enum err cluster_settings_raise(struct client *client, const char *counter, uint64_t value,
+                                struct errmsg *detail)
+{
+    json_t *body = json_object();
+    members_put_number(body, counter, value);
+    enum err error = client_ask_json(client, METHOD_POST, "/v1/counters", body, NULL, detail);
+    json_decref(body);
+    return error == ERR_NOT_FOUND ? errmsg_set(detail, error, "the server runs an older release")
+                                  : error;
+}
+
+static bool is_source(const json_t *saved, const json_t *current)
+{
+    return json_equal(json_object_get(saved, "cluster"), json_object_get(current, "cluster"));
+}
+
+static bool restores_strong_keyspace(const struct restore *restore)
+{
+    for (size_t i = 0; i < restore->backup.contents.count; i++)
+        if (restore->destinations[i] != NULL && restore->backup.contents.items[i].is_strong)
+            return true;
+    return false;
+}
+
+// The epoch is the most significant part of a version (rule 13).
+static enum err restore_epoch(struct restore *restore, const json_t *current, struct errmsg *detail)
+{
+    const json_t *saved = restore->backup.cluster;
+    uint64_t epoch = members_number(current, "epoch");
+    uint64_t saved_epoch = members_number(saved, "epoch");
+    uint64_t needed = saved == NULL ? EPOCH_AFTER_FORMAT_1 : saved_epoch + EPOCH_MARGIN;
+    if (epoch >= needed || (is_source(saved, current) && epoch >= saved_epoch) ||
+        !restores_strong_keyspace(restore))
+        return ERR_OK;
+    enum err error = cluster_settings_raise(&restore->session->client, "epoch", needed, detail);
+    if (!cluster_settings_is_refusal(error))
+        return error;
+    omissions_add(restore->omissions,
+                  "the epoch, so versions and fencing numbers may repeat earlier ones: %s",
+                  detail->text);
+    return ERR_OK;
+}
+
+static bool contains(const json_t *tokens, const json_t *token)
+{
+    for (size_t i = 0; i < json_array_size(tokens); i++)
+        if (json_equal(json_object_get(json_array_get(tokens, i), "sha256"),
+                       json_object_get(token, "sha256")))
+            return true;
+    return false;
+}
+
+// Returns NULL if the token was restored, and otherwise the reason.
+static const char *restore_token(struct client *client, const json_t *token, bool is_new_cluster,
+                                 struct errmsg *why)
+{
+    const json_t *keyspaces = json_object_get(token, "keyspaces");
+    if (!members_have(token, "sha256"))
+        return "the backup does not contain its hash";
+    if (keyspaces != NULL && json_array_size(keyspaces) == 0)
+        return "all of its keyspaces had been deleted";
+    if (!is_new_cluster)
+        return NOT_NEW ", and the token may have been revoked here";
+    return client_ask_json(client, METHOD_POST, "/v1/tokens", token, NULL, why) == ERR_OK
+               ? NULL
+               : why->text;
+}
+
+static void restore_tokens(struct restore *restore, json_t *current, bool is_new_cluster,
+                           json_t *restored)
+{
+    struct client *client = &restore->session->client;
+    const json_t *tokens = json_object_get(restore->backup.cluster, "tokens");
+    struct errmsg why;
+    if (json_array_size(tokens) > 0 && fetch_tokens(client, current, &why) != ERR_OK) {
+        omissions_add(restore->omissions, "named tokens: %s", why.text);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(tokens); i++) {
+        const json_t *token = json_array_get(tokens, i);
+        const char *name = json_string_value(json_object_get(token, "name"));
+        if (name == NULL || contains(json_object_get(current, "tokens"), token))
+            continue;
+        const char *reason = restore_token(client, token, is_new_cluster, &why);
+        if (reason == NULL)
+            members_append(restored, json_string(name));
+        else
+            omissions_add(restore->omissions, "token '%s': %s", name, reason);
+    }
+}
+
+static void restore_lease(struct restore *restore, json_t *current, bool is_new_cluster)
+{
+    struct client *client = &restore->session->client;
+    uint64_t lease_ms = members_number(restore->backup.cluster, "lease_ms");
+    struct errmsg why;
+    enum err error = fetch(client, "/v1/lease", "lease_ms", current, &why);
+    if (lease_ms == 0 || members_number(current, "lease_ms") == lease_ms)
+        return;
+    json_t *body = json_object();
+    members_put_number(body, "lease_ms", lease_ms);
+    if (error != ERR_OK || !is_new_cluster ||
+        client_ask_json(client, METHOD_PUT, "/v1/lease", body, NULL, &why) != ERR_OK)
+        omissions_add(restore->omissions,
+                      "the lease of %" PRIu64 " ms: %s; set it with 'brusio lease %" PRIu64 "'",
+                      lease_ms, is_new_cluster ? why.text : NOT_NEW, lease_ms);
+    json_decref(body);
+}
+
+static uint64_t epoch_at(struct client *client)
+{
+    struct errmsg ignored;
+    json_t *identity = json_object();
+    uint64_t epoch = fetch_identity(client, identity, &ignored) == ERR_OK
+                         ? members_number(identity, "epoch")
+                         : 0;
+    json_decref(identity);
+    return epoch;
+}
+
+// A primary that still has the previous map would give the restored keys versions of the old epoch.
+// An unreachable member is skipped.
+static void await_map_everywhere(struct session *session)
+{
+    struct node_clients *members;
+    struct errmsg ignored;
+    uint64_t epoch = epoch_at(&session->client);
+    if (node_clients_open(session, &members, &ignored) != ERR_OK)
+        return;
+    uint64_t deadline_ms = interrupt_now_ms() + MAP_WAIT_MS;
+    for (size_t i = 0; i < members->count && interrupt_now_ms() < deadline_ms;) {
+        uint64_t seen = epoch_at(&members->clients[i]);
+        if (seen == 0 || seen >= epoch)
+            i++;
+        else
+            interrupt_sleep(MAP_POLL_MS);
+    }
+    node_clients_close(members);
+}
+
+enum err cluster_settings_restore(struct restore *restore, json_t *tokens, bool *is_new_cluster,
+                                  struct errmsg *detail)
+{
+    const json_t *saved = restore->backup.cluster;
+    json_t *current = json_object();
+    enum err error = fetch_identity(&restore->session->client, current, detail);
+    // Every restore of a whole cluster leaves the epoch at EPOCH_MARGIN or above.
+    *is_new_cluster = restore->is_cluster_empty && !is_source(saved, current) &&
+                      members_number(current, "epoch") < EPOCH_MARGIN;
+    if (error == ERR_OK)
+        error = restore_epoch(restore, current, detail);
+    if (error == ERR_OK && restore_is_whole(restore) && saved != NULL) {
+        restore_tokens(restore, current, *is_new_cluster, tokens);
+        restore_lease(restore, current, *is_new_cluster);
+    } else if (error == ERR_OK && restore_is_whole(restore) && *is_new_cluster) {
+        omissions_add(restore->omissions, "named tokens and the lease: the release that wrote this "
+                                          "backup did not save them");
+    }
+    if (error == ERR_OK && restores_strong_keyspace(restore))
+        await_map_everywhere(restore->session);
+    json_decref(current);
+    return error;
+}

@@ -1,0 +1,37 @@
+// Saves and restores the part of a backup that belongs to no keyspace.
+//
+// The settings are a JSON object. Every backup has "cluster" (the cluster id), "epoch" and "whole".
+// A backup of the whole cluster also has "next_keyspace_id", "lease_ms", "tokens" (with their
+// hashes) and "application" (signed_family.h).
+//
+// Guarantees
+//  1. After a restore, versions and fencing numbers are greater than those of the backed-up
+//     cluster.
+//  2. Tokens, the lease and the application's state are restored only into a new cluster: an empty
+//     one that is not the backup's source and has not been restored into before. A restore
+//     therefore never revives a token that was revoked in its destination.
+//  3. Every setting that is not restored is listed in the restore's omissions.
+#ifndef BRUSIO_CLI_BACKUP_CLUSTER_SETTINGS_H
+#define BRUSIO_CLI_BACKUP_CLUSTER_SETTINGS_H
+
+#include "cli/backup/restore.h"
+
+// Gives the settings to the caller, also after an error. Adds what the server cannot provide to
+// `omissions`.
+WARN_UNUSED enum err cluster_settings_fetch(struct session *session, bool is_whole,
+                                            json_t *omissions, json_t **settings,
+                                            struct errmsg *detail);
+
+// Restores the epoch, the lease and the tokens. Call it after the keyspaces exist and before any
+// key is written. Appends the names of the restored tokens to `tokens`.
+WARN_UNUSED enum err cluster_settings_restore(struct restore *restore, json_t *tokens,
+                                              bool *is_new_cluster, struct errmsg *detail);
+
+// Raises one of the counters of /v1/counters to at least `value`.
+WARN_UNUSED enum err cluster_settings_raise(struct client *client, const char *counter,
+                                            uint64_t value, struct errmsg *detail);
+
+// Whether an error means that the server lacks a feature or that the token lacks a permission.
+bool cluster_settings_is_refusal(enum err error);
+
+#endif

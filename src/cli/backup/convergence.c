@@ -1,0 +1,123 @@
+#include "cli/backup/convergence.h"
+
+#include "cli/client/keyspace_list.h"
+#include "cli/client/space.h"
+#include "cli/util/interrupt.h"
+#include "json/members.h"
+
+enum { DIGEST_BYTES = 33, POLL_MS = 50, POLLS_PER_EXCHANGE = 10 };
+
+// The result of asking every member once.
+struct poll {
+    size_t answers;
+    char digest[DIGEST_BYTES]; // of the member that answered last
+    bool all_equal;
+    const struct client *holder;
+};
+
+void convergence_init(struct convergence *convergence, struct session *session, uint64_t wait_ms)
+{
+    *convergence = (struct convergence){.session = session, .wait_left_ms = wait_ms};
+}
+
+void convergence_release(struct convergence *convergence)
+{
+    if (convergence->members != NULL)
+        node_clients_close(convergence->members);
+    convergence->members = NULL;
+}
+
+// Returns 0 if the member list cannot be fetched.
+static size_t member_count(struct convergence *convergence)
+{
+    struct errmsg ignored;
+    if (!convergence->is_connected &&
+        node_clients_open(convergence->session, &convergence->members, &ignored) != ERR_OK)
+        convergence->members = NULL;
+    convergence->is_connected = true;
+    return convergence->members == NULL ? 0 : convergence->members->count;
+}
+
+void convergence_add_channels(struct convergence *convergence, const char *family, json_t *names)
+{
+    for (size_t i = 0; i < member_count(convergence); i++) {
+        struct errmsg ignored;
+        json_t *channels = NULL;
+        if (convergence->is_unreachable[i])
+            continue;
+        enum err error =
+            keyspace_channels(&convergence->members->clients[i], family, &channels, &ignored);
+        convergence->is_unreachable[i] = error != ERR_OK && error != ERR_NOT_FOUND;
+        for (size_t j = 0; j < json_array_size(channels); j++)
+            json_object_set_new(names, json_string_value(json_array_get(channels, j)), json_true());
+        json_decref(channels);
+    }
+}
+
+// A member that has not heard of the keyspace or channel yet counts as holding an empty copy.
+static void poll_member(struct convergence *convergence, size_t member, const char *keyspace,
+                        struct poll *poll)
+{
+    struct client *client = &convergence->members->clients[member];
+    struct errmsg ignored;
+    char digest[DIGEST_BYTES] = "";
+    json_t *answer = NULL;
+    enum err error = space_stability(client, keyspace, &answer, &ignored);
+    const json_t *versions = json_object_get(answer, "versions");
+    if (members_number(versions, "live") > 0)
+        members_copy(digest, sizeof digest, versions, "digest");
+    json_decref(answer);
+    if (error != ERR_OK && error != ERR_NOT_FOUND) {
+        convergence->is_unreachable[member] = true;
+        return;
+    }
+    if (error == ERR_OK && (poll->holder == NULL || digest[0] != '\0'))
+        poll->holder = client;
+    poll->all_equal &= poll->answers++ == 0 || strcmp(poll->digest, digest) == 0;
+    memcpy(poll->digest, digest, sizeof digest);
+}
+
+static struct poll poll_members(struct convergence *convergence, const char *keyspace)
+{
+    struct poll poll = {.all_equal = true};
+    for (size_t i = 0; i < member_count(convergence); i++)
+        if (!convergence->is_unreachable[i])
+            poll_member(convergence, i, keyspace, &poll);
+    return poll;
+}
+
+// Starts anti-entropy at every member now. Returns false if the token may only read.
+static bool start_exchanges(struct convergence *convergence, const char *keyspace)
+{
+    for (size_t i = 0; i < member_count(convergence); i++) {
+        struct errmsg ignored;
+        struct client *client = &convergence->members->clients[i];
+        enum err error = convergence->is_unreachable[i]
+                             ? ERR_OK
+                             : space_exchange(client, keyspace, NULL, &ignored);
+        if (error == ERR_DENIED || error == ERR_FORBIDDEN)
+            return false;
+    }
+    return true;
+}
+
+bool convergence_await(struct convergence *convergence, const char *keyspace,
+                       const struct client **holder)
+{
+    bool may_exchange = true;
+    struct poll poll = poll_members(convergence, keyspace);
+    for (unsigned i = 0; !poll.all_equal && convergence->wait_left_ms > 0 && !interrupt_seen();
+         i++) {
+        uint64_t start_ms = interrupt_now_ms();
+        if (may_exchange && i % POLLS_PER_EXCHANGE == 0)
+            may_exchange = start_exchanges(convergence, keyspace);
+        interrupt_sleep(POLL_MS);
+        poll = poll_members(convergence, keyspace);
+        uint64_t spent_ms = interrupt_now_ms() - start_ms;
+        convergence->wait_left_ms -=
+            spent_ms < convergence->wait_left_ms ? spent_ms : convergence->wait_left_ms;
+    }
+    *holder = poll.holder;
+    return poll.all_equal && poll.answers > 0 && poll.answers == member_count(convergence) &&
+           convergence->members->all;
+}

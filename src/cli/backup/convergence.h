@@ -1,0 +1,31 @@
+// Waits until the members hold the same data of an optimistic keyspace.
+//
+// A backup waits so that it includes recent writes at any member. A restore waits so that the
+// restored keys can be read at every member.
+#ifndef BRUSIO_CLI_BACKUP_CONVERGENCE_H
+#define BRUSIO_CLI_BACKUP_CONVERGENCE_H
+
+#include "cli/session/node_clients.h"
+
+struct convergence {
+    struct session *session;      // borrowed
+    struct node_clients *members; // owned; connected on first use
+    bool is_connected;
+    bool is_unreachable[NODES_MAX]; // such a member is not asked again
+    uint64_t wait_left_ms;
+};
+
+// `wait_ms` limits the total wait over all keyspaces.
+void convergence_init(struct convergence *convergence, struct session *session, uint64_t wait_ms);
+void convergence_release(struct convergence *convergence);
+
+// Adds the name of every channel of `family` that some member holds as a key of the object `names`.
+void convergence_add_channels(struct convergence *convergence, const char *family, json_t *names);
+
+// Returns false if a member is unreachable, or if the members still differ when the time is up, as
+// they may under continuous writes. Sets `holder` (borrowed) to the client of a member that holds
+// the keyspace or channel, or to NULL if none does.
+bool convergence_await(struct convergence *convergence, const char *keyspace,
+                       const struct client **holder);
+
+#endif

@@ -1,0 +1,234 @@
+#include "cli/backup/restore_entries.h"
+
+#include "base/check.h"
+#include "cli/client/kv.h"
+#include "cli/client/space.h"
+#include "cli/session/batch.h"
+#include "cli/session/key_pages.h"
+#include "cli/util/interrupt.h"
+#include "cli/util/omissions.h"
+#include "cli/util/progress.h"
+#include "json/members.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+enum { SIGNED_BATCH_ITEMS = 2000, KEY_HASHES_INITIAL = 1 << 16 };
+
+struct writer {
+    struct restore *restore;
+    struct crew *crew;
+    struct batch batch;
+    struct progress progress;
+    pthread_mutex_t mutex; // guards restore->keys
+    json_t *signed_batch;  // owned: items that are waiting to be written
+    size_t signed_channel; // the index of their channel in the backup
+    uint64_t signed_local; // items that were first written in the destination cluster
+    // With --replace: the hashes of all restored keys, and the keyspace that is being pruned.
+    struct hash128 *key_hashes;
+    size_t key_count;
+    size_t key_capacity;
+    size_t pruned;
+};
+
+static void count_keys(struct writer *writer, uint64_t keys)
+{
+    pthread_mutex_lock(&writer->mutex);
+    writer->restore->keys += keys;
+    pthread_mutex_unlock(&writer->mutex);
+}
+
+// Runs `work` in the worker pool on every job that `submit` submits.
+static enum err run_pool(struct writer *writer, crew_work *work,
+                         enum err (*submit)(struct writer *, struct errmsg *),
+                         struct errmsg *detail)
+{
+    uint64_t number;
+    struct errmsg pool_detail = {""};
+    enum err error = crew_begin(writer->restore->session, work, writer, &writer->crew, detail);
+    if (error != ERR_OK)
+        return error;
+    error = submit(writer, detail);
+    enum err pool_error = crew_end(writer->crew, &number, &pool_detail);
+    if (pool_error != ERR_OK) {
+        *detail = pool_detail;
+        return pool_error;
+    }
+    return interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted") : error;
+}
+
+// --- writing
+
+// Runs on a worker thread. The job's number is the index of the keyspace in the backup.
+static enum err write_batch(void *context, struct client *client, const struct crew_job *job,
+                            struct errmsg *detail)
+{
+    struct writer *writer = context;
+    uint64_t written;
+    enum err error =
+        batch_write(client, writer->restore->destinations[job->number], job, &written, detail);
+    count_keys(writer, error == ERR_OK ? written : 0);
+    // The keyspace is new, and this node may not have received the new map yet.
+    return error == ERR_NOT_FOUND ? ERR_RETRY : error;
+}
+
+static enum err flush_signed(struct writer *writer, struct errmsg *detail)
+{
+    struct restore *restore = writer->restore;
+    const struct signed_family *family = restore->session->signed_family;
+    struct signed_counts counts = {.stored = 0};
+    uint64_t count = json_array_size(writer->signed_batch);
+    if (count == 0)
+        return ERR_OK;
+    const char *name = restore->destinations[writer->signed_channel];
+    enum err error = family->write(&restore->session->client, signed_family_channel(family, name),
+                                   writer->signed_batch, &counts, detail);
+    CHECK(json_array_clear(writer->signed_batch) == 0);
+    count_keys(writer, counts.stored);
+    restore->rejected += counts.rejected;
+    if (counts.rejected > 0)
+        omissions_add(restore->omissions,
+                      "%" PRIu64 " signed items of '%s': the cluster rejected them",
+                      counts.rejected, name);
+    writer->signed_local += error == ERR_OK ? count - counts.stored - counts.rejected : 0;
+    return error;
+}
+
+static enum err submit_signed(struct writer *writer, const struct snapshot_entry *entry,
+                              struct errmsg *detail)
+{
+    bool flushes = json_array_size(writer->signed_batch) == SIGNED_BATCH_ITEMS ||
+                   writer->signed_channel != entry->keyspace;
+    enum err error = flushes ? flush_signed(writer, detail) : ERR_OK;
+    if (error != ERR_OK)
+        return error;
+    json_t *item =
+        json_loadb((const char *)entry->value.bytes, entry->value.length, JSON_ALLOW_NUL, NULL);
+    if (item == NULL)
+        return errmsg_set(detail, ERR_CORRUPT, "a signed item in the backup is not valid JSON");
+    writer->signed_channel = entry->keyspace;
+    members_append(writer->signed_batch, item);
+    return ERR_OK;
+}
+
+static void remember_key(struct writer *writer, const struct snapshot_entry *entry)
+{
+    if (writer->key_count == writer->key_capacity) {
+        writer->key_capacity = writer->key_capacity * 2 + KEY_HASHES_INITIAL;
+        writer->key_hashes =
+            memory_resize(writer->key_hashes, writer->key_capacity * sizeof *writer->key_hashes);
+    }
+    writer->key_hashes[writer->key_count++] = hash128(entry->key, entry->keyspace);
+}
+
+static enum err submit_entry(void *context, size_t item, const struct snapshot_entry *entry,
+                             uint64_t left, struct errmsg *detail)
+{
+    struct writer *writer = context;
+    const struct restore *restore = writer->restore;
+    const struct content *content = &restore->backup.contents.items[item];
+    progress_step(&writer->progress, left);
+    if (restore->destinations[item] == NULL)
+        return ERR_OK;
+    if (content->is_signed && content->is_channel)
+        return submit_signed(writer, entry, detail);
+    if (options_have(&restore->session->options, OPTION_REPLACE))
+        remember_key(writer, entry);
+    return batch_add(&writer->batch, item, entry) ? ERR_OK : ERR_IO; // run_pool reports the cause
+}
+
+static enum err submit_entries(struct writer *writer, struct errmsg *detail)
+{
+    progress_init(&writer->progress, &writer->restore->session->output, "bytes");
+    batch_init(&writer->batch, writer->crew);
+    enum err error = backup_reader_walk(&writer->restore->backup, submit_entry, writer, detail);
+    if (error == ERR_OK)
+        error = flush_signed(writer, detail);
+    if (!batch_end(&writer->batch) && error == ERR_OK)
+        error = ERR_IO; // run_pool reports the cause
+    progress_end(&writer->progress);
+    return error;
+}
+
+// A channel is normally created by its first write.
+static void create_empty_channels(struct restore *restore)
+{
+    for (size_t i = 0; i < restore->backup.contents.count; i++) {
+        const struct content *content = &restore->backup.contents.items[i];
+        const char *name = restore->destinations[i];
+        struct errmsg why;
+        if (name != NULL && content->is_channel && content->digest.count == 0 &&
+            space_subscribe(&restore->session->client, name, &why) != ERR_OK)
+            omissions_add(restore->omissions, "empty channel '%s': %s", name, why.text);
+    }
+}
+
+// --- deleting the keys that the backup does not contain
+
+static int compare_hashes(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct hash128));
+}
+
+static enum err delete_key(void *context, struct client *client, const struct crew_job *job,
+                           struct errmsg *detail)
+{
+    const struct writer *writer = context;
+    enum err error = kv_delete(client, writer->restore->destinations[writer->pruned],
+                               buf_slice(&job->key), NULL, detail);
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
+
+static bool submit_if_extra(void *context, struct slice key)
+{
+    struct writer *writer = context;
+    struct hash128 hash = hash128(key, writer->pruned);
+    bool is_restored =
+        writer->key_count > 0 &&
+        bsearch(&hash, writer->key_hashes, writer->key_count, sizeof hash, compare_hashes) != NULL;
+    return is_restored || crew_give_key(writer->crew, key);
+}
+
+static enum err submit_extra_keys(struct writer *writer, struct errmsg *detail)
+{
+    struct restore *restore = writer->restore;
+    enum err error =
+        key_pages_walk(&restore->session->client, restore->destinations[writer->pruned], NULL,
+                       submit_if_extra, writer, detail);
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // all keys of the channel had expired
+}
+
+static enum err delete_extra_keys(struct writer *writer, struct errmsg *detail)
+{
+    const struct restore *restore = writer->restore;
+    enum err error = ERR_OK;
+    if (writer->key_count > 0)
+        qsort(writer->key_hashes, writer->key_count, sizeof *writer->key_hashes, compare_hashes);
+    for (size_t i = 0; i < restore->backup.contents.count && error == ERR_OK; i++) {
+        const struct content *content = &restore->backup.contents.items[i];
+        writer->pruned = i;
+        if (restore->destinations[i] != NULL && !content->is_signed && !content->is_family)
+            error = run_pool(writer, delete_key, submit_extra_keys, detail);
+    }
+    return error;
+}
+
+enum err restore_entries(struct restore *restore, struct errmsg *detail)
+{
+    struct writer writer = {
+        .restore = restore, .mutex = PTHREAD_MUTEX_INITIALIZER, .signed_batch = json_array()};
+    enum err error = run_pool(&writer, write_batch, submit_entries, detail);
+    if (error == ERR_OK)
+        create_empty_channels(restore);
+    if (error == ERR_OK && options_have(&restore->session->options, OPTION_REPLACE))
+        error = delete_extra_keys(&writer, detail);
+    if (writer.signed_local > 0)
+        omissions_add(restore->omissions,
+                      "%" PRIu64 " signed items that other authors wrote in this cluster: only "
+                      "their authors can write them again",
+                      writer.signed_local);
+    json_decref(writer.signed_batch);
+    free(writer.key_hashes);
+    return error;
+}

@@ -1,0 +1,11 @@
+// Writes the keys of a backup into the keyspaces that restore_keyspaces has prepared.
+#ifndef BRUSIO_CLI_BACKUP_RESTORE_ENTRIES_H
+#define BRUSIO_CLI_BACKUP_RESTORE_ENTRIES_H
+
+#include "cli/backup/restore.h"
+
+// Updates `restore->keys` and `restore->rejected`, also after an error. With --replace it then
+// deletes the keys that the backup does not contain, except in signed channels.
+WARN_UNUSED enum err restore_entries(struct restore *restore, struct errmsg *detail);
+
+#endif

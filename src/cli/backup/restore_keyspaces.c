@@ -1,0 +1,380 @@
+#include "cli/backup/restore_keyspaces.h"
+
+#include "base/check.h"
+#include "cli/backup/cluster_settings.h"
+#include "cli/client/keyspace_list.h"
+#include "cli/client/node_list.h"
+#include "cli/session/key_pages.h"
+#include "cli/util/omissions.h"
+#include "json/members.h"
+#include "model/keyspace.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+// A keyspace that the restore needs. A channel needs its family.
+struct needed {
+    char name[KEYSPACE_NAME_BYTES];
+    const json_t *settings; // borrowed from the backup
+    uint64_t id;            // in the backup; 0 if the keyspace is renamed
+    bool is_family;
+    bool holds_keys; // in the destination, before the restore
+};
+
+struct plan {
+    struct restore *restore;
+    struct client *client;
+    json_t *existing; // owned: the destination's keyspaces, as /v1/keyspaces lists them
+    uint64_t node_count;
+    struct needed *needed; // owned; sorted by id
+    size_t count;
+};
+
+static const char *text_of(const json_t *settings, const char *name)
+{
+    const char *text = json_string_value(json_object_get(settings, name));
+    return text != NULL ? text : "";
+}
+
+static bool is_set(const json_t *settings, const char *name)
+{
+    return json_is_true(json_object_get(settings, name));
+}
+
+static bool is_strong(const json_t *settings)
+{
+    return strcmp(text_of(settings, "mode"), "strong") == 0;
+}
+
+static bool is_channel_of(const char *name, const char *family)
+{
+    size_t length = strlen(family);
+    return strncmp(name, family, length) == 0 && name[length] == '/';
+}
+
+// --- selecting
+
+// --keyspace selects one keyspace, or a family with its channels. If the backup holds only one
+// keyspace, --keyspace may also rename it.
+static enum err select_keyspaces(struct restore *restore, struct errmsg *detail)
+{
+    const struct contents *contents = &restore->backup.contents;
+    const char *wanted = restore->session->options.text[OPTION_KEYSPACE];
+    const struct content *family = NULL;
+    bool found = wanted == NULL;
+    restore->destinations = memory_zeroed(contents->count + 1, sizeof *restore->destinations);
+    for (size_t i = 0; i < contents->count; i++) {
+        const struct content *content = &contents->items[i];
+        const char **destination = &restore->destinations[i];
+        if (!content->is_channel)
+            family = wanted != NULL && strcmp(content->name, wanted) == 0 ? content : NULL;
+        if (wanted == NULL || family != NULL || strcmp(content->name, wanted) == 0)
+            *destination = content->name;
+        else if (contents->count == 1)
+            *destination = wanted;
+        found |= *destination != NULL;
+        if (*destination != NULL && content->is_signed && content->is_channel &&
+            signed_family_channel(restore->session->signed_family, *destination) == NULL)
+            return errmsg_set(detail, ERR_INVALID,
+                              "cannot restore '%.100s' as '%.100s': signed data can be restored "
+                              "only into a channel of its own family",
+                              content->name, *destination);
+    }
+    return found ? ERR_OK
+                 : errmsg_set(detail, ERR_NOT_FOUND,
+                              "the backup does not contain keyspace '%.100s'", wanted);
+}
+
+// --- inspecting the destination
+
+static enum err fetch_existing(struct plan *plan, struct errmsg *detail)
+{
+    json_t *answer = NULL;
+    enum err error =
+        client_ask_json(plan->client, METHOD_GET, "/v1/keyspaces", NULL, &answer, detail);
+    json_decref(plan->existing);
+    plan->existing = json_incref(json_object_get(answer, "keyspaces"));
+    json_decref(answer);
+    return error;
+}
+
+static const json_t *find_existing(const struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(plan->existing); i++)
+        if (strcmp(text_of(json_array_get(plan->existing, i), "name"), name) == 0)
+            return json_array_get(plan->existing, i);
+    return NULL;
+}
+
+static bool has_family_for(const struct plan *plan, const char *channel)
+{
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(plan->existing); i++) {
+        const json_t *keyspace = json_array_get(plan->existing, i);
+        found |= is_set(keyspace, "family") && is_channel_of(channel, text_of(keyspace, "name"));
+    }
+    for (size_t i = 0; i < plan->count; i++)
+        found |= plan->needed[i].is_family && is_channel_of(channel, plan->needed[i].name);
+    return found;
+}
+
+static bool note_key(void *context, struct slice key)
+{
+    (void)key;
+    *(bool *)context = true;
+    return false;
+}
+
+static enum err holds_keys(struct plan *plan, const char *name, bool *holds, struct errmsg *detail)
+{
+    *holds = false;
+    enum err error = key_pages_walk(plan->client, name, NULL, note_key, holds, detail);
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
+
+static enum err check_cluster_empty(struct plan *plan, struct errmsg *detail)
+{
+    enum err error = ERR_OK;
+    bool holds = false;
+    for (size_t i = 0; i < json_array_size(plan->existing) && error == ERR_OK && !holds; i++) {
+        const json_t *keyspace = json_array_get(plan->existing, i);
+        json_t *channels = NULL;
+        error = is_set(keyspace, "family")
+                    ? keyspace_channels(plan->client, text_of(keyspace, "name"), &channels, detail)
+                    : holds_keys(plan, text_of(keyspace, "name"), &holds, detail);
+        holds |= json_array_size(channels) > 0;
+        json_decref(channels);
+    }
+    plan->restore->is_cluster_empty = error == ERR_OK && !holds;
+    return cluster_settings_is_refusal(error) ? ERR_OK : error;
+}
+
+// A channel without a family needs one, unless it is renamed to a name without a slash: then it
+// becomes a keyspace of its own.
+static struct needed needed_for(const struct content *content, const char *destination)
+{
+    bool keeps_name = strcmp(content->name, destination) == 0;
+    const char *slash = strrchr(destination, '/');
+    size_t length = strlen(destination);
+    size_t channel_length = strlen(text_of(content->settings, "channel"));
+    struct needed needed = {.settings = content->settings,
+                            .id = keeps_name ? members_number(content->settings, "id") : 0,
+                            .is_family = content->is_family || (content->is_channel && slash)};
+    if (content->is_channel && keeps_name && channel_length < length)
+        length -= channel_length + 1;
+    else if (content->is_channel && slash != NULL)
+        length = (size_t)(slash - destination);
+    snprintf(needed.name, sizeof needed.name, "%.*s", (int)length, destination);
+    return needed;
+}
+
+static enum err plan_keyspace(struct plan *plan, const struct content *content,
+                              const char *destination, struct errmsg *detail)
+{
+    const json_t *existing = find_existing(plan, destination);
+    bool holds = false;
+    if (existing != NULL && (is_strong(existing) != content->is_strong ||
+                             is_set(existing, "family") != content->is_family ||
+                             is_set(existing, "signed") != content->is_signed))
+        return errmsg_set(detail, ERR_EXISTS,
+                          "keyspace '%s' already exists with another mode; delete it first",
+                          destination);
+    bool has_family = existing == NULL && has_family_for(plan, destination);
+    enum err error = content->is_family || (existing == NULL && !has_family)
+                         ? ERR_OK
+                         : holds_keys(plan, destination, &holds, detail);
+    if (holds && !options_have(&plan->restore->session->options, OPTION_REPLACE))
+        return errmsg_set(detail, ERR_EXISTS,
+                          "keyspace '%s' is not empty; use --replace to replace its contents",
+                          destination);
+    if (!has_family || (!content->is_channel && content->name == destination)) {
+        plan->needed[plan->count] = needed_for(content, destination);
+        plan->needed[plan->count++].holds_keys = holds;
+    }
+    return error;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t left = ((const struct needed *)a)->id;
+    uint64_t right = ((const struct needed *)b)->id;
+    return (left > right) - (left < right);
+}
+
+static enum err make_plan(struct plan *plan, struct errmsg *detail)
+{
+    struct restore *restore = plan->restore;
+    const struct contents *contents = &restore->backup.contents;
+    struct node_list nodes;
+    node_list_init(&nodes);
+    enum err error = node_list_fetch(&nodes, plan->client, detail);
+    plan->node_count = nodes.count;
+    node_list_release(&nodes);
+    if (error == ERR_OK)
+        error = fetch_existing(plan, detail);
+    if (error == ERR_OK && restore_is_whole(restore))
+        error = check_cluster_empty(plan, detail);
+    plan->needed = memory_zeroed(contents->count + 1, sizeof *plan->needed);
+    for (size_t i = 0; i < contents->count && error == ERR_OK; i++)
+        if (restore->destinations[i] != NULL)
+            error = plan_keyspace(plan, &contents->items[i], restore->destinations[i], detail);
+    qsort(plan->needed, plan->count, sizeof *plan->needed, compare_ids);
+    return error;
+}
+
+// --- creating
+
+static uint64_t least(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+// The backup's settings, reduced to what a cluster of the destination's size accepts.
+static struct keyspace_settings settings_of(const struct plan *plan, const struct needed *needed)
+{
+    const json_t *saved = needed->settings;
+    uint64_t nodes = plan->node_count;
+    if (is_strong(saved))
+        return (struct keyspace_settings){
+            .strategy = text_of(saved, "strategy"),
+            .replication_factor =
+                least(members_number(saved, "replication_factor"),
+                      nodes > REPLICATION_FACTOR_DEFAULT ? nodes : REPLICATION_FACTOR_DEFAULT),
+            .min_in_sync = least(members_number(saved, "min_in_sync"),
+                                 strcmp(text_of(saved, "strategy"), "full") == 0
+                                     ? nodes
+                                     : least(nodes, members_number(saved, "replication_factor"))),
+            .primaries = json_string_value(json_object_get(saved, "primaries"))};
+    return (struct keyspace_settings){.mode = text_of(saved, "mode"),
+                                      .is_family = needed->is_family,
+                                      .is_signed = is_set(saved, "signed"),
+                                      .rumor_k = members_number(saved, "rumor_k"),
+                                      .rumor_ms = members_number(saved, "rumor_ms"),
+                                      .anti_entropy_ms = members_number(saved, "anti_entropy_ms"),
+                                      .audit_ms = members_number(saved, "audit_ms"),
+                                      .retention_ms = members_number(saved, "retention_ms"),
+                                      .stability_ms = members_number(saved, "stability_ms")};
+}
+
+// Creates the keyspace, or applies the backup's settings to an existing empty strong keyspace.
+static enum err apply(struct plan *plan, const struct needed *needed, struct errmsg *detail)
+{
+    const json_t *existing = find_existing(plan, needed->name);
+    struct keyspace_settings settings = settings_of(plan, needed);
+    if (existing == NULL)
+        return keyspace_create(plan->client, needed->name, &settings, NULL, detail);
+    if (needed->holds_keys || !is_strong(existing))
+        return ERR_OK;
+    bool is_same = strcmp(text_of(existing, "strategy"), settings.strategy) == 0 &&
+                   members_number(existing, "replication_factor") == settings.replication_factor &&
+                   members_number(existing, "min_in_sync") == settings.min_in_sync &&
+                   (settings.primaries == NULL ||
+                    strcmp(text_of(existing, "primaries"), settings.primaries) == 0);
+    enum err error =
+        is_same ? ERR_OK : keyspace_change(plan->client, needed->name, &settings, NULL, detail);
+    return cluster_settings_is_refusal(error) ? ERR_OK : error; // report_differences lists it
+}
+
+// An older server does not report the next id, so this falls back to the highest id in use.
+static uint64_t next_id(struct plan *plan)
+{
+    struct errmsg ignored;
+    json_t *answer = NULL;
+    uint64_t next = 0;
+    if (client_ask_json(plan->client, METHOD_GET, "/v1/counters", NULL, &answer, &ignored) ==
+        ERR_OK)
+        next = members_number(answer, "next_keyspace_id");
+    json_decref(answer);
+    for (size_t i = 0; i < json_array_size(plan->existing); i++) {
+        uint64_t id = members_number(json_array_get(plan->existing, i), "id");
+        next = id >= next ? id + 1 : next;
+    }
+    return next;
+}
+
+static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct errmsg *detail)
+{
+    if (id <= *next)
+        return ERR_OK;
+    *next = id;
+    enum err error = cluster_settings_raise(plan->client, "next_keyspace_id", id, detail);
+    return cluster_settings_is_refusal(error) ? ERR_OK : error; // report_differences lists it
+}
+
+// Ids only grow, so the keyspaces that can keep theirs are created first, in order. The others get
+// ids that the source cluster had not used: a client that still selects an old database number must
+// not reach another keyspace.
+static enum err apply_all(struct plan *plan, struct errmsg *detail)
+{
+    const struct restore *restore = plan->restore;
+    uint64_t next = next_id(plan);
+    enum err error = ERR_OK;
+    size_t first_kept = 0;
+    while (first_kept < plan->count && plan->needed[first_kept].id < next)
+        first_kept++;
+    for (size_t i = first_kept; i < plan->count && error == ERR_OK; i++) {
+        bool is_new = find_existing(plan, plan->needed[i].name) == NULL;
+        error = is_new ? skip_ids(plan, &next, plan->needed[i].id, detail) : ERR_OK;
+        if (error == ERR_OK)
+            error = apply(plan, &plan->needed[i], detail);
+        next += is_new;
+    }
+    if (error == ERR_OK && restore_is_whole(restore))
+        error = skip_ids(plan, &next, members_number(restore->backup.cluster, "next_keyspace_id"),
+                         detail);
+    for (size_t i = 0; i < first_kept && error == ERR_OK; i++)
+        error = apply(plan, &plan->needed[i], detail);
+    return error;
+}
+
+// --- reporting
+
+static void report_setting(struct plan *plan, const struct needed *needed, const json_t *actual,
+                           const char *name)
+{
+    const json_t *saved = json_object_get(needed->settings, name);
+    const json_t *now = json_object_get(actual, name);
+    if (saved == NULL || now == NULL || json_equal(saved, now))
+        return;
+    char *saved_text = json_dumps(saved, JSON_ENCODE_ANY);
+    char *now_text = json_dumps(now, JSON_ENCODE_ANY);
+    CHECK(saved_text != NULL && now_text != NULL);
+    omissions_add(plan->restore->omissions, "%s of keyspace '%s': it was %s and is %s here",
+                  strcmp(name, "id") == 0 ? "the Redis database number" : name, needed->name,
+                  saved_text, now_text);
+    free(saved_text);
+    free(now_text);
+}
+
+static void report_differences(struct plan *plan, const struct needed *needed)
+{
+    static const char *const names[] = {
+        "strategy", "replication_factor", "min_in_sync", "primaries",    "rumor_k",
+        "rumor_ms", "anti_entropy_ms",    "audit_ms",    "retention_ms", "stability_ms"};
+    const json_t *actual = find_existing(plan, needed->name);
+    if (needed->id != 0 && !needed->is_family)
+        report_setting(plan, needed, actual, "id");
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        report_setting(plan, needed, actual, names[i]);
+    if (is_set(needed->settings, CONTENT_OMITTED))
+        omissions_add(plan->restore->omissions,
+                      "the contents of signed keyspace '%s': backups do not include them",
+                      needed->name);
+}
+
+enum err restore_keyspaces(struct restore *restore, struct errmsg *detail)
+{
+    struct plan plan = {.restore = restore, .client = &restore->session->client};
+    enum err error = select_keyspaces(restore, detail);
+    if (error == ERR_OK)
+        error = make_plan(&plan, detail);
+    if (error == ERR_OK)
+        error = apply_all(&plan, detail);
+    if (error == ERR_OK)
+        error = fetch_existing(&plan, detail);
+    for (size_t i = 0; i < plan.count && error == ERR_OK; i++)
+        report_differences(&plan, &plan.needed[i]);
+    json_decref(plan.existing);
+    free(plan.needed);
+    return error;
+}
