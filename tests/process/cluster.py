@@ -166,7 +166,8 @@ class Client:
         fields = {"strategy": strategy}
         if factor is not None:
             fields["replication_factor"] = factor
-        return self.post("/set_replication_strategy", fields)
+        # The reply must not wait for the move, because tests act while it runs.
+        return self.post("/set_replication_strategy?wait=false", fields)
 
     # Raw bytes, in any keyspace.
 

@@ -237,6 +237,7 @@ class CommandLine(cluster.ClusterTest):
         self.assertTrue(all(line["as_promised"] for line in lines), lines)
         keyspace = self.cluster.client(1).ask("GET", "/v1/keyspaces/default").json()["keyspace"]
         self.assertEqual((keyspace["strategy"], keyspace["replication_factor"]), ("consistent", 2))
+        self.assertNotIn("demo-", self.run_command(OK, "keyspaces").output)
 
     def test_demo_does_not_begin_with_a_failed_node(self):
         self.fail_node(2)

@@ -159,7 +159,10 @@ enum err client_send(struct client *client, const struct request *request, struc
                 continue;
             return ERR_OK;
         }
-        bool may_go_on = end == TRANSFER_UNSENT || (end == TRANSFER_UNANSWERED && !changes);
+        // The caller resumes a broken stream, because it must first discard an incomplete event.
+        bool streamed = request->take != NULL && answer->status == 200;
+        bool may_go_on =
+            end == TRANSFER_UNSENT || (end == TRANSFER_UNANSWERED && !changes && !streamed);
         if (!may_go_on || interrupt_seen() || tried == count)
             return explain_end(client, &transfer, end, at, changes, detail);
         // Unless it has moved on already.

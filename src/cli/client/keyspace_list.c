@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { KEYSPACE_PATH_BYTES_MAX = 4096 };
+enum { KEYSPACE_PATH_BYTES_MAX = 4096, MOVE_WAIT_MS = 6000 };
 
 void keyspace_list_init(struct keyspace_list *list)
 {
@@ -24,7 +24,8 @@ void keyspace_list_release(struct keyspace_list *list)
 static struct copies copies_of(const json_t *object)
 {
     return (struct copies){.wanted = members_number(object, "copies"),
-                           .held = members_number(object, "copies_held")};
+                           .held = members_number(object, "copies_held"),
+                           .moves_left = members_number(object, "moves_left")};
 }
 
 void copies_text(const struct copies *copies, char text[COPIES_TEXT_BYTES])
@@ -46,6 +47,8 @@ void copies_print(const struct copies *copies)
     copies_text(copies, text);
     if (text[0] != '\0')
         printf("%s\n", text);
+    if (copies->moves_left > 0)
+        printf("the move is still running: 'brusio nodes' shows its progress\n");
 }
 
 void copies_add_json(const struct copies *copies, json_t *object)
@@ -54,6 +57,7 @@ void copies_add_json(const struct copies *copies, json_t *object)
         return;
     json_object_set_new(object, "copies", json_integer((json_int_t)copies->wanted));
     json_object_set_new(object, "copies_held", json_integer((json_int_t)copies->held));
+    json_object_set_new(object, "moves_left", json_integer((json_int_t)copies->moves_left));
 }
 
 static void decode_entry(struct keyspace_entry *entry, const json_t *object)
@@ -144,7 +148,11 @@ static enum err ask_for_copies(struct client *client, enum method method, const 
                                const json_t *body, struct copies *copies, struct errmsg *detail)
 {
     json_t *reply = NULL;
-    enum err e = client_ask_json(client, method, path, body, &reply, detail);
+    char target[KEYSPACE_PATH_BYTES_MAX + 16];
+    // The node must not wait for the move for longer than this client waits for the reply.
+    snprintf(target, sizeof target, "%s%s", path,
+             client->timeout_ms <= MOVE_WAIT_MS ? "?wait=false" : "");
+    enum err e = client_ask_json(client, method, target, body, &reply, detail);
     if (e == ERR_OK && copies != NULL)
         *copies = copies_of(reply);
     json_decref(reply);

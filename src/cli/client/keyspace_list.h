@@ -18,6 +18,7 @@ enum {
 struct copies {
     uint64_t wanted;
     uint64_t held;
+    uint64_t moves_left; // after a change: slot copies that are not in sync yet
 };
 
 struct keyspace_entry {

@@ -68,6 +68,12 @@ static bool holds(const json_t *ids, uint64_t id)
     return false;
 }
 
+static bool is_stale(const json_t *answer)
+{
+    return json_is_true(json_object_get(answer, "cut_off")) ||
+           json_is_true(json_object_get(answer, "roaming"));
+}
+
 enum err node_list_decode(struct node_list *list, const json_t *answer, struct errmsg *detail)
 {
     const json_t *nodes = json_object_get(answer, "nodes");
@@ -76,7 +82,8 @@ enum err node_list_decode(struct node_list *list, const json_t *answer, struct e
         return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no list of nodes");
     node_list_release(list);
     list->epoch = members_number(answer, "epoch");
-    list->cut_off = json_is_true(json_object_get(answer, "cut_off"));
+    list->cut_off = is_stale(answer);
+    list->roaming = json_is_true(json_object_get(answer, "roaming"));
     members_copy(list->cut_off_since, sizeof list->cut_off_since, answer, "cut_off_since");
     // The id, or an object that tells more of the node.
     const json_t *answered_by = json_object_get(answer, "answered_by");
@@ -98,8 +105,7 @@ enum err node_list_ask(struct client *client, json_t **answer, struct errmsg *de
     enum err e = client_ask_json(client, METHOD_GET, "/v1/nodes", NULL, answer, detail);
     size_t first = client->current;
     for (size_t tried = 1; e == ERR_OK && tried < client->target.endpoint_count &&
-                           json_is_true(json_object_get(*answer, "cut_off")) &&
-                           client_pass_on(client) && client->current != first;
+                           is_stale(*answer) && client_pass_on(client) && client->current != first;
          tried++) {
         json_t *other = NULL;
         if (client_ask_json(client, METHOD_GET, "/v1/nodes", NULL, &other, NULL) != ERR_OK)
@@ -215,13 +221,15 @@ enum err node_remove(struct client *client, uint64_t id, struct errmsg *detail)
     return client_ask_json(client, METHOD_DELETE, path, NULL, NULL, detail);
 }
 
-enum err nodes_for_key(struct client *client, struct slice key, json_t **answer,
-                       struct errmsg *detail)
+enum err nodes_for_key(struct client *client, const char *keyspace, struct slice key,
+                       json_t **answer, struct errmsg *detail)
 {
     struct buf path;
     buf_init(&path, NODE_PATH_BYTES_MAX);
     buf_append_slice(&path, slice_of_text("/nodes_for_key/"));
     percent_append(&path, key);
+    buf_append_slice(&path, slice_of_text("?keyspace="));
+    percent_append(&path, slice_of_text(keyspace));
     buf_append_u8(&path, 0);
     enum err e = ERR_OK;
     if (key.length == 0 || path.overflown)

@@ -32,6 +32,7 @@ struct node_list {
     uint64_t answered_by; // 0 when not told
     // The node that answered reaches no majority of the voters, and shows what it knew before.
     bool cut_off;
+    bool roaming; // it is not a member; `cut_off` is set too, because its view may be stale
     char cut_off_since[NODE_TIME_BYTES]; // "" when not told
     size_t count;
     struct node_entry *entries; // owned
@@ -74,9 +75,9 @@ WARN_UNUSED enum err node_recover(struct client *client, uint64_t id, struct err
 // would be left.
 WARN_UNUSED enum err node_remove(struct client *client, uint64_t id, struct errmsg *detail);
 
-// Which nodes hold a key of the default keyspace. `answer`, given to the caller, has "nodes", an
+// Which nodes hold a key of a strong keyspace. `answer`, given to the caller, has "nodes", an
 // array of ids.
-WARN_UNUSED enum err nodes_for_key(struct client *client, struct slice key, json_t **answer,
-                                   struct errmsg *detail);
+WARN_UNUSED enum err nodes_for_key(struct client *client, const char *keyspace, struct slice key,
+                                   json_t **answer, struct errmsg *detail);
 
 #endif

@@ -15,6 +15,7 @@ enum {
     HEADER_BYTES_MAX = SECRET_BYTES_MAX + 64,
     SILENCE_MS = 500,
     SILENCE_MS_MAX = 16000,
+    STREAM_SILENCE_MS_MAX = 45000, // nodes send a heartbeat every 15 s
 };
 
 static const char *const method_names[] = {"GET", "PUT", "POST", "PATCH", "DELETE"};
@@ -144,12 +145,13 @@ static curl_off_t received(CURL *curl)
 }
 
 // Until the answer is whole, or the exchange is given up.
-static CURLcode perform(const struct transfer *transfer, CURL *curl)
+static CURLcode perform(const struct transfer *transfer, CURL *curl, bool is_stream)
 {
     int running = 1;
     int left;
     uint64_t patience_ms = SILENCE_MS;
     uint64_t heard_ms = interrupt_now_ms();
+    uint64_t received_ms = heard_ms;
     curl_off_t heard = 0;
     while (curl_multi_perform(transfer->multi, &running) == CURLM_OK && running > 0) {
         uint64_t now_ms = interrupt_now_ms();
@@ -157,8 +159,10 @@ static CURLcode perform(const struct transfer *transfer, CURL *curl)
             return CURLE_ABORTED_BY_CALLBACK;
         if (received(curl) != heard) {
             heard = received(curl);
-            heard_ms = now_ms;
+            heard_ms = received_ms = now_ms;
         }
+        if (is_stream && now_ms - received_ms >= STREAM_SILENCE_MS_MAX)
+            return CURLE_OPERATION_TIMEDOUT;
         if (transfer->goes_on != NULL && now_ms - heard_ms >= patience_ms) {
             if (!transfer->goes_on(transfer->context))
                 return CURLE_OPERATION_TIMEDOUT;
@@ -214,7 +218,7 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
     CHECK(curl_multi_add_handle(transfer->multi, curl) == CURLM_OK);
-    CURLcode code = perform(transfer, curl);
+    CURLcode code = perform(transfer, curl, request->take != NULL);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
     enum transfer_end end = end_of(curl, code, answer);
     transfer->reason = curl_easy_strerror(code);

@@ -21,9 +21,8 @@ enum {
 struct demo {
     struct session *session;
     struct demo_nodes nodes;
-    struct keyspace_entry before; // how the keyspace was placed when the demonstration began
-    bool strategy_changed;
-    uint64_t failed; // the node that is failed now, 0 for none
+    bool has_keyspace; // the temporary keyspace may exist
+    uint64_t failed;   // the node that is failed now, 0 for none
     struct demo_keys keys;
     size_t broken; // observations that were not as promised
     uint64_t gone; // a node that did not answer any more when the first of them was made, or 0
@@ -157,8 +156,9 @@ static bool choose_node(struct demo *demo, size_t copies, uint64_t *chosen)
     char ids[SENTENCE_BYTES / 2] = "";
     struct errmsg detail = {0};
     json_t *answer = NULL;
-    demo_keys_name(&demo->keys, 0, name);
-    enum err e = nodes_for_key(&demo->session->client, slice_of_text(name), &answer, &detail);
+    demo_keys_name(0, name);
+    enum err e = nodes_for_key(&demo->session->client, demo->keys.keyspace, slice_of_text(name),
+                               &answer, &detail);
     if (e != ERR_OK)
         return observe_done(demo, e, &detail, "asked which nodes hold the first key");
     const json_t *nodes = json_object_get(answer, "nodes");
@@ -228,8 +228,9 @@ static bool read_locally(struct demo *demo, uint64_t id)
         struct errmsg detail = {0};
         json_t *answer = NULL;
         bool here = false;
-        demo_keys_name(&demo->keys, key, name);
-        if (nodes_for_key(&demo->session->client, slice_of_text(name), &answer, &detail) != ERR_OK)
+        demo_keys_name(key, name);
+        if (nodes_for_key(&demo->session->client, demo->keys.keyspace, slice_of_text(name), &answer,
+                          &detail) != ERR_OK)
             return observe(demo, false, "asked which nodes hold a key: %s", detail.text);
         const json_t *nodes = json_object_get(answer, "nodes");
         for (size_t i = 0; i < json_array_size(nodes); i++)
@@ -283,9 +284,14 @@ static bool run_strategy(struct demo *demo, const char *strategy, uint64_t facto
             (unsigned long long)factor, demo->nodes.count);
     else
         say(demo, "Strategy %s: each key on every node", strategy);
-    demo->strategy_changed = true;
-    enum err e = strategy_set(&demo->session->client, strategy, factor, NULL, &detail);
-    bool good = observe_done(demo, e, &detail, "the cluster agreed on the strategy") &&
+    struct keyspace_settings settings = {.strategy = strategy, .replication_factor = factor};
+    bool creates = !demo->has_keyspace;
+    demo->has_keyspace = true;
+    enum err e = (creates ? keyspace_create : keyspace_change)(
+        &demo->session->client, demo->keys.keyspace, &settings, NULL, &detail);
+    bool good = observe_done(demo, e, &detail,
+                             creates ? "created a temporary keyspace"
+                                     : "changed the temporary keyspace's strategy") &&
                 settle(demo) && write_keys(demo, 1) && read_through_all(demo) &&
                 choose_node(demo, copies, &chosen) && !interrupt_seen() &&
                 fail_node(demo, chosen) && use_without_node(demo) && !interrupt_seen() &&
@@ -293,74 +299,40 @@ static bool run_strategy(struct demo *demo, const char *strategy, uint64_t facto
     return good && !interrupt_seen();
 }
 
-static void restore_strategy(struct demo *demo)
+// Recovers the failed node and deletes the temporary keyspace.
+static void clean_up(struct demo *demo)
 {
     struct errmsg detail = {0};
-    struct keyspace_list list;
-    keyspace_list_init(&list);
-    enum err e = strategy_set(&demo->session->client, demo->before.strategy,
-                              demo->before.replication_factor, NULL, &detail);
-    // A factor that says nothing under this strategy may be refused with it.
-    if (e == ERR_INVALID)
-        e = strategy_set(&demo->session->client, demo->before.strategy, 0, NULL, &detail);
-    if (e == ERR_OK)
-        e = keyspace_list_fetch(&list, &demo->session->client, &detail);
-    const struct keyspace_entry *now =
-        e == ERR_OK ? keyspace_list_find(&list, DEMO_KEYSPACE) : NULL;
-    observe(demo, now != NULL && strcmp(now->strategy, demo->before.strategy) == 0,
-            "the strategy is %s again%s%s", demo->before.strategy,
-            detail.text[0] != '\0' ? ": " : "", detail.text);
-    keyspace_list_release(&list);
-}
-
-// Puts everything back that is not as it was.
-static void restore(struct demo *demo)
-{
-    struct errmsg detail = {0};
-    bool touched = false;
     interrupt_clear();
-    for (size_t key = 0; key < DEMO_KEYS; key++)
-        touched = touched || demo->keys.touched[key];
-    if (demo->failed > 0 || touched || demo->strategy_changed)
-        say(demo, "Back to how it was");
+    say(demo, "Cleanup");
     if (demo->failed > 0 &&
         observe_done(demo, node_recover(&demo->session->client, demo->failed, &detail), &detail,
-                     "the failed node is recovered"))
+                     "recovered the failed node"))
         demo->failed = 0;
-    if (touched)
-        delete_keys(demo);
-    if (demo->strategy_changed)
-        restore_strategy(demo);
+    if (!demo->has_keyspace)
+        return;
+    enum err e = keyspace_delete(&demo->session->client, demo->keys.keyspace, &detail);
+    if (e == ERR_OK || e == ERR_NOT_FOUND)
+        observe(demo, true, "deleted the temporary keyspace");
+    else
+        observe(demo, false,
+                "cannot delete the temporary keyspace; run 'brusio keyspaces delete %s': %s",
+                demo->keys.keyspace, detail.text);
 }
 
-// How the keyspace is placed now, and how many copies bear the loss of one node.
-static enum err look_before(struct demo *demo, uint64_t *copies, struct errmsg *detail)
+// Checks the cluster, and asks for confirmation on a terminal.
+static enum err prepare(struct demo *demo, struct errmsg *detail)
 {
-    struct keyspace_list list;
-    keyspace_list_init(&list);
     enum err e = demo_keys_init(&demo->keys, detail);
     if (e == ERR_OK)
-        e = keyspace_list_fetch(&list, &demo->session->client, detail);
-    const struct keyspace_entry *entry =
-        e == ERR_OK ? keyspace_list_find(&list, DEMO_KEYSPACE) : NULL;
-    if (e == ERR_OK && (entry == NULL || entry->strategy[0] == '\0'))
-        e = errmsg_set(detail, ERR_CORRUPT,
-                       "the server does not tell the strategy of keyspace '%s'", DEMO_KEYSPACE);
-    if (e == ERR_OK) {
-        demo->before = *entry;
         e = demo_nodes_find(&demo->nodes, &demo->session->client, detail);
-    }
-    keyspace_list_release(&list);
     if (e != ERR_OK)
         return e;
-    *copies =
-        demo->before.min_in_sync >= COPIES_DEFAULT ? demo->before.min_in_sync + 1 : COPIES_DEFAULT;
-    if (*copies > demo->nodes.count)
-        return errmsg_set(detail, ERR_ILLEGAL,
-                          "with min_in_sync %llu, %zu nodes do not bear the loss of one: writes "
-                          "would rightly be refused",
-                          (unsigned long long)demo->before.min_in_sync, demo->nodes.count);
-    return ERR_OK;
+    bool agreed = session_confirm(
+        demo->session,
+        "The demo fails and recovers a node twice. Meanwhile that node's replicas are offline\n"
+        "in all keyspaces, so other clients may see delays or errors. Continue?");
+    return agreed ? ERR_OK : errmsg_set(detail, ERR_INVALID, "cancelled: nothing was changed");
 }
 
 static void report_gone(const struct demo *demo)
@@ -378,18 +350,17 @@ enum exit_code demo_command(struct session *session)
 {
     struct demo demo = {.session = session};
     struct errmsg detail = {0};
-    uint64_t copies;
     interrupt_init();
     enum exit_code code = EXIT_CODE_OK;
-    enum err e = look_before(&demo, &copies, &detail);
+    enum err e = prepare(&demo, &detail);
     if (e != ERR_OK) {
         code = session_fail(session, e, &detail);
         goto done;
     }
     bool complete = run_strategy(&demo, "full", 0, demo.nodes.count);
-    complete = complete && run_strategy(&demo, "consistent", copies, (size_t)copies);
+    complete = complete && run_strategy(&demo, "consistent", COPIES_DEFAULT, COPIES_DEFAULT);
     bool interrupted = interrupt_seen();
-    restore(&demo);
+    clean_up(&demo);
     if (interrupted)
         output_error(&session->output, "interrupted", "the demonstration was interrupted");
     else if (demo.gone > 0)

@@ -2,8 +2,8 @@
 // strategies.
 //
 // Promise: everything printed was seen, not supposed. The exit code is 0 only when all of it was as
-// promised. At the end, even after Ctrl-C or an error, the keys are deleted, the node is recovered
-// and the strategy is what it was; what could not be put back is told.
+// promised. It uses a temporary keyspace. At the end, even after Ctrl-C or an error, the node is
+// recovered and the keyspace is deleted; a cleanup step that fails is reported.
 #ifndef BRUSIO_CLI_COMMANDS_DEMO_H
 #define BRUSIO_CLI_COMMANDS_DEMO_H
 

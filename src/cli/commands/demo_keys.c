@@ -5,21 +5,21 @@
 
 #include <stdio.h>
 
-enum { PREFIX_RANDOM_BYTES = 4, SHOWN_BYTES_MAX = 80 };
+enum { NAME_RANDOM_BYTES = 4, SHOWN_BYTES_MAX = 80 };
 
 enum err demo_keys_init(struct demo_keys *keys, struct errmsg *detail)
 {
-    char random[2 * PREFIX_RANDOM_BYTES + 1];
+    char random[2 * NAME_RANDOM_BYTES + 1];
     *keys = (struct demo_keys){0};
-    enum err e = file_random_hex(random, PREFIX_RANDOM_BYTES, detail);
+    enum err e = file_random_hex(random, NAME_RANDOM_BYTES, detail);
     if (e == ERR_OK)
-        snprintf(keys->prefix, sizeof keys->prefix, "demo-%s-", random);
+        snprintf(keys->keyspace, sizeof keys->keyspace, "demo-%s", random);
     return e;
 }
 
-void demo_keys_name(const struct demo_keys *keys, size_t key, char name[DEMO_TEXT_BYTES])
+void demo_keys_name(size_t key, char name[DEMO_TEXT_BYTES])
 {
-    snprintf(name, DEMO_TEXT_BYTES, "%s%zu", keys->prefix, key + 1);
+    snprintf(name, DEMO_TEXT_BYTES, "key-%zu", key + 1);
 }
 
 static void value_text(const struct demo_keys *keys, size_t key, char text[DEMO_TEXT_BYTES])
@@ -33,11 +33,11 @@ bool demo_keys_write(struct demo_keys *keys, size_t key, struct client *client,
     char name[DEMO_TEXT_BYTES];
     char value[DEMO_TEXT_BYTES];
     struct kv_outcome outcome;
-    demo_keys_name(keys, key, name);
+    demo_keys_name(key, name);
     keys->touched[key] = true;
     keys->versions[key] = ++keys->writes;
     value_text(keys, key, value);
-    return kv_put(client, DEMO_KEYSPACE, slice_of_text(name), slice_of_text(value), NULL, &outcome,
+    return kv_put(client, keys->keyspace, slice_of_text(name), slice_of_text(value), NULL, &outcome,
                   detail) == ERR_OK;
 }
 
@@ -49,9 +49,9 @@ bool demo_keys_read(const struct demo_keys *keys, size_t key, struct client *cli
     struct kv_view view = {.local = local};
     struct answer answer;
     answer_init(&answer);
-    demo_keys_name(keys, key, name);
+    demo_keys_name(key, name);
     value_text(keys, key, expected);
-    enum err e = kv_get(client, DEMO_KEYSPACE, slice_of_text(name), &view, &answer, detail);
+    enum err e = kv_get(client, keys->keyspace, slice_of_text(name), &view, &answer, detail);
     struct slice value = buf_slice(&answer.body);
     bool absent = keys->versions[key] == 0;
     bool same =
@@ -69,8 +69,8 @@ bool demo_keys_delete(struct demo_keys *keys, size_t key, struct client *client,
                       struct errmsg *detail)
 {
     char name[DEMO_TEXT_BYTES];
-    demo_keys_name(keys, key, name);
-    enum err e = kv_delete(client, DEMO_KEYSPACE, slice_of_text(name), NULL, detail);
+    demo_keys_name(key, name);
+    enum err e = kv_delete(client, keys->keyspace, slice_of_text(name), NULL, detail);
     if (e == ERR_OK || e == ERR_NOT_FOUND) {
         keys->versions[key] = 0;
         keys->touched[key] = false;

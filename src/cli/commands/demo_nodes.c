@@ -26,6 +26,9 @@ struct client *demo_nodes_client(struct demo_nodes *nodes, uint64_t id)
 
 static enum err check_list(const struct node_list *list, struct errmsg *detail)
 {
+    if (list->roaming)
+        return errmsg_set(detail, ERR_ROAMING,
+                          "cannot run the demo on a roaming peer: use a cluster member");
     if (list->cut_off)
         return errmsg_set(detail, ERR_CUT_OFF, "node %llu is cut off: start the others first",
                           (unsigned long long)list->answered_by);

@@ -14,6 +14,7 @@
 #include <langinfo.h>
 #include <locale.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <unistd.h>
 
 enum { LINE_BYTES_MAX = 64 * 1024, HISTORY_LINES_MAX = 500 };
@@ -154,6 +155,17 @@ static void delete_key(struct menu *menu)
     free(key);
 }
 
+static void list_keys(struct menu *menu)
+{
+    char *prefix = menu_ask(menu, "Prefix (empty for all keys): ");
+    if (prefix == NULL)
+        return;
+    menu->session->options.text[OPTION_PREFIX] = prefix;
+    list_command(menu->session);
+    menu->session->options.text[OPTION_PREFIX] = NULL;
+    free(prefix);
+}
+
 typedef enum err node_change(struct client *client, uint64_t id, struct errmsg *detail);
 
 static void change_node(struct menu *menu, node_change *change, const char *done)
@@ -271,14 +283,45 @@ static const struct menu_choice *choice_of(const struct menu *menu, uint64_t num
                                                       : NULL;
 }
 
+static void print_choice(const struct menu *menu, const char *key, const char *title)
+{
+    printf("  %s%2s%s  %s\n", output_color(&menu->session->output, COLOR_BOLD), key,
+           output_plain(&menu->session->output), title);
+}
+
 static void print_choices(const struct menu *menu)
 {
     putchar('\n');
-    for (size_t i = 1; i <= CHOICE_COUNT + menu->added_count + 1; i++) {
-        const struct menu_choice *choice = choice_of(menu, i);
-        printf("  %s%zu%s  %s\n", output_color(&menu->session->output, COLOR_BOLD), i,
-               output_plain(&menu->session->output), choice != NULL ? choice->title : "Exit");
+    for (size_t i = 1; i <= CHOICE_COUNT + menu->added_count; i++) {
+        char number[24];
+        snprintf(number, sizeof number, "%zu", i);
+        print_choice(menu, number, choice_of(menu, i)->title);
     }
+    print_choice(menu, "l", "List keys");
+    print_choice(menu, "q", "Quit");
+}
+
+// Runs one choice. Returns false to leave the menu.
+static bool run_choice(struct menu *menu, const char *choice)
+{
+    // The number after the last choice also quits, as it does in earlier releases.
+    const size_t count = CHOICE_COUNT + menu->added_count;
+    uint64_t number = 0;
+    bool is_number = number_parse(choice, 1, count + 1, &number);
+    if ((is_number && choice_of(menu, number) == NULL) || strcasecmp(choice, "q") == 0 ||
+        strcasecmp(choice, "quit") == 0 || strcasecmp(choice, "exit") == 0)
+        return false;
+    if (is_number)
+        choice_of(menu, number)->run(menu);
+    else if (strcasecmp(choice, "l") == 0 || strcasecmp(choice, "ls") == 0 ||
+             strcasecmp(choice, "list") == 0)
+        list_keys(menu);
+    else if (choice[0] == '\0')
+        print_choices(menu);
+    else
+        session_usage(menu->session, "'%s' is not one of the choices: enter 1 to %zu, l or q",
+                      choice, count);
+    return true;
 }
 
 // For lines that are not ASCII: an environment that says nothing is that of a container or a login
@@ -293,7 +336,6 @@ static void use_locale(void)
 enum exit_code menu_run(struct session *session, const struct menu_choice *added,
                         size_t added_count)
 {
-    const size_t count = CHOICE_COUNT + added_count + 1;
     struct menu menu = {.session = session,
                         .added = added,
                         .added_count = added_count,
@@ -307,24 +349,17 @@ enum exit_code menu_run(struct session *session, const struct menu_choice *added
     }
     print_choices(&menu);
     for (;;) {
-        char *line = read_line(&menu, "\nChoice (empty: show them): ");
+        char *line = read_line(&menu, "\nChoice (Enter shows the menu, q quits): ");
         if (line == NULL) {
             putchar('\n');
             break;
         }
         char *choice = line + strspn(line, " \t");
         choice[strcspn(choice, " \t\r")] = '\0';
-        uint64_t number = 0;
-        bool known = number_parse(choice, 1, count, &number);
-        if (choice[0] == '\0')
-            print_choices(&menu);
-        else if (!known)
-            session_usage(session, "'%s' is not one of the choices 1 to %zu", choice, count);
+        bool stays = run_choice(&menu, choice);
         free(line);
-        if (known && choice_of(&menu, number) == NULL)
+        if (!stays)
             break;
-        if (known)
-            choice_of(&menu, number)->run(&menu);
         fflush(stdout);
     }
     return session_finish(session);

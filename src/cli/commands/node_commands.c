@@ -57,12 +57,29 @@ static void add_status(struct grid *grid, const struct node_list *list,
 
 void node_commands_print_cut_off(const struct node_list *list)
 {
-    if (!list->cut_off)
+    if (list->roaming)
+        printf(
+            "this node is a roaming peer, not a member: the list is its last known view of the cluster\n");
+    if (!list->cut_off || list->roaming)
         return;
     printf("node %llu is cut off", (unsigned long long)list->answered_by);
     if (list->cut_off_since[0] != '\0')
         printf(" since %s", list->cut_off_since);
     printf(": it reaches no majority of the voters, and shows what it knew before\n");
+}
+
+static void print_drills(const struct node_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct node_entry *entry = &list->entries[i];
+        const char *process = entry->not_heard ? "and its process is unreachable"
+                              : entry->voter   ? "but it still votes"
+                                               : "but its process is running";
+        if (strcmp(entry->state, "failed") == 0)
+            printf(
+                "node %llu is in a drill: its replicas are offline, %s; 'brusio recover %llu' ends the drill\n",
+                (unsigned long long)entry->id, process, (unsigned long long)entry->id);
+    }
 }
 
 void node_commands_print(const struct session *session, const struct node_list *list)
@@ -84,6 +101,7 @@ void node_commands_print(const struct session *session, const struct node_list *
     grid_print(&grid, &session->output);
     grid_release(&grid);
     node_commands_print_cut_off(list);
+    print_drills(list);
     uint64_t left = node_list_moves_left(list);
     if (left > 0)
         printf("%llu slots are still to be brought in sync\n", (unsigned long long)left);
@@ -131,7 +149,9 @@ enum exit_code fail_command(struct session *session)
     enum err e = node_fail(&session->client, id, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
-    print_node(session, id, "is failed: its replicas behave as dead until 'brusio recover'");
+    print_node(
+        session, id,
+        "is failed: its replicas are offline until 'brusio recover', but its process keeps running and voting");
     return session_finish(session);
 }
 
@@ -226,8 +246,8 @@ enum exit_code nodes_for_command(struct session *session)
 {
     json_t *answer = NULL;
     struct errmsg detail = {0};
-    enum err e =
-        nodes_for_key(&session->client, slice_of_text(session->words[0]), &answer, &detail);
+    enum err e = nodes_for_key(&session->client, session_keyspace(session),
+                               slice_of_text(session->words[0]), &answer, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     if (session->output.json) {

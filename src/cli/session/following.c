@@ -2,47 +2,71 @@
 
 #include "cli/util/interrupt.h"
 
-enum { PAUSE_MS = 1000, TRIES_MAX = 30 };
+enum { PAUSE_MS = 1000, FAILURES_MAX = 30 };
 
 struct following {
     struct event_stream events;
-    bool heard; // since the connection was made
-    bool begun; // ever
+    bool has_started;  // some connection has delivered data
+    unsigned failures; // attempts since data was last delivered
+    bool has_warned;   // about the current outage
 };
 
 static void take(void *context, struct slice piece)
 {
     struct following *following = context;
-    following->heard = true;
-    following->begun = true;
+    if (following->has_warned)
+        fprintf(stderr, "brusio: reconnected\n");
+    following->has_warned = false;
+    following->has_started = true;
+    following->failures = 0;
     event_stream_take(&following->events, piece);
 }
 
-enum err following_run(struct session *session, const char *path, event_told *told, void *context,
-                       struct errmsg *detail)
+// ERR_OK means that the node has closed the stream.
+static bool is_transient(enum err e)
+{
+    return e == ERR_OK || e == ERR_NETWORK || e == ERR_TIMEOUT || e == ERR_UNAVAILABLE ||
+           e == ERR_CUT_OFF || e == ERR_BUSY;
+}
+
+// Follows the stream until it ends. While nodes reject the request, tries each endpoint once.
+static enum err follow_once(struct client *client, const char *path, struct following *following,
+                            struct errmsg *detail)
+{
+    struct request request = {.method = METHOD_GET,
+                              .path = path,
+                              .take = take,
+                              .context = following,
+                              .last_event_id = following->events.id};
+    struct answer answer;
+    enum err e;
+    size_t tried = 0;
+    answer_init(&answer);
+    do
+        e = client_ask(client, &request, &answer, detail);
+    while ((answer.status == 503 || e == ERR_ROAMING) && ++tried < client->target.endpoint_count &&
+           client_pass_on(client));
+    answer_release(&answer);
+    event_stream_cut(&following->events);
+    return e;
+}
+
+enum err following_run(struct session *session, const char *path, event_told *handler,
+                       void *context, struct errmsg *detail)
 {
     enum err e = ERR_OK;
-    struct answer answer;
     struct following following = {0};
-    answer_init(&answer);
-    event_stream_init(&following.events, told, context);
-    for (unsigned tries = 0; tries < TRIES_MAX && ferror(stdout) == 0; tries++) {
-        struct request request = {.method = METHOD_GET,
-                                  .path = path,
-                                  .take = take,
-                                  .context = &following,
-                                  .last_event_id = following.events.id};
-        following.heard = false;
-        e = client_ask(&session->client, &request, &answer, detail);
-        event_stream_cut(&following.events);
-        bool lost = e == ERR_OK || e == ERR_NETWORK || e == ERR_TIMEOUT || e == ERR_UNAVAILABLE ||
-                    e == ERR_BUSY;
-        if (!lost || !following.begun)
+    event_stream_init(&following.events, handler, context);
+    while (following.failures++ < FAILURES_MAX && ferror(stdout) == 0) {
+        e = follow_once(&session->client, path, &following, detail);
+        if (!is_transient(e) || !following.has_started)
             break;
-        tries = following.heard ? 0 : tries;
+        if (following.failures > 0 && !following.has_warned && !session->output.json) {
+            fprintf(stderr, "brusio: the stream is interrupted, retrying: %s\n", detail->text);
+            following.has_warned = true;
+        }
         interrupt_sleep(PAUSE_MS);
     }
     event_stream_release(&following.events);
-    answer_release(&answer);
     return e;
 }

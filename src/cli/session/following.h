@@ -1,14 +1,15 @@
-// Following a stream of events that a node tells: a connection that is lost is made again, and goes
-// on where it was.
+// Follows a stream of Server-Sent Events. When the stream is lost, it reconnects, at another
+// endpoint if necessary, and resumes from the last event id.
 #ifndef BRUSIO_CLI_SESSION_FOLLOWING_H
 #define BRUSIO_CLI_SESSION_FOLLOWING_H
 
 #include "cli/client/event_stream.h"
 #include "cli/session/session.h"
 
-// Hands each event of `path` to `told`, until the reader of standard output has enough, or nobody
-// can be followed any more: then it gives the last error.
-WARN_UNUSED enum err following_run(struct session *session, const char *path, event_told *told,
+// Calls `handler` for each event of `path`, until standard output is closed. Warns on standard
+// error while no endpoint serves the stream, and returns the last error if that lasts about 30
+// seconds.
+WARN_UNUSED enum err following_run(struct session *session, const char *path, event_told *handler,
                                    void *context, struct errmsg *detail);
 
 #endif

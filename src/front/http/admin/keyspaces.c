@@ -6,6 +6,7 @@
 #include "front/http/server/node_json.h"
 #include "front/http/admin/optimistic_fields.h"
 #include "front/http/admin/placement_fields.h"
+#include "front/http/admin/placement_wait.h"
 #include "front/http/server/router.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
@@ -112,6 +113,8 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
     if (strong != NULL)
         copies_append_text(&text, strong);
     json_t *answer = exchange_success();
+    if (strong != NULL && exchange->method == METHOD_PATCH)
+        placement_report_move(strong, answer, &text);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "name", json_string(name));
     if (strong != NULL)
@@ -245,6 +248,11 @@ done:
 
 static void ask_change(struct exchange *exchange);
 
+static void answer_change(struct exchange *exchange)
+{
+    succeed(exchange, 200, "the keyspace is changed");
+}
+
 static void respond_change(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK) {
@@ -252,7 +260,7 @@ static void respond_change(struct exchange *exchange, const struct reply *reply)
         return;
     }
     if (exchange->change_next.kind == CHANGE_NONE) {
-        succeed(exchange, 200, "the keyspace is changed");
+        placement_wait(exchange, answer_change);
         return;
     }
     exchange->change = exchange->change_next;

@@ -3,30 +3,36 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "front/http/admin/placement_fields.h"
+#include "front/http/admin/placement_wait.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
-static void respond_strategy(struct exchange *exchange, const struct reply *reply)
+static void answer_strategy(struct exchange *exchange)
 {
-    if (reply->error != ERR_OK) {
-        exchange_fail_reply(exchange, reply);
-        return;
-    }
     const struct change *change = &exchange->change;
     const struct map_keyspace *keyspace =
         cluster_map_keyspace(host_map(exchange->front->host), change->keyspace);
     const char *name = strategy_name(change->strategy);
     struct buf text;
     buf_init(&text, ERRMSG_BYTES_MAX);
-    buf_append_format(&text, "the strategy is %s now: ", name);
+    buf_append_format(&text, "the strategy is now %s: ", name);
     copies_append_text(&text, keyspace);
     json_t *answer = exchange_success();
+    placement_report_move(keyspace, answer, &text);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "strategy", json_string(name));
     members_put_number(answer, "replication_factor", change->replication_factor);
     copies_put(answer, keyspace);
     buf_release(&text);
     exchange_answer(exchange, 200, answer);
+}
+
+static void respond_strategy(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK)
+        exchange_fail_reply(exchange, reply);
+    else
+        placement_wait(exchange, answer_strategy);
 }
 
 void handle_set_strategy(struct exchange *exchange)
@@ -58,8 +64,9 @@ void handle_nodes_for_key(struct exchange *exchange)
 {
     if (!target_key(exchange, exchange->rest, true))
         return;
+    struct slice name = exchange_argument(exchange, "keyspace");
     const struct map_keyspace *keyspace =
-        target_keyspace(exchange, slice_of_text(KEYSPACE_DEFAULT));
+        target_keyspace(exchange, name.length > 0 ? name : slice_of_text(KEYSPACE_DEFAULT));
     if (keyspace == NULL)
         return;
     uint16_t slot = slot_of_key(exchange->key);

@@ -18,9 +18,8 @@ bool placement_take_strategy(struct exchange *exchange, const json_t *fields, en
     if (members_text(fields, "strategy", &name, &problem) != ERR_OK)
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
     else if (strategy_parse(name, out) != ERR_OK)
-        exchange_fail(
-            exchange, 400, "invalid",
-            "there is no such strategy: the field \"strategy\" must be full or consistent");
+        exchange_fail(exchange, 400, "invalid",
+                      "unknown strategy: the field \"strategy\" must be full or consistent");
     else
         return true;
     return false;

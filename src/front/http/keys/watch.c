@@ -1,16 +1,19 @@
-// What changes in a strong keyspace, as Server-Sent Events (WHATWG HTML, section 9.2):
+// Streams the changes of a strong keyspace as Server-Sent Events (WHATWG HTML, section 9.2):
 //
 //     event: put       data: {"key": "a", "version": "5-1", "replaced": "4-1"}
-//     event: delete    data: the same
-//     event: expired   data: the same
-//     event: reset     data: {}: something was missed. What follows is all that there is, as puts
-//     event: current   data: {}: that was all; changes follow again
+//     event: delete    data: the same fields
+//     event: expired   data: the same fields
+//     event: reset     data: {}; changes may have been missed, so all keys follow as puts
+//     event: current   data: {}; the listing is complete
 //
-// Each key's versions come in order. Ids are as event_id.h says; nothing between `reset` and
-// `current` has one, so that who is cut off there begins anew.
+// The versions of each key arrive in order. event_id.h describes the event ids. Events between
+// `reset` and `current` have no id, so a client that is disconnected there gets a new listing.
 //
-// All that there is comes in pages, by slot and key, while changes go on. A change of a key behind
-// the page that was told last is told, one ahead of it is not: its page will show it.
+// The listing is sent in pages, ordered by slot and key, while writes continue. A change to a key
+// that was already listed is sent as an event. A change to a later key is left to its page.
+//
+// Only an in-sync replica sees every commit. A node that is not one, or that has lost its quorum,
+// closes its watches and rejects new ones with 503, so that silence always means "no changes".
 #include "base/check.h"
 #include "base/percent.h"
 #include "front/http/server/event_id.h"
@@ -26,10 +29,10 @@ enum { PAGE_KEYS = 200, WINDOW_BYTES_MAX = 1 << 20 };
 struct watch {
     struct event_run run;
     uint32_t keyspace;
-    uint64_t told; // the last commit that was looked at
-    bool resets;   // all is to be told,
-    bool is_amid;  // and some of it was,
-    uint16_t slot; // up to here
+    uint64_t position; // the number of the last commit that was examined
+    bool must_reset;   // a new listing must start
+    bool is_listing;   // a listing is in progress
+    uint16_t slot;     // with `key`, the listing's cursor
     size_t key_bytes;
     uint8_t key[KEY_BYTES_MAX];
     size_t prefix_bytes;
@@ -63,7 +66,7 @@ static void append_change(struct buf *out, const struct commit *commit)
     json_append_raw(out, "}\n\n");
 }
 
-static bool is_behind(const struct watch *watch, struct slice key)
+static bool is_before_cursor(const struct watch *watch, struct slice key)
 {
     uint16_t slot = slot_of_key(key);
     struct slice last = slice_of(watch->key, watch->key_bytes);
@@ -75,10 +78,10 @@ static bool is_wanted(const struct watch *watch, const struct commit *commit)
 {
     return commit->keyspace == watch->keyspace &&
            slice_begins(commit->key, slice_of(watch->prefix, watch->prefix_bytes)) &&
-           (!watch->is_amid || is_behind(watch, commit->key));
+           (!watch->is_listing || is_before_cursor(watch, commit->key));
 }
 
-// Whether a page that was asked for before the commit shows it already.
+// Returns whether `page`, which was requested before the commit, already includes it.
 static bool is_listed(struct slice page, const struct commit *commit)
 {
     struct cursor in = cursor_of(page);
@@ -89,29 +92,29 @@ static bool is_listed(struct slice page, const struct commit *commit)
     return false;
 }
 
-// Tells commits until there are `bytes` to send, or none is left.
-static void tell_commits(struct exchange *exchange, struct slice page, size_t bytes)
+// Appends events for new commits until `bytes` are buffered or no commit is left.
+static void send_commits(struct exchange *exchange, struct slice page, size_t bytes)
 {
     struct watch *watch = exchange->work;
     struct buf *out = stream_out(exchange);
     struct commit commit;
     enum err error = ERR_OK;
-    while (out->length < bytes && !watch->resets) {
-        error = commits_after(commits_of(exchange), watch->told, &commit);
+    while (out->length < bytes && !watch->must_reset) {
+        error = commits_after(commits_of(exchange), watch->position, &commit);
         if (error == ERR_NOT_FOUND)
             return;
-        watch->told++;
-        watch->resets = error == ERR_TOO_LARGE ||
-                        (commit.kind == COMMIT_MISSED && commit.keyspace == watch->keyspace);
-        if (watch->resets || !is_wanted(watch, &commit) || is_listed(page, &commit))
+        watch->position++;
+        watch->must_reset = error == ERR_TOO_LARGE ||
+                            (commit.kind == COMMIT_MISSED && commit.keyspace == watch->keyspace);
+        if (watch->must_reset || !is_wanted(watch, &commit) || is_listed(page, &commit))
             continue;
-        if (!watch->is_amid)
-            event_id_append(out, &watch->run, watch->told);
+        if (!watch->is_listing)
+            event_id_append(out, &watch->run, watch->position);
         append_change(out, &commit);
     }
 }
 
-// --- all that there is
+// --- the listing after a reset
 
 static void take_cursor(struct watch *watch, const struct list_cursor *cursor)
 {
@@ -121,12 +124,12 @@ static void take_cursor(struct watch *watch, const struct list_cursor *cursor)
         memcpy(watch->key, cursor->key.bytes, cursor->key.length);
 }
 
-static void begin_anew(struct exchange *exchange)
+static void start_listing(struct exchange *exchange)
 {
     struct watch *watch = exchange->work;
-    watch->resets = false;
-    watch->is_amid = true;
-    watch->told = commits_of(exchange)->last;
+    watch->must_reset = false;
+    watch->is_listing = true;
+    watch->position = commits_of(exchange)->last;
     take_cursor(watch, &(struct list_cursor){0});
     buf_append_slice(stream_out(exchange), slice_of_text("event: reset\ndata: {}\n\n"));
 }
@@ -138,18 +141,18 @@ static void respond_page(struct exchange *exchange, const struct reply *reply)
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     if (reply->error != ERR_OK) {
-        stream_end(exchange); // whoever comes back begins anew
+        stream_end(exchange); // the client gets a new listing when it reconnects
         return;
     }
     while (list_entry_next(&in, &entry))
         append_change(out, &(struct commit){.key = entry.key, .stamp = entry.stamp});
     take_cursor(watch, &reply->cursor);
-    tell_commits(exchange, reply->entries, out->length + WINDOW_BYTES_MAX);
-    watch->resets |= watch->told < commits_of(exchange)->last;
-    if (watch->resets || watch->slot < SLOTS)
+    send_commits(exchange, reply->entries, out->length + WINDOW_BYTES_MAX);
+    watch->must_reset |= watch->position < commits_of(exchange)->last;
+    if (watch->must_reset || watch->slot < SLOTS)
         return;
-    watch->is_amid = false;
-    event_id_append(out, &watch->run, watch->told);
+    watch->is_listing = false;
+    event_id_append(out, &watch->run, watch->position);
     buf_append_slice(out, slice_of_text("event: current\ndata: {}\n\n"));
 }
 
@@ -167,34 +170,45 @@ static void ask_page(struct exchange *exchange)
 
 // --- the stream
 
+// Returns whether commits to the keyspace can happen without this node seeing them.
+static bool is_interrupted(const struct exchange *exchange, const struct watch *watch)
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, watch->keyspace);
+    struct node_status status = host_status(exchange->front->host);
+    if (keyspace == NULL || keyspace->keyspace.strategy != STRATEGY_FULL || status.cut_off_us > 0)
+        return true;
+    node_set complete = cluster_map_live(map);
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        complete &= keyspace->sets[i].in_sync;
+    return status.self == NODE_NONE || !node_set_has(complete, status.self);
+}
+
+// An idle stream is checked again on every change of the cluster's state (cluster_news.h), and
+// after every heartbeat.
 static bool is_ready(const struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
-    return watch->resets || watch->is_amid || watch->told < commits_of(exchange)->last;
-}
-
-// Whether every member has all of it; otherwise none hears of all commits.
-static bool is_everywhere(const struct exchange *exchange, uint32_t id)
-{
-    const struct map_keyspace *keyspace = cluster_map_keyspace(host_map(exchange->front->host), id);
-    return keyspace != NULL && keyspace->keyspace.strategy == STRATEGY_FULL;
+    return watch->must_reset || watch->is_listing || watch->position < commits_of(exchange)->last ||
+           is_interrupted(exchange, watch);
 }
 
 static void fill(struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
-    if (!is_everywhere(exchange, watch->keyspace)) {
+    if (is_interrupted(exchange, watch)) {
         stream_end(exchange);
         return;
     }
-    tell_commits(exchange, slice_of(NULL, 0), STREAM_BYTES);
-    if (watch->resets)
-        begin_anew(exchange);
-    if (watch->is_amid && stream_out(exchange)->length < STREAM_BYTES)
+    send_commits(exchange, slice_of(NULL, 0), STREAM_BYTES);
+    if (watch->must_reset)
+        start_listing(exchange);
+    if (watch->is_listing && stream_out(exchange)->length < STREAM_BYTES)
         ask_page(exchange);
 }
 
-// Commits are not asked of the host: what the token does not count for is left out here.
+// Restricts the prefix to the token's scope. Commits are read directly from the change feed, so the
+// usual permission check on requests does not apply to them.
 static bool narrow(struct exchange *exchange, struct watch *watch)
 {
     struct request request = {.kind = REQUEST_LIST,
@@ -218,14 +232,16 @@ static bool take_arguments(struct exchange *exchange, struct watch *watch)
     if (prefix.length > 0 && percent_decode(prefix, watch->prefix, sizeof watch->prefix,
                                             &watch->prefix_bytes) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid",
-                      "the prefix must be percent-encoded, at most %d bytes", KEY_BYTES_MAX);
+                      "the prefix must be percent-encoded and at most %d bytes long",
+                      KEY_BYTES_MAX);
         return false;
     }
     if (!narrow(exchange, watch))
         return false;
     if (from.length == 0)
         from = exchange_argument(exchange, "from");
-    watch->resets = !event_id_read(from, &watch->run, commits_of(exchange)->last, &watch->told);
+    watch->must_reset =
+        !event_id_read(from, &watch->run, commits_of(exchange)->last, &watch->position);
     return true;
 }
 
@@ -235,17 +251,28 @@ static bool take_keyspace(struct exchange *exchange, struct watch *watch)
     if (!target_named(exchange, exchange->rest, &named))
         return false;
     if (named.strong == NULL) {
-        exchange_fail(exchange, 400, "invalid",
-                      "\"%s\" is optimistic, and only strong keyspaces are watched: list it again",
-                      exchange->keyspace_path);
+        exchange_fail(
+            exchange, 400, "invalid",
+            "cannot watch the optimistic keyspace \"%s\": only strong keyspaces support watches",
+            exchange->keyspace_path);
         return false;
     }
     watch->keyspace = named.strong->keyspace.id;
-    if (!is_everywhere(exchange, watch->keyspace))
-        exchange_fail(exchange, 409, "conflict",
-                      "no node has all of \"%s\", so none hears of all changes: give it the "
-                      "strategy full first",
-                      exchange->keyspace_path);
+    struct node_status status = host_status(exchange->front->host);
+    if (named.strong->keyspace.strategy != STRATEGY_FULL)
+        exchange_fail(
+            exchange, 409, "conflict",
+            "cannot watch \"%s\": no node sees all its changes; set its strategy to full first",
+            exchange->keyspace_path);
+    else if (status.roams)
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_ROAMING});
+    else if (status.cut_off_us > 0)
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_CUT_OFF});
+    else if (is_interrupted(exchange, watch))
+        exchange_fail(
+            exchange, 503, "unavailable",
+            "cannot watch \"%s\" here: this node is failed or is still catching up; use another node, or retry later",
+            exchange->keyspace_path);
     return !exchange_is_answered(exchange);
 }
 
@@ -263,8 +290,8 @@ void handle_watch(struct exchange *exchange)
     watch->run = event_run_of(host);
     if (!take_arguments(exchange, watch) || !stream_begin(exchange, &source))
         return;
-    // Without data an event is none, but its id counts.
-    if (!watch->resets)
-        event_id_append(stream_out(exchange), &watch->run, watch->told);
+    // An event without data is not dispatched, but it sets the client's last event id.
+    if (!watch->must_reset)
+        event_id_append(stream_out(exchange), &watch->run, watch->position);
     buf_append_slice(stream_out(exchange), slice_of_text("\n"));
 }

@@ -355,6 +355,16 @@ void exchange_later(struct exchange *exchange, exchange_step *step)
     list_append(exchange->has_begun ? turns->next : turns, &exchange->turn);
 }
 
+void exchange_poll(struct exchange *exchange, exchange_step *step)
+{
+    CHECK(!exchange_is_answered(exchange) && list_empty(&exchange->turn));
+    struct front *front = exchange->front;
+    if (list_empty(&front->pollers))
+        front->poll_us = front_now_us(front) + FRONT_POLL_MS * UINT64_C(1000);
+    exchange->step = step;
+    list_append(&front->pollers, &exchange->turn);
+}
+
 void exchange_run_turn(struct front *front)
 {
     struct list *first = list_take_first(&front->turns);

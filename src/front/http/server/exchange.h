@@ -16,7 +16,7 @@
 //  4. Handlers see requests whose token was right and whose body is complete and within its limit.
 //     What they ask of the host for keys outside of a permit is answered ERR_FORBIDDEN.
 //  5. Until it is answered the host or the worker owes it a reply, or it stands in the line of the
-//     front's turns, or of one of its gates.
+//     front's turns, of its pollers, or of one of its gates.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 #define BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 
@@ -189,6 +189,9 @@ void exchange_take_back(struct exchange *exchange, struct buf *body);
 // Goes on with `step` when the server runs next. Work that was begun is done before other work
 // begins, so that only one exchange gathers at a time.
 void exchange_later(struct exchange *exchange, exchange_step *step);
+
+// Calls `step` again within FRONT_POLL_MS. For handlers that wait for a condition.
+void exchange_poll(struct exchange *exchange, exchange_step *step);
 
 // Lets the first exchange in the front's line of turns go on.
 void exchange_run_turn(struct front *front);

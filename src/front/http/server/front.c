@@ -15,6 +15,7 @@ void front_init(struct front *front, struct host *host, struct clock clock)
         list_init(&front->gates[i].line);
     list_init(&front->orphans);
     list_init(&front->turns);
+    list_init(&front->pollers);
     stream_init_all(front);
 }
 
@@ -70,6 +71,8 @@ static struct exchange *first_in(const struct list *line)
 
 void front_expire(struct front *front)
 {
+    if (!list_empty(&front->pollers) && front_now_us(front) >= front->poll_us)
+        list_move_all(&front->turns, &front->pollers);
     for (int i = 0; i < PATIENCE_COUNT; i++) {
         struct exchange *first = first_in(&front->lines[i]);
         if (first == NULL)
@@ -82,7 +85,7 @@ void front_expire(struct front *front)
 
 uint64_t front_expiry_ms(const struct front *front)
 {
-    uint64_t earliest_us = UINT64_MAX;
+    uint64_t earliest_us = list_empty(&front->pollers) ? UINT64_MAX : front->poll_us;
     for (int i = 0; i < PATIENCE_COUNT; i++) {
         const struct exchange *first = first_in(&front->lines[i]);
         if (first != NULL && first->deadline_us < earliest_us)

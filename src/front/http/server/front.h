@@ -27,6 +27,7 @@
 #define FRONT_SMALL_BYTES (16u << 10)
 
 #define FRONT_SPARES_MAX 32u
+#define FRONT_POLL_MS 20u
 
 struct exchange;
 struct routes;
@@ -75,6 +76,8 @@ struct front {
     struct list lines[PATIENCE_COUNT];
     struct list orphans; // exchanges whose connection has ended, and to which the host owes a reply
     struct list turns;   // exchanges that go on when the server runs next, one each time
+    struct list pollers; // exchanges that move to `turns` at `poll_us`
+    uint64_t poll_us;
     struct exchange *spares[FRONT_SPARES_MAX]; // memory of exchanges that have ended
     unsigned spare_count;
     struct stream_lines streams; // answers that go on

@@ -152,9 +152,10 @@ TEST_WITH(test_keyspaces__are_changed, testbed_setup, testbed_teardown)
     const char *both = "{\"strategy\":\"consistent\",\"min_in_sync\":2}";
     assert_int_equal(testbed_ask(t, path, "", both), 200);
     assert_string_equal(
-        t->body, "{\"status\":\"success\",\"message\":\"the keyspace is changed: each key gets 3 "
-                 "copies, and "
-                 "has at least 2 now\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
+        t->body,
+        "{\"status\":\"success\",\"moves_left\":16384,\"message\":\"the keyspace is changed: each key gets 3 "
+        "copies, and "
+        "has at least 2 now; the move is still running: /v1/nodes shows its progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
     assert_int_equal(t->host.request_count, 5);
     assert_int_equal(t->host.last.change.kind, CHANGE_MIN_IN_SYNC);
     t->host.error = ERR_UNKNOWN;
