@@ -43,13 +43,17 @@ static void decode(struct input *input)
 static void read_chunk(struct input *input)
 {
     struct buf *target = input->charset == CHARSET_UTF8 ? &input->buffer : &input->undecoded;
-    size_t length = fread(buf_extend(target, CHUNK_BYTES), 1, CHUNK_BYTES, input->stream);
+    uint8_t *chunk = buf_extend(target, CHUNK_BYTES);
+    size_t length = fread(chunk, 1, CHUNK_BYTES, input->stream);
     target->length -= CHUNK_BYTES - length;
     input->bytes_read += length;
     if (ferror(input->stream))
         input->error =
             errmsg_set(&input->problem, ERR_IO, "cannot read the file: %s", strerror(errno));
-    if (length < CHUNK_BYTES)
+    if (input->copy != NULL && fwrite(chunk, 1, length, input->copy) != length)
+        input->error = errmsg_set(&input->problem, ERR_IO,
+                                  "cannot copy the input to a temporary file: %s", strerror(errno));
+    if (length < CHUNK_BYTES || input->error != ERR_OK)
         input->stream = NULL;
     if (input->charset != CHARSET_UTF8)
         decode(input);

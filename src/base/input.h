@@ -14,6 +14,7 @@
 
 struct input {
     FILE *stream;        // borrowed; NULL once it has ended, or if the input is a slice
+    FILE *copy;          // borrowed; if set, it receives every byte that is read
     struct slice window; // the unconsumed bytes; borrows from `buffer` or the caller's slice
     struct buf buffer;
     struct buf undecoded; // UTF-16 bytes of a character that the next chunk completes

@@ -73,7 +73,7 @@ class Dump(cluster.ClusterTest):
         for key, value in values.items():
             self.cluster.client(1).put(key, value)
         before = self.exported()
-        for name in ("keys.csv", "keys.resp"):
+        for name in ("keys.csv", "keys.tsv", "keys.resp"):
             path = os.path.join(self.scratch, name)
             self.cluster.succeed("export", path)
             self.cluster.succeed("delete", "--prefix", "")
@@ -127,7 +127,7 @@ class Dump(cluster.ClusterTest):
         self.assertRegex(ran.errors, "^brusio: there is no keyspace")
 
     def test_a_bad_line_is_named(self) -> None:
-        for bad in (b'{"key":"b","value":2}', b'["b", "2"]', b'{"key":"","value":""}', b"b,2", b'{"key":"b"'):
+        for bad in (b'{"value":2}', b'["b", "2"]', b'{"key":"","value":""}', b"b,2", b'{"key":"b"'):
             with self.subTest(bad):
                 ran = self.cluster.command("import", self.write(b'{"key":"a","value":"1"}\n' + bad + b"\n"))
                 self.assertEqual(ran.status, 1)

@@ -1,7 +1,5 @@
-// Many keys at once: export, import, and delete with a prefix.
-//
-// The file has one JSON object to a line: {"key":"a","value":"1"}. Bytes that are not UTF-8 stand
-// in `key_base64` and `value_base64`.
+// Commands that work on many keys: export, import and delete --prefix. The file formats are in
+// cli/keyfile.
 #ifndef BRUSIO_CLI_BACKUP_DUMP_COMMANDS_H
 #define BRUSIO_CLI_BACKUP_DUMP_COMMANDS_H
 
@@ -10,7 +8,7 @@
 enum exit_code export_command(struct session *session);
 enum exit_code import_command(struct session *session);
 
-// Deletes the keys that begin with --prefix, after a question on a terminal.
+// Deletes the keys that start with --prefix. On a terminal it asks for confirmation first.
 enum exit_code delete_many(struct session *session);
 
 #endif

@@ -141,7 +141,7 @@ static const struct command files[] = {
      .operands = "FILE|-",
      .summary = "export keys and values to a file",
      .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in no\n"
-               "particular order. A name that ends in .csv selects a table for spreadsheets,\n"
+               "particular order. A name that ends in .csv or .tsv selects a table,\n"
                "and .resp selects commands for 'redis-cli --pipe'. Expiry times are included.\n"
                "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
                "'brusio backup' for a consistent copy.",
@@ -155,12 +155,18 @@ static const struct command files[] = {
     {.name = "import",
      .operands = "FILE|-",
      .summary = "import keys and values from a file",
-     .detail = "Reads the output of 'brusio export', or a table (.csv, .tsv) whose first row\n"
-               "names the columns key and value. With --if-absent, existing keys are not\n"
-               "overwritten. Expired keys are skipped, and other keys keep their expiry time.\n"
-               "An interrupted import is safe to repeat.",
-     .examples = "brusio import keys.jsonl --if-absent",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT),
+     .detail = "Reads the output of 'brusio export', JSON objects or a CSV or TSV table with\n"
+               "the fields key and value, Redis SET commands, and the output of 'consul kv\n"
+               "export' and 'etcdctl get -w json'. A field expires (a time) or ttl (seconds)\n"
+               "sets the expiry. The whole file is checked first, so a file with an error\n"
+               "changes nothing. Each row or field that is not imported gets a warning. If a\n"
+               "key occurs twice, the later row wins. With --if-absent, existing keys are not\n"
+               "overwritten. An interrupted import is safe to repeat.",
+     .examples = "brusio import keys.csv --dry-run\n"
+                 "brusio import keys.jsonl --if-absent\n"
+                 "consul kv export app/ | brusio import -",
+     .options =
+         OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_ABSENT) | OPTION_BIT(OPTION_DRY_RUN),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

@@ -1,0 +1,329 @@
+// `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
+// keys, and the second pass writes. A file with an error therefore changes nothing.
+#include "cli/backup/dump_commands.h"
+
+#include "base/check.h"
+#include "cli/keyfile/key_file.h"
+#include "cli/keyfile/repeated_keys.h"
+#include "cli/session/batch.h"
+#include "cli/util/interrupt.h"
+#include "cli/util/progress.h"
+#include "json/members.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <malloc.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { MESSAGE_BYTES_MAX = 512 };
+
+struct import {
+    struct session *session;
+    const char *path;
+    bool if_absent;
+    bool dry_run;
+
+    FILE *file;
+    FILE *copy;     // of input that cannot be read twice, such as a pipe; otherwise NULL
+    off_t start;    // the offset at which the second pass begins
+    uint64_t bytes; // read in the first pass
+    struct repeated_keys repeated;
+
+    struct key_reader reader; // of the current pass
+    struct progress progress;
+    struct crew *crew;
+    struct batch batch;
+    uint64_t submitted;
+    _Atomic uint64_t written;
+    _Atomic uint64_t existing; // kept because of --if-absent
+};
+
+static uint64_t wall_clock_ms(void)
+{
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_REALTIME, &now) == 0);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+// --- the input
+
+// Returns a file without a name in $TMPDIR, or in memory if that directory is not writable.
+static FILE *open_temporary(void)
+{
+    const char *directory = getenv("TMPDIR");
+    int descriptor = open(directory != NULL ? directory : "/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC,
+                          S_IRUSR | S_IWUSR);
+    if (descriptor < 0)
+        descriptor = memfd_create("import", MFD_CLOEXEC);
+    FILE *file = descriptor < 0 ? NULL : fdopen(descriptor, "w+");
+    if (file == NULL && descriptor >= 0)
+        close(descriptor);
+    return file;
+}
+
+static enum err open_input(struct import *import, struct errmsg *detail)
+{
+    struct stat status;
+    import->file = strcmp(import->path, "-") == 0 ? stdin : fopen(import->path, "re");
+    if (import->file == NULL || fstat(fileno(import->file), &status) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", import->path, strerror(errno));
+    if (S_ISREG(status.st_mode)) {
+        import->start = ftello(import->file);
+        return ERR_OK;
+    }
+    import->copy = open_temporary();
+    if (import->copy == NULL)
+        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    return ERR_OK;
+}
+
+static enum err describe_problem(const struct import *import, enum err error, const char *outcome,
+                                 struct errmsg *detail)
+{
+    const struct key_reader *reader = &import->reader;
+    if (reader->line == 0)
+        return errmsg_set(detail, error, "%.440s\n%s", reader->problem.text, outcome);
+    return errmsg_set(detail, error, "line %" PRIu64 ": %.400s\n%s", reader->line,
+                      reader->problem.text, outcome);
+}
+
+// --- the first pass
+
+static enum err note_key(void *context, struct key_reader *reader,
+                         const struct snapshot_entry *entry)
+{
+    struct import *import = context;
+    if (repeated_keys_add(&import->repeated, entry->key, reader->entry_count) == ERR_OK)
+        return ERR_OK;
+    return errmsg_set(&reader->problem, ERR_FULL,
+                      "not enough memory to track repeated keys; split the file, and import the "
+                      "parts in order");
+}
+
+static enum err check_file(struct import *import, struct errmsg *detail)
+{
+    struct key_reader *reader = &import->reader;
+    key_reader_init(reader, import->file, wall_clock_ms(), note_key, import);
+    reader->input.copy = import->copy;
+    enum err error = key_file_read(reader, import->path);
+    import->bytes = reader->input.bytes_read;
+    key_reader_release(reader);
+    return error == ERR_OK ? ERR_OK
+                           : describe_problem(import, error, "No keys were imported.", detail);
+}
+
+// --- the second pass
+
+static enum err write_batch(void *context, struct client *client, const struct crew_job *job,
+                            struct errmsg *detail)
+{
+    struct import *import = context;
+    uint64_t written = 0;
+    enum err error = batch_write(client, session_keyspace(import->session), job, &written, detail);
+    if (error == ERR_OK)
+        import->written += written;
+    return error;
+}
+
+static enum err write_if_absent(void *context, struct client *client, const struct crew_job *job,
+                                struct errmsg *detail)
+{
+    struct import *import = context;
+    const struct kv_condition condition = {.absent = true};
+    uint64_t written = 0;
+    enum err error = batch_write_one(client, session_keyspace(import->session),
+                                     buf_slice(&job->value), &condition, &written, detail);
+    if (error == ERR_OK)
+        import->written += written;
+    import->existing += error == ERR_MISMATCH;
+    return error == ERR_MISMATCH ? ERR_OK : error;
+}
+
+// The dry run of write_if_absent.
+static enum err check_absent(void *context, struct client *client, const struct crew_job *job,
+                             struct errmsg *detail)
+{
+    struct import *import = context;
+    struct answer answer;
+    answer_init(&answer);
+    enum err error = kv_get(client, session_keyspace(import->session), buf_slice(&job->key), NULL,
+                            &answer, detail);
+    answer_release(&answer);
+    import->written += error == ERR_NOT_FOUND;
+    import->existing += error == ERR_OK;
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}
+
+// Returns false if the worker pool has failed.
+static bool submit(struct import *import, const struct snapshot_entry *entry)
+{
+    import->submitted++;
+    // A real import leaves it to the server's clock to decide what has expired.
+    if (import->dry_run && entry->expiry_ms != 0 && entry->expiry_ms <= import->reader.now_ms)
+        return true;
+    if (import->dry_run && import->if_absent)
+        return crew_give_key(import->crew, entry->key);
+    if (import->dry_run) {
+        import->written++;
+        return true;
+    }
+    if (!import->if_absent)
+        return batch_add(&import->batch, 0, entry);
+    struct crew_job job = {.number = import->reader.line};
+    buf_init(&job.value, SIZE_MAX);
+    snapshot_entry_append(&job.value, entry);
+    return crew_give(import->crew, &job);
+}
+
+static enum err import_entry(void *context, struct key_reader *reader,
+                             const struct snapshot_entry *entry)
+{
+    struct import *import = context;
+    uint64_t read = reader->input.bytes_read;
+    progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
+    if (repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
+        key_reader_warn(reader, KEY_WARNING_REPEATED);
+    else if (interrupt_seen() || !submit(import, entry))
+        return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
+    return ERR_OK;
+}
+
+static enum err write_file(struct import *import, struct errmsg *detail)
+{
+    struct key_reader *reader = &import->reader;
+    FILE *file = import->copy != NULL ? import->copy : import->file;
+    crew_work *work = import->dry_run     ? check_absent
+                      : import->if_absent ? write_if_absent
+                                          : write_batch;
+    if (fseeko(file, import->start, SEEK_SET) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot read %.300s a second time: %s", import->path,
+                          strerror(errno));
+    interrupt_init();
+    enum err error = crew_begin(import->session, work, import, &import->crew, detail);
+    if (error != ERR_OK)
+        return error;
+    progress_init(&import->progress, &import->session->output, "bytes");
+    batch_init(&import->batch, import->crew);
+    key_reader_init(reader, file, wall_clock_ms(), import_entry, import);
+    error = key_file_read(reader, import->path);
+    key_reader_release(reader);
+    batch_end(&import->batch); // crew_end reports a failure
+
+    struct errmsg problem = {""};
+    uint64_t line = 0; // stays 0 for a batch, whose keys come from many lines
+    enum err write_error = crew_end(import->crew, &line, &problem);
+    progress_end(&import->progress);
+    if (write_error != ERR_OK) {
+        reader->problem = problem;
+        reader->line = line;
+        error = write_error;
+    }
+    if (error == ERR_OK)
+        return ERR_OK;
+    char outcome[sizeof problem.text / 4] = "No keys were imported.";
+    if (!import->dry_run)
+        snprintf(outcome, sizeof outcome,
+                 "At least %" PRIu64 " keys were imported. It is safe to run the import again.",
+                 (uint64_t)import->written);
+    return describe_problem(import, error, outcome, detail);
+}
+
+// --- the report
+
+static void print_json(const struct import *import, struct buf *message)
+{
+    const struct key_report *report = &import->reader.report;
+    json_t *object = json_object();
+    json_t *warnings = json_array();
+    for (size_t i = 0; i < report->count; i++) {
+        const struct key_warning *warning = &report->warnings[i];
+        json_t *item = json_object();
+        buf_clear(message);
+        key_warning_append(message, warning);
+        members_put(item, "code", json_string(key_warning_code(warning)));
+        if (warning->kind == KEY_WARNING_IGNORED_FIELD)
+            members_put(item, "field", json_string(warning->field));
+        members_put_number(item, "count", warning->count);
+        if (warning->first_line != 0)
+            members_put_number(item, "first_line", warning->first_line);
+        members_put(item, "message", members_new_string("", buf_slice(message)));
+        members_append(warnings, item);
+    }
+    members_put(object, "status", json_string("success"));
+    members_put_number(object, "keys", import->written);
+    members_put_number(object, "existing", import->existing);
+    members_put(object, "dry_run", json_boolean(import->dry_run));
+    members_put(object, "warnings", warnings);
+    output_json(object);
+}
+
+static void print_text(const struct import *import, struct buf *message)
+{
+    const struct key_report *report = &import->reader.report;
+    uint64_t written = import->written;
+    uint64_t existing = import->existing;
+    for (size_t i = 0; i < report->count; i++) {
+        buf_clear(message);
+        key_warning_append(message, &report->warnings[i]);
+        fputs("brusio: warning: ", stderr);
+        output_printable(stderr, buf_slice(message));
+        fputc('\n', stderr);
+    }
+    if (existing > 0)
+        fprintf(stderr, "brusio: skipped %" PRIu64 " existing key%s\n", existing,
+                existing == 1 ? "" : "s");
+    printf("%s %" PRIu64 " key%s\n", import->dry_run ? "would import" : "imported", written,
+           written == 1 ? "" : "s");
+}
+
+static enum exit_code print_report(struct import *import)
+{
+    struct buf message;
+    key_report_add(&import->reader.report, KEY_WARNING_EXPIRED, 0,
+                   import->submitted - import->written - import->existing);
+    buf_init(&message, MESSAGE_BYTES_MAX);
+    if (import->session->output.json)
+        print_json(import, &message);
+    else
+        print_text(import, &message);
+    buf_release(&message);
+    return session_finish(import->session);
+}
+
+// An empty batch writes nothing, but fails if the keyspace is missing or the token cannot write.
+static enum err check_keyspace(struct session *session, struct errmsg *detail)
+{
+    uint64_t written;
+    return kv_put_many(&session->client, session_keyspace(session), slice_of_text(""), &written,
+                       detail);
+}
+
+enum exit_code import_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    struct import import = {.session = session,
+                            .path = session->words[0],
+                            .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
+                            .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
+    // Each worker's own malloc arena would reserve 64 MiB, which counts against `ulimit -v`.
+    mallopt(M_ARENA_MAX, 1);
+    enum err error = open_input(&import, &detail);
+    if (error == ERR_OK && import.dry_run)
+        error = check_keyspace(session, &detail);
+    if (error == ERR_OK)
+        error = check_file(&import, &detail);
+    if (error == ERR_OK)
+        error = write_file(&import, &detail);
+    repeated_keys_release(&import.repeated);
+    if (import.copy != NULL)
+        fclose(import.copy);
+    if (import.file != NULL && import.file != stdin)
+        fclose(import.file);
+    return error == ERR_OK ? print_report(&import) : session_fail(session, error, &detail);
+}

@@ -1,0 +1,77 @@
+#include "cli/client/values.h"
+
+#include "base/percent.h"
+#include "base/utc_time.h"
+#include "cli/client/kv.h"
+#include "model/snapshot_entry.h"
+
+// No key is added to a longer path. Proxies commonly limit a request line to 8 KiB.
+enum { PATH_BYTES_FULL = 4096 };
+
+// Returns the number of keys in the path.
+static size_t append_path(struct buf *path, const char *keyspace, struct cursor keys)
+{
+    size_t count = 0;
+    buf_append_slice(path, slice_of_text("/v1/values/"));
+    percent_append(path, slice_of_text(keyspace));
+    do {
+        buf_append_slice(path, slice_of_text(count == 0 ? "?key=" : "&key="));
+        percent_append(path, cursor_counted(&keys));
+    } while (++count < VALUES_KEYS_MAX && cursor_left(&keys) > 0 && path->length < PATH_BYTES_FULL);
+    buf_append_u8(path, 0);
+    return count;
+}
+
+static enum err read_many(struct client *client, const char *keyspace, struct cursor *keys,
+                          struct buf *entries, struct errmsg *detail)
+{
+    struct buf path;
+    struct answer answer;
+    buf_init(&path, SIZE_MAX);
+    answer_init(&answer);
+    size_t requested = append_path(&path, keyspace, *keys);
+    struct request request = {.method = METHOD_GET, .path = (const char *)path.bytes};
+    enum err error = client_ask(client, &request, &answer, detail);
+    struct cursor body = cursor_of(buf_slice(&answer.body));
+    size_t answered = cursor_u8(&body);
+    if (error == ERR_OK && (answered == 0 || answered > requested))
+        error = errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
+    if (error == ERR_OK) {
+        buf_append(entries, body.next, cursor_left(&body));
+        for (size_t i = 0; i < answered; i++)
+            cursor_counted(keys);
+    }
+    answer_release(&answer);
+    buf_release(&path);
+    return error;
+}
+
+static enum err read_one(struct client *client, const char *keyspace, struct cursor *keys,
+                         struct buf *entries, struct errmsg *detail)
+{
+    struct answer answer;
+    struct cursor rest = *keys;
+    struct snapshot_entry entry = {.key = cursor_counted(&rest)};
+    answer_init(&answer);
+    enum err error = kv_get(client, keyspace, entry.key, NULL, &answer, detail);
+    if (error == ERR_OK) {
+        entry.value = buf_slice(&answer.body);
+        if (utc_time_parse(slice_of_text(answer.expires), &entry.expiry_ms) != ERR_OK)
+            entry.expiry_ms = 0; // the header is absent if the key does not expire
+        snapshot_entry_append(entries, &entry);
+    }
+    answer_release(&answer);
+    if (error != ERR_OK && error != ERR_NOT_FOUND)
+        return error;
+    *keys = rest;
+    return ERR_OK;
+}
+
+enum err values_read(struct client *client, const char *keyspace, struct cursor *keys,
+                     bool *has_route, struct buf *entries, struct errmsg *detail)
+{
+    enum err error =
+        *has_route ? read_many(client, keyspace, keys, entries, detail) : ERR_NOT_FOUND;
+    *has_route = error != ERR_NOT_FOUND;
+    return *has_route ? error : read_one(client, keyspace, keys, entries, detail);
+}

@@ -1,0 +1,292 @@
+// Keys as Redis commands, the input of `redis-cli --pipe`.
+//
+// A command is either a RESP array of bulk strings or an inline command: one line of words, with
+// the quoting of redis-cli. Only commands that set one string unconditionally can be imported.
+#include "cli/keyfile/key_format.h"
+
+#include "base/csv.h"
+#include "base/integer.h"
+#include "base/text.h"
+
+enum {
+    WORDS_MAX = 5,
+    COUNT_LINE_BYTES_MAX = 16,
+    LINE_BYTES_MAX = 33 << 20, // enough for the largest value with every byte written as \xFF
+    COMMAND_BYTES_MAX = VALUE_BYTES_MAX + 4096,
+};
+
+struct parser {
+    struct key_reader *reader;
+    uint64_t line;   // of the next unread byte
+    struct buf text; // the words of the current command
+    size_t ends[WORDS_MAX];
+    size_t count;
+};
+
+static bool recognizes(struct slice start)
+{
+    start = charset_trim(start);
+    return (start.length > 1 && start.bytes[0] == '*' && text_is_digit(start.bytes[1])) ||
+           text_begins(start, "set ") || text_begins(start, "setex ") ||
+           text_begins(start, "psetex ") || text_begins(start, "select 0");
+}
+
+static void consume(struct parser *parser, struct slice bytes)
+{
+    for (size_t i = 0; i < bytes.length; i++)
+        parser->line += bytes.bytes[i] == '\n';
+    input_skip(&parser->reader->input, bytes.length);
+}
+
+static enum err unsupported(struct parser *parser)
+{
+    return errmsg_set(&parser->reader->problem, ERR_INVALID,
+                      "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX and PSETEX can be "
+                      "imported; send other commands to a Redis port with 'redis-cli --pipe'");
+}
+
+static enum err too_large(struct parser *parser)
+{
+    return errmsg_set(
+        &parser->reader->problem, ERR_TOO_LARGE,
+        "the command is too long; a key has 1 to %u bytes, and a value at most %u MiB",
+        KEY_BYTES_MAX, VALUE_BYTES_MAX >> 20);
+}
+
+static enum err end_word(struct parser *parser)
+{
+    if (parser->count == WORDS_MAX)
+        return unsupported(parser);
+    parser->ends[parser->count++] = parser->text.length;
+    return parser->text.overflown ? too_large(parser) : ERR_OK;
+}
+
+// --- RESP arrays
+
+static enum err malformed(struct parser *parser)
+{
+    return errmsg_set(&parser->reader->problem, ERR_INVALID,
+                      "the command is truncated, or a length in it does not match the data");
+}
+
+// Reads a line such as "$12". Sets `line_end` to the line ending that it used.
+static bool read_count(struct parser *parser, char kind, size_t *count, struct slice *line_end)
+{
+    struct slice text = input_peek(&parser->reader->input, COUNT_LINE_BYTES_MAX);
+    size_t at = 1;
+    if (text.length == 0 || text.bytes[0] != (uint8_t)kind)
+        return false;
+    for (*count = 0;
+         at < text.length && at < COUNT_LINE_BYTES_MAX - 2 && text_is_digit(text.bytes[at]); at++)
+        *count = *count * 10 + (size_t)(text.bytes[at] - '0');
+    struct slice rest = slice_of(text.bytes + at, text.length - at);
+    *line_end = slice_of_text(slice_begins(rest, slice_of_text("\r")) ? "\r\n" : "\n");
+    if (at == 1 || !slice_begins(rest, *line_end))
+        return false;
+    consume(parser, slice_of(text.bytes, at + line_end->length));
+    return true;
+}
+
+// The data must end with the same line ending as its length. This check catches a file whose line
+// endings were converted, which also changes the values that contain line breaks.
+static enum err read_bulk_string(struct parser *parser)
+{
+    size_t length;
+    struct slice line_end;
+    if (!read_count(parser, '$', &length, &line_end))
+        return malformed(parser);
+    if (length > VALUE_BYTES_MAX)
+        return too_large(parser);
+    struct slice text = input_peek(&parser->reader->input, length + line_end.length);
+    if (text.length < length + line_end.length ||
+        !slice_equal(slice_of(text.bytes + length, line_end.length), line_end))
+        return malformed(parser);
+    buf_append(&parser->text, text.bytes, length);
+    consume(parser, slice_of(text.bytes, length + line_end.length));
+    return end_word(parser);
+}
+
+static enum err read_array(struct parser *parser)
+{
+    size_t count;
+    struct slice line_end;
+    if (!read_count(parser, '*', &count, &line_end))
+        return malformed(parser);
+    enum err error = ERR_OK;
+    while (error == ERR_OK && parser->count < count)
+        error = read_bulk_string(parser);
+    return error;
+}
+
+// --- inline commands
+
+static bool at_space(const struct cursor *in)
+{
+    return cursor_left(in) == 0 || *in->next == ' ' || *in->next == '\t';
+}
+
+// Decodes the escape after a backslash between double quotes.
+static uint8_t take_escape(struct cursor *in)
+{
+    static const char letters[] = "nrtba";
+    uint8_t byte = cursor_u8(in);
+    if (byte == 'x' && cursor_left(in) >= 2 && text_hex_value(in->next[0]) >= 0 &&
+        text_hex_value(in->next[1]) >= 0) {
+        struct slice digits = cursor_bytes(in, 2);
+        return (uint8_t)(text_hex_value(digits.bytes[0]) * 16 + text_hex_value(digits.bytes[1]));
+    }
+    const char *letter = memchr(letters, byte, strlen(letters));
+    return letter != NULL ? (uint8_t) "\n\r\t\b\a"[letter - letters] : byte;
+}
+
+// Returns false if a quote is not closed, or is not followed by a space.
+static bool take_word(struct cursor *in, struct buf *out)
+{
+    while (!at_space(in) && *in->next != '"' && *in->next != '\'')
+        buf_append_u8(out, cursor_u8(in));
+    if (at_space(in))
+        return true;
+    uint8_t quote = cursor_u8(in);
+    for (uint8_t byte; (byte = cursor_u8(in)) != quote && !in->failed; buf_append_u8(out, byte)) {
+        if (byte == '\\' && quote == '"')
+            byte = take_escape(in);
+        else if (byte == '\\' && cursor_left(in) > 0 && *in->next == '\'')
+            byte = cursor_u8(in);
+    }
+    return !in->failed && at_space(in);
+}
+
+// Returns the next line with its line ending, or more than LINE_BYTES_MAX bytes of it.
+static struct slice peek_line(struct input *input)
+{
+    for (size_t searched = 0;;) {
+        struct slice text = input_peek(input, searched + 1);
+        if (text.length == searched || searched > LINE_BYTES_MAX)
+            return text;
+        const uint8_t *end = memchr(text.bytes + searched, '\n', text.length - searched);
+        if (end != NULL)
+            return slice_of(text.bytes, (size_t)(end + 1 - text.bytes));
+        searched = text.length;
+    }
+}
+
+static enum err read_inline(struct parser *parser)
+{
+    struct slice line = peek_line(&parser->reader->input);
+    struct cursor in = cursor_of(charset_trim(line));
+    enum err error = line.length > LINE_BYTES_MAX ? too_large(parser) : ERR_OK;
+    bool is_comment = cursor_left(&in) > 0 && *in.next == '#';
+    if (is_comment)
+        key_reader_warn(parser->reader, KEY_WARNING_NOT_DATA);
+    while (error == ERR_OK && !is_comment && cursor_left(&in) > 0) {
+        if (at_space(&in))
+            in.next++;
+        else if (take_word(&in, &parser->text))
+            error = end_word(parser);
+        else
+            error = errmsg_set(&parser->reader->problem, ERR_INVALID,
+                               "a quote is not closed, or text follows the closing quote");
+    }
+    consume(parser, line);
+    return error;
+}
+
+// --- converting a command to a row
+
+static struct slice word_at(const struct parser *parser, size_t index)
+{
+    size_t from = index > 0 ? parser->ends[index - 1] : 0;
+    size_t length = parser->ends[index] - from;
+    return slice_of(length > 0 ? parser->text.bytes + from : NULL, length);
+}
+
+// A form of a command, and the positions of its arguments. The key is always the first one.
+struct form {
+    const char *command;
+    size_t count;
+    const char *option; // the fourth word, or NULL
+    size_t value;
+    size_t time; // 0 for none
+    enum key_role time_role;
+};
+
+static const struct form *find_form(const struct parser *parser)
+{
+    static const struct form forms[] = {
+        {"set", 3, NULL, 2, 0, KEY_ROLE_NONE},         {"set", 5, "ex", 2, 4, KEY_ROLE_TTL_S},
+        {"set", 5, "px", 2, 4, KEY_ROLE_TTL_MS},       {"set", 5, "exat", 2, 4, KEY_ROLE_EXPIRES_S},
+        {"set", 5, "pxat", 2, 4, KEY_ROLE_EXPIRES_MS}, {"setex", 4, NULL, 3, 2, KEY_ROLE_TTL_S},
+        {"psetex", 4, NULL, 3, 2, KEY_ROLE_TTL_MS},
+    };
+    for (const struct form *form = forms; form < forms + sizeof forms / sizeof *forms; form++)
+        if (form->count == parser->count && csv_is_named(word_at(parser, 0), form->command) &&
+            (form->option == NULL || csv_is_named(word_at(parser, 3), form->option)))
+            return form;
+    return NULL;
+}
+
+static enum err convert_command(struct parser *parser)
+{
+    // Append-only files and dump tools begin by selecting the default database.
+    if (parser->count == 0 || (parser->count == 2 && csv_is_named(word_at(parser, 0), "select") &&
+                               csv_is_named(word_at(parser, 1), "0")))
+        return ERR_OK;
+    const struct form *form = find_form(parser);
+    if (form == NULL)
+        return unsupported(parser);
+    int64_t time;
+    if (form->time > 0 && (!integer_read(word_at(parser, form->time), &time) || time <= 0))
+        return errmsg_set(&parser->reader->problem, ERR_INVALID,
+                          "the expiry time must be a positive integer");
+    const struct key_field fields[] = {
+        {slice_of_text("key"), KEY_ROLE_KEY, KEY_FIELD_BYTES, word_at(parser, 1)},
+        {slice_of_text("value"), KEY_ROLE_VALUE, KEY_FIELD_BYTES, word_at(parser, form->value)},
+        {slice_of_text("time"), form->time_role, KEY_FIELD_BYTES, word_at(parser, form->time)},
+    };
+    return key_reader_row(parser->reader, fields, form->time > 0 ? 3 : 2, KEY_ORIGIN_UNKNOWN);
+}
+
+static enum err read_commands(struct key_reader *reader)
+{
+    struct parser parser = {.reader = reader, .line = 1};
+    enum err error = ERR_OK;
+    buf_init(&parser.text, COMMAND_BYTES_MAX);
+    for (struct slice next; error == ERR_OK && (next = input_peek(&reader->input, 1)).length > 0;) {
+        reader->line = parser.line;
+        parser.count = 0;
+        buf_clear(&parser.text);
+        error = next.bytes[0] == '*' ? read_array(&parser) : read_inline(&parser);
+        if (error == ERR_OK)
+            error = convert_command(&parser);
+    }
+    buf_release(&parser.text);
+    return error;
+}
+
+// --- writing
+
+static void append_bulk_string(struct buf *out, struct slice bytes)
+{
+    buf_append_format(out, "$%zu\r\n", bytes.length);
+    buf_append_slice(out, bytes);
+    buf_append_slice(out, slice_of_text("\r\n"));
+}
+
+static void write_command(struct buf *out, const struct snapshot_entry *entry)
+{
+    char time[INTEGER_TEXT_BYTES_MAX];
+    buf_append_slice(out, slice_of_text(entry->expiry_ms != 0 ? "*5\r\n" : "*3\r\n"));
+    append_bulk_string(out, slice_of_text("SET"));
+    append_bulk_string(out, entry->key);
+    append_bulk_string(out, entry->value);
+    if (entry->expiry_ms != 0) {
+        append_bulk_string(out, slice_of_text("PXAT"));
+        append_bulk_string(out, slice_of(time, integer_write((int64_t)entry->expiry_ms, time)));
+    }
+}
+
+const struct key_format key_format_resp = {.extension = ".resp",
+                                           .header = "",
+                                           .recognizes = recognizes,
+                                           .read = read_commands,
+                                           .write = write_command};

@@ -1,0 +1,193 @@
+#include "cli/keyfile/json_tokens.h"
+
+#include "base/utf8.h"
+#include "json/members.h"
+
+enum { DEPTH_MAX = 256 };
+
+// The position of the syntax check within the bytes that are in memory.
+struct scan {
+    struct slice text;
+    size_t at;
+};
+
+static int next(const struct scan *scan)
+{
+    return scan->at < scan->text.length ? scan->text.bytes[scan->at] : JSON_TOKENS_END;
+}
+
+static bool take(struct scan *scan, char byte)
+{
+    bool found = next(scan) == byte;
+    scan->at += found;
+    return found;
+}
+
+static void skip_whitespace(struct scan *scan)
+{
+    while (take(scan, ' ') || take(scan, '\n') || take(scan, '\r') || take(scan, '\t'))
+        continue;
+}
+
+static bool skip_word(struct scan *scan, const char *word)
+{
+    while (*word != '\0' && take(scan, *word))
+        word++;
+    return *word == '\0';
+}
+
+static bool skip_digits(struct scan *scan)
+{
+    size_t start = scan->at;
+    while (next(scan) >= '0' && next(scan) <= '9')
+        scan->at++;
+    return scan->at > start;
+}
+
+static bool skip_number(struct scan *scan)
+{
+    take(scan, '-');
+    if (!skip_digits(scan) || (take(scan, '.') && !skip_digits(scan)))
+        return false;
+    if (!take(scan, 'e') && !take(scan, 'E'))
+        return true;
+    if (!take(scan, '+'))
+        take(scan, '-');
+    return skip_digits(scan);
+}
+
+static bool skip_string(struct scan *scan)
+{
+    if (!take(scan, '"'))
+        return false;
+    while (next(scan) >= ' ' && next(scan) != '"') {
+        if (take(scan, '\\') && next(scan) < ' ')
+            return false;
+        scan->at++;
+    }
+    return take(scan, '"');
+}
+
+static bool skip_scalar(struct scan *scan)
+{
+    switch (next(scan)) {
+    case '"':
+        return skip_string(scan);
+    case 't':
+        return skip_word(scan, "true");
+    case 'f':
+        return skip_word(scan, "false");
+    case 'n':
+        return skip_word(scan, "null");
+    default:
+        return skip_number(scan);
+    }
+}
+
+static bool skip_member_name(struct scan *scan)
+{
+    if (!skip_string(scan))
+        return false;
+    skip_whitespace(scan);
+    return take(scan, ':');
+}
+
+static bool skip_value(struct scan *scan, unsigned depth)
+{
+    bool is_object = take(scan, '{');
+    if (!is_object && !take(scan, '['))
+        return skip_scalar(scan);
+    char closing = is_object ? '}' : ']';
+    skip_whitespace(scan);
+    if (take(scan, closing))
+        return true;
+    do {
+        skip_whitespace(scan);
+        if (depth == DEPTH_MAX || (is_object && !skip_member_name(scan)))
+            return false;
+        skip_whitespace(scan);
+        if (!skip_value(scan, depth + 1))
+            return false;
+        skip_whitespace(scan);
+    } while (take(scan, ','));
+    return take(scan, closing);
+}
+
+static void consume(struct json_tokens *tokens, const struct scan *scan)
+{
+    for (size_t i = 0; i < scan->at; i++)
+        tokens->line += scan->text.bytes[i] == '\n';
+    input_skip(tokens->input, scan->at);
+}
+
+int json_tokens_peek(struct json_tokens *tokens)
+{
+    for (;;) {
+        struct scan scan = {.text = input_peek(tokens->input, 1)};
+        skip_whitespace(&scan);
+        consume(tokens, &scan);
+        if (scan.at < scan.text.length || scan.text.length == 0)
+            return next(&scan);
+    }
+}
+
+bool json_tokens_take(struct json_tokens *tokens, char byte)
+{
+    bool found = json_tokens_peek(tokens) == byte;
+    input_skip(tokens->input, found);
+    return found;
+}
+
+// Finds the end of the next value. If the scan reaches the end of the window, the value may
+// continue, so it is scanned again in a window twice as large.
+static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct errmsg *problem)
+{
+    for (size_t wanted = 1;; wanted = 2 * scan->text.length) {
+        wanted = wanted > JSON_TOKENS_VALUE_BYTES_MAX ? JSON_TOKENS_VALUE_BYTES_MAX + 1 : wanted;
+        *scan = (struct scan){.text = input_peek(tokens->input, wanted)};
+        bool valid = skip_value(scan, 0);
+        if (scan->at > JSON_TOKENS_VALUE_BYTES_MAX)
+            return ERR_TOO_LARGE;
+        if (scan->at == scan->text.length && scan->text.length >= wanted)
+            continue;
+        if (valid)
+            return ERR_OK;
+        return errmsg_set(problem, ERR_INVALID, "%s",
+                          next(scan) == JSON_TOKENS_END ? "the file ends inside a JSON value"
+                                                        : "malformed JSON value");
+    }
+}
+
+static enum err append_string(struct buf *out, struct slice quoted, struct errmsg *problem)
+{
+    if (memchr(quoted.bytes, '\\', quoted.length) == NULL) {
+        buf_append(out, quoted.bytes + 1, quoted.length - 2);
+        return ERR_OK;
+    }
+    if (!utf8_is_valid(quoted))
+        return errmsg_set(problem, ERR_INVALID, "the text is not UTF-8; save the file as UTF-8");
+    json_error_t reason;
+    json_t *string = json_loadb((const char *)quoted.bytes, quoted.length,
+                                JSON_DECODE_ANY | JSON_ALLOW_NUL, &reason);
+    if (string == NULL)
+        return errmsg_set(problem, ERR_INVALID, "cannot decode a JSON string: %s", reason.text);
+    buf_append_slice(out, slice_of_json(string));
+    json_decref(string);
+    return ERR_OK;
+}
+
+enum err json_tokens_value(struct json_tokens *tokens, struct buf *out, struct errmsg *problem)
+{
+    struct scan scan;
+    bool is_string = json_tokens_peek(tokens) == '"';
+    enum err error = scan_value(tokens, &scan, problem);
+    if (error == ERR_OK && is_string)
+        error = append_string(out, slice_of(scan.text.bytes, scan.at), problem);
+    else if (error == ERR_OK)
+        buf_append(out, scan.text.bytes, scan.at);
+    if (error == ERR_TOO_LARGE || out->overflown)
+        return errmsg_set(problem, ERR_TOO_LARGE, "the JSON object exceeds the limit of %zu MiB",
+                          out->max >> 20);
+    consume(tokens, &scan);
+    return error;
+}

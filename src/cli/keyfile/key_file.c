@@ -1,0 +1,59 @@
+#include "cli/keyfile/key_file.h"
+
+#include "base/file_type.h"
+
+#include <strings.h>
+
+static const struct key_format *const formats[] = {&key_format_json, &key_format_resp,
+                                                   &key_format_csv, &key_format_tsv};
+enum { FORMATS = sizeof formats / sizeof formats[0] };
+
+const struct key_format *key_file_format(const char *path)
+{
+    const char *extension = strrchr(path, '.');
+    for (size_t i = 0; i < FORMATS && extension != NULL; i++)
+        if (strcasecmp(extension, formats[i]->extension) == 0)
+            return formats[i];
+    return &key_format_json;
+}
+
+// Returns NULL if no format matches.
+static const struct key_format *recognize(struct slice start)
+{
+    for (size_t i = 0; i < FORMATS; i++)
+        if (formats[i]->recognizes(start))
+            return formats[i];
+    return NULL;
+}
+
+static enum err read_text(struct key_reader *reader, const char *path)
+{
+    const struct key_format *format = key_file_format(path);
+    input_decode_text(&reader->input);
+    if (format == &key_format_json)
+        format = recognize(input_peek(&reader->input, KEY_FORMAT_START_BYTES));
+    if (format != NULL)
+        return format->read(reader);
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "unknown format; expected JSON objects such as {\"key\":\"a\",\"value\":"
+                      "\"1\"}, a table with the columns key and value, or Redis SET commands");
+}
+
+enum err key_file_read(struct key_reader *reader, const char *path)
+{
+    struct slice start = input_peek(&reader->input, FILE_TYPE_START_BYTES);
+    enum err error = ERR_OK;
+    // Redis commands are the only format that may contain binary data.
+    if (!key_format_resp.recognizes(start))
+        error = file_type_require_text(start, path, "SELECT key, value FROM your_table",
+                                       &reader->problem);
+    if (error == ERR_OK)
+        error = read_text(reader, path);
+    // To a format, a failed read looks like a file that ends early.
+    if (reader->input.error != ERR_OK) {
+        reader->problem = reader->input.problem;
+        reader->line = 0;
+        return reader->input.error;
+    }
+    return error;
+}

@@ -1,0 +1,301 @@
+#include "cli/keyfile/key_reader.h"
+
+#include "base/base64.h"
+#include "base/csv.h"
+#include "base/text.h"
+#include "base/utc_time.h"
+#include "base/utf8.h"
+#include "model/request.h"
+
+enum { SHOWN_BYTES_MAX = 60 };
+
+// A number in an "expires" field is Unix time in seconds from the first bound (the year 2001), and
+// in milliseconds from the second. Smaller numbers could be durations or spreadsheet dates.
+#define UNIX_SECONDS_MIN UINT64_C(1000000000)
+#define UNIX_MS_MIN UINT64_C(1000000000000)
+
+// The arguments for "%.*s" that show the beginning of a slice.
+#define SHOWN(slice)                                                                               \
+    (int)utf8_prefix(slice, SHOWN_BYTES_MAX), (slice).length > 0 ? (const char *)(slice).bytes : ""
+
+// The fields of a row by role. A field is removed when it is used, and the rest are reported.
+struct row {
+    const struct key_field *fields[KEY_ROLE_NONE];
+    enum key_origin origin;
+};
+
+void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
+                     void *context)
+{
+    *reader = (struct key_reader){.now_ms = now_ms, .visit = visit, .context = context};
+    input_init(&reader->input, stream);
+    buf_init(&reader->key, KEY_BYTES_MAX);
+    buf_init(&reader->value, VALUE_BYTES_MAX);
+}
+
+void key_reader_release(struct key_reader *reader)
+{
+    input_release(&reader->input);
+    buf_release(&reader->key);
+    buf_release(&reader->value);
+}
+
+enum key_role key_role_of(struct slice name)
+{
+    static const struct {
+        const char *name;
+        enum key_role role;
+    } names[] = {
+        {"key", KEY_ROLE_KEY},
+        {"value", KEY_ROLE_VALUE},
+        {"expires", KEY_ROLE_EXPIRES},
+        {"key base64", KEY_ROLE_KEY_BASE64},
+        {"value base64", KEY_ROLE_VALUE_BASE64},
+        {"encoding", KEY_ROLE_ENCODING},
+        {"expires at", KEY_ROLE_EXPIRES},
+        {"ttl", KEY_ROLE_TTL_S},
+        {"ttl seconds", KEY_ROLE_TTL_S},
+        {"ttl ms", KEY_ROLE_TTL_MS},
+        {"pttl", KEY_ROLE_TTL_MS},
+    };
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (csv_is_named(name, names[i].name))
+            return names[i].role;
+    return KEY_ROLE_NONE;
+}
+
+void key_reader_warn(struct key_reader *reader, enum key_warning_kind kind)
+{
+    key_report_add(&reader->report, kind, reader->line, 1);
+}
+
+static const struct key_field *take(struct row *row, enum key_role role)
+{
+    const struct key_field *field = row->fields[role];
+    row->fields[role] = NULL;
+    return field;
+}
+
+static bool has_content(const struct key_field *field)
+{
+    return field != NULL && field->content.length > 0;
+}
+
+// --- key and value
+
+// Takes the plain form of the key or value, or its Base64 form if only that one has content.
+static const struct key_field *take_either(struct row *row, enum key_role plain,
+                                           enum key_role base64)
+{
+    const struct key_field *field = row->fields[plain];
+    bool is_plain = field != NULL && (has_content(field) || !has_content(row->fields[base64]));
+    return take(row, is_plain ? plain : base64);
+}
+
+static enum err decode(struct key_reader *reader, const struct key_field *field, bool is_base64,
+                       struct buf *room, struct slice *out)
+{
+    *out = field->content;
+    if (is_base64 || field->role == KEY_ROLE_KEY_BASE64 || field->role == KEY_ROLE_VALUE_BASE64) {
+        buf_clear(room);
+        if (base64_read_lenient(room, field->content) == ERR_INVALID)
+            return errmsg_set(&reader->problem, ERR_INVALID, "the field \"%.*s\" is not Base64",
+                              SHOWN(field->name));
+        *out = buf_slice(room);
+    } else if (field->type != KEY_FIELD_BYTES && !utf8_is_valid(field->content)) {
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "the field \"%.*s\" is not UTF-8; save the file as UTF-8",
+                          SHOWN(field->name));
+    }
+    if (room->overflown || out->length > room->max)
+        return errmsg_set(&reader->problem, ERR_TOO_LARGE,
+                          "the field \"%.*s\" is too long; a key has 1 to %u bytes, and a value "
+                          "at most %u MiB",
+                          SHOWN(field->name), KEY_BYTES_MAX, VALUE_BYTES_MAX >> 20);
+    return ERR_OK;
+}
+
+static enum err take_encoding(struct key_reader *reader, struct row *row, bool *is_base64)
+{
+    const struct key_field *field = take(row, KEY_ROLE_ENCODING);
+    struct slice name = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
+    *is_base64 = csv_is_named(name, "base64");
+    if (*is_base64 && row->origin != KEY_ORIGIN_BRUSIO)
+        key_reader_warn(reader, KEY_WARNING_BASE64_KEY);
+    if (*is_base64 || name.length == 0 || csv_is_named(name, "utf 8") ||
+        csv_is_named(name, "utf8") || csv_is_named(name, "text"))
+        return ERR_OK;
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "unknown encoding \"%.*s\"; use \"base64\", or leave it empty for text",
+                      SHOWN(name));
+}
+
+static enum err take_key(struct key_reader *reader, struct row *row, bool is_base64,
+                         struct slice *out)
+{
+    const struct key_field *field = take_either(row, KEY_ROLE_KEY, KEY_ROLE_KEY_BASE64);
+    if (field == NULL || field->type == KEY_FIELD_JSON)
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "the row has no \"key\" that is a string or a number");
+    enum err error = decode(reader, field, is_base64, &reader->key, out);
+    if (error == ERR_OK && out->length == 0)
+        return errmsg_set(&reader->problem, ERR_TOO_LARGE,
+                          "the key is empty; a key has 1 to %u bytes", KEY_BYTES_MAX);
+    return error;
+}
+
+static enum err take_value(struct key_reader *reader, struct row *row, bool is_base64,
+                           struct slice *out, bool *is_null)
+{
+    const struct key_field *field = take_either(row, KEY_ROLE_VALUE, KEY_ROLE_VALUE_BASE64);
+    bool omits_empty = row->origin == KEY_ORIGIN_CONSUL || row->origin == KEY_ORIGIN_ETCD;
+    if (omits_empty && (field == NULL || field->type == KEY_FIELD_NULL)) {
+        key_reader_warn(reader, KEY_WARNING_NO_VALUE);
+        return ERR_OK;
+    }
+    if (field == NULL)
+        return errmsg_set(&reader->problem, ERR_INVALID, "the row has no \"value\"");
+    *is_null = field->type == KEY_FIELD_NULL;
+    if (field->type == KEY_FIELD_JSON)
+        key_reader_warn(reader, KEY_WARNING_JSON_VALUE);
+    return decode(reader, field, is_base64, &reader->value, out);
+}
+
+// --- expiry
+
+// Parses digits. It accepts "60.0" and "60,00" from spreadsheets, but not "60.000", in which the
+// point may separate thousands.
+static bool parse_whole_number(struct slice text, uint64_t *out)
+{
+    size_t digits = 0;
+    for (*out = 0; digits < text.length && text_is_digit(text.bytes[digits]); digits++) {
+        *out = *out * 10 + (uint64_t)(text.bytes[digits] - '0');
+        if (*out > UTC_TIME_MS_MAX)
+            return false;
+    }
+    if (digits == 0 || digits == text.length)
+        return digits > 0;
+    for (size_t i = digits + 1; i < text.length; i++)
+        if (text.bytes[i] != '0')
+            return false;
+    return (text.bytes[digits] == '.' || text.bytes[digits] == ',') && text.length - digits != 4;
+}
+
+// Redis reports the TTL of a key without expiry as -1, and databases print NULL or \N.
+static bool means_no_expiry(struct slice text)
+{
+    return text.length == 0 || csv_is_named(text, "null") || csv_is_named(text, "never") ||
+           slice_equal(text, slice_of_text("-1")) || slice_equal(text, slice_of_text("\\N"));
+}
+
+static enum err parse_ttl(struct key_reader *reader, const struct key_field *field,
+                          struct slice text, uint64_t *expiry_ms)
+{
+    uint64_t unit_ms = field->role == KEY_ROLE_TTL_S ? 1000 : 1;
+    uint64_t ttl;
+    if (!parse_whole_number(text, &ttl) || ttl * unit_ms > (uint64_t)REQUEST_TTL_S_MAX * 1000)
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "the field \"%.*s\" is \"%.*s\"; expected a whole number of %s, up to "
+                          "10 years",
+                          SHOWN(field->name), SHOWN(text),
+                          unit_ms == 1 ? "milliseconds" : "seconds");
+    if (ttl == 0)
+        key_reader_warn(reader, KEY_WARNING_ZERO_TTL);
+    *expiry_ms = ttl == 0 ? 0 : reader->now_ms + ttl * unit_ms;
+    return ERR_OK;
+}
+
+static bool parse_unix_time(enum key_role role, struct slice text, uint64_t *out_ms)
+{
+    if (!parse_whole_number(text, out_ms) || *out_ms == 0 ||
+        (role == KEY_ROLE_EXPIRES && *out_ms < UNIX_SECONDS_MIN))
+        return false;
+    if (role == KEY_ROLE_EXPIRES_S || (role == KEY_ROLE_EXPIRES && *out_ms < UNIX_MS_MIN))
+        *out_ms *= 1000;
+    return *out_ms <= UTC_TIME_MS_MAX;
+}
+
+static enum err parse_expiry(struct key_reader *reader, const struct key_field *field,
+                             struct slice text, uint64_t *expiry_ms)
+{
+    if (parse_unix_time(field->role, text, expiry_ms))
+        return ERR_OK;
+    if (utc_time_parse_rfc3339(text, expiry_ms) == ERR_OK) {
+        *expiry_ms += *expiry_ms == 0; // in an entry, 0 would mean no expiry
+        return ERR_OK;
+    }
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "the field \"%.*s\" is \"%.*s\"; expected Unix time, or a time with a time "
+                      "zone such as 2026-03-01T12:30:00Z",
+                      SHOWN(field->name), SHOWN(text));
+}
+
+// Uses the first of the expiry fields that is set. An absolute time has priority over a TTL.
+static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t *expiry_ms)
+{
+    for (enum key_role role = KEY_ROLE_EXPIRES; role <= KEY_ROLE_TTL_MS; role++) {
+        const struct key_field *field = take(row, role);
+        struct slice text = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
+        if (!means_no_expiry(text))
+            return role >= KEY_ROLE_TTL_S ? parse_ttl(reader, field, text, expiry_ms)
+                                          : parse_expiry(reader, field, text, expiry_ms);
+    }
+    return ERR_OK;
+}
+
+// --- rows
+
+static void report_unused(struct key_reader *reader, const struct key_field *field)
+{
+    if (has_content(field))
+        key_report_ignored(&reader->report, field->name, reader->line);
+}
+
+static enum err sort_fields(struct key_reader *reader, const struct key_field *fields, size_t count,
+                            struct row *row)
+{
+    for (const struct key_field *field = fields; field < fields + count; field++) {
+        if (field->role == KEY_ROLE_NONE)
+            report_unused(reader, field);
+        else if (row->fields[field->role] == NULL)
+            row->fields[field->role] = field;
+        else if (!slice_equal(row->fields[field->role]->content, field->content))
+            return errmsg_set(&reader->problem, ERR_INVALID,
+                              "the field \"%.*s\" occurs twice with different contents; remove one",
+                              SHOWN(field->name));
+    }
+    return ERR_OK;
+}
+
+enum err key_reader_row(struct key_reader *reader, const struct key_field *fields, size_t count,
+                        enum key_origin origin)
+{
+    struct row row = {.origin = origin};
+    struct snapshot_entry entry = {0};
+    bool is_base64 = false;
+    bool is_null = false;
+    bool is_etcd = origin == KEY_ORIGIN_ETCD;
+    bool is_consul = origin == KEY_ORIGIN_CONSUL;
+    if (is_etcd || is_consul)
+        key_reader_warn(reader, is_etcd ? KEY_WARNING_ETCD : KEY_WARNING_CONSUL);
+    enum err error = sort_fields(reader, fields, count, &row);
+    if (error == ERR_OK)
+        error = take_encoding(reader, &row, &is_base64);
+    if (error == ERR_OK)
+        error = take_key(reader, &row, is_base64 || is_etcd, &entry.key);
+    if (error == ERR_OK)
+        error = take_value(reader, &row, is_base64 || is_etcd || is_consul, &entry.value, &is_null);
+    if (error == ERR_OK)
+        error = take_expiry(reader, &row, &entry.expiry_ms);
+    if (error != ERR_OK)
+        return error;
+    for (size_t role = 0; role < KEY_ROLE_NONE; role++)
+        report_unused(reader, row.fields[role]);
+    if (is_null) {
+        key_reader_warn(reader, KEY_WARNING_NULL_VALUE);
+        return ERR_OK;
+    }
+    error = reader->visit(reader->context, reader, &entry);
+    reader->entry_count++;
+    return error;
+}

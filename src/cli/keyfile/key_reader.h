@@ -1,0 +1,83 @@
+// Turns the rows of a key file into entries. This is the part that all formats share.
+//
+// A format only splits its input into rows of named fields. This module decides what each field
+// means, decodes it and checks the limits.
+//
+// Promise: each field with content either becomes part of an entry, is named in the report, or
+// stops the reading with an error.
+#ifndef BRUSIO_CLI_KEYFILE_KEY_READER_H
+#define BRUSIO_CLI_KEYFILE_KEY_READER_H
+
+#include "base/input.h"
+#include "cli/keyfile/key_report.h"
+#include "model/snapshot_entry.h"
+
+enum key_role {
+    KEY_ROLE_KEY,
+    KEY_ROLE_KEY_BASE64,
+    KEY_ROLE_VALUE,
+    KEY_ROLE_VALUE_BASE64,
+    KEY_ROLE_ENCODING,
+    KEY_ROLE_EXPIRES,    // an RFC 3339 time, or Unix time in seconds or milliseconds
+    KEY_ROLE_EXPIRES_S,  // Unix time in seconds
+    KEY_ROLE_EXPIRES_MS, // Unix time in milliseconds
+    KEY_ROLE_TTL_S,
+    KEY_ROLE_TTL_MS,
+    KEY_ROLE_NONE, // the field is not imported
+};
+
+enum key_field_type {
+    KEY_FIELD_TEXT, // must be UTF-8
+    KEY_FIELD_BYTES,
+    KEY_FIELD_NULL,
+    KEY_FIELD_JSON, // the text of an object or array
+};
+
+// The slices borrow from the format until key_reader_row returns.
+struct key_field {
+    struct slice name;
+    enum key_role role;
+    enum key_field_type type;
+    struct slice content;
+};
+
+// The program that wrote a row, where that changes the meaning of its fields.
+enum key_origin { KEY_ORIGIN_UNKNOWN, KEY_ORIGIN_BRUSIO, KEY_ORIGIN_CONSUL, KEY_ORIGIN_ETCD };
+
+struct key_reader;
+
+// Called for each entry, which borrows for the call. An error stops the reading.
+typedef enum err key_visit(void *context, struct key_reader *reader,
+                           const struct snapshot_entry *entry);
+
+struct key_reader {
+    struct input input;
+    uint64_t now_ms; // TTLs count from this time
+    key_visit *visit;
+    void *context;
+
+    uint64_t line;        // where the current row starts; 0 for a problem with the whole file
+    uint64_t entry_count; // entries visited before the current one
+    struct key_report report;
+    struct errmsg problem;
+    struct buf key; // decoded from Base64
+    struct buf value;
+};
+
+// Borrows `stream` and `context` until key_reader_release.
+void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
+                     void *context);
+void key_reader_release(struct key_reader *reader);
+
+// Returns the role of the column or JSON member with this name.
+enum key_role key_role_of(struct slice name);
+
+// Records a warning about the current row.
+void key_reader_warn(struct key_reader *reader, enum key_warning_kind kind);
+
+// Converts a row and visits its entry. Returns ERR_INVALID or ERR_TOO_LARGE with `problem` set, or
+// the visitor's error.
+WARN_UNUSED enum err key_reader_row(struct key_reader *reader, const struct key_field *fields,
+                                    size_t count, enum key_origin origin);
+
+#endif

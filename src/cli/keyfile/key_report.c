@@ -1,0 +1,74 @@
+#include "cli/keyfile/key_report.h"
+
+#include "base/hash.h"
+#include "base/utf8.h"
+
+#include <inttypes.h>
+
+static const struct {
+    const char *code;
+    const char *message;
+} texts[KEY_WARNING_KINDS] = {
+#define X(name, code, message) {code, message},
+    KEY_WARNINGS(X)
+#undef X
+};
+
+static struct key_warning *find(struct key_report *report, enum key_warning_kind kind,
+                                uint64_t field_hash)
+{
+    for (size_t i = 0; i < report->count; i++)
+        if (report->warnings[i].kind == kind && report->warnings[i].field_hash == field_hash)
+            return &report->warnings[i];
+    return NULL;
+}
+
+void key_report_add(struct key_report *report, enum key_warning_kind kind, uint64_t line,
+                    uint64_t count)
+{
+    struct key_warning *warning = find(report, kind, 0);
+    if (warning != NULL)
+        warning->count += count;
+    else if (count > 0)
+        report->warnings[report->count++] =
+            (struct key_warning){.kind = kind, .count = count, .first_line = line};
+}
+
+void key_report_ignored(struct key_report *report, struct slice field, uint64_t line)
+{
+    uint64_t hash = hash64(field, 0);
+    struct key_warning *warning = find(report, KEY_WARNING_IGNORED_FIELD, hash);
+    if (warning != NULL) {
+        warning->count++;
+    } else if (report->field_count == KEY_REPORT_FIELDS_MAX) {
+        key_report_add(report, KEY_WARNING_MORE_FIELDS, line, 1);
+    } else {
+        report->field_count++;
+        warning = &report->warnings[report->count++];
+        *warning = (struct key_warning){
+            .kind = KEY_WARNING_IGNORED_FIELD, .field_hash = hash, .count = 1, .first_line = line};
+        if (field.length > 0)
+            memcpy(warning->field, field.bytes, utf8_prefix(field, sizeof warning->field - 1));
+        utf8_mend(warning->field);
+    }
+}
+
+const char *key_warning_code(const struct key_warning *warning)
+{
+    return texts[warning->kind].code;
+}
+
+void key_warning_append(struct buf *out, const struct key_warning *warning)
+{
+    if (warning->first_line == 0)
+        buf_append_format(out, "%" PRIu64 " row%s: ", warning->count,
+                          warning->count == 1 ? "" : "s");
+    else if (warning->count == 1)
+        buf_append_format(out, "line %" PRIu64 ": ", warning->first_line);
+    else
+        buf_append_format(out, "line %" PRIu64 " and %" PRIu64 " more: ", warning->first_line,
+                          warning->count - 1);
+    if (warning->kind == KEY_WARNING_IGNORED_FIELD)
+        buf_append_format(out, "the field \"%s\" ", warning->field);
+    buf_append_slice(out, slice_of_text(texts[warning->kind].message));
+}

@@ -1,0 +1,71 @@
+// The warnings of an import: every row or field that was skipped, or read in a way that the user
+// may not expect.
+//
+// Promise: warnings of one kind about one field are merged into a count and the first line, so a
+// report has a bounded size.
+#ifndef BRUSIO_CLI_KEYFILE_KEY_REPORT_H
+#define BRUSIO_CLI_KEYFILE_KEY_REPORT_H
+
+#include "base/buf.h"
+
+// The code is part of the JSON output. A message about a field follows the field's name.
+#define KEY_WARNINGS(X)                                                                            \
+    X(IGNORED_FIELD, "ignored_field", "was not imported")                                          \
+    X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")      \
+    X(REPEATED, "repeated_key", "skipped because a later row has the same key")                    \
+    X(EXPIRED, "expired", "skipped because the key has already expired")                           \
+    X(NULL_VALUE, "null_value", "skipped because the value is null")                               \
+    X(ZERO_TTL, "zero_ttl", "a TTL of 0 was read as no expiry")                                    \
+    X(NOT_DATA, "not_data", "skipped as a title, a comment or a repeated header")                  \
+    X(JSON_VALUE, "json_value", "the value is an object or array and was read as its JSON text")   \
+    X(BASE64_KEY, "base64_key", "both the key and the value were decoded from Base64")             \
+    X(CONSUL, "consul", "read as Consul output: the value was decoded from Base64")                \
+    X(ETCD, "etcd", "read as etcd output: the key and the value were decoded from Base64")         \
+    X(NO_VALUE, "no_value", "the row has no value, which Consul and etcd use for an empty value")  \
+    X(PARTIAL, "partial_listing", "etcd returned only some of the keys; run it without --limit")   \
+    X(CELL_COUNT, "cell_count", "the row and the header have different numbers of cells")          \
+    X(SPACES_REMOVED, "spaces_removed", "spaces around an unquoted cell were removed")             \
+    X(SPACES_KEPT, "spaces_kept", "spaces around an unquoted cell were kept")                      \
+    X(GUARD_REMOVED, "apostrophe_removed", "a leading apostrophe was removed as a formula guard")  \
+    X(GUARD_KEPT, "apostrophe_kept", "a leading apostrophe was kept; it may be a formula guard")   \
+    X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")     \
+    X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")     \
+    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded")
+
+enum key_warning_kind {
+#define X(name, code, message) KEY_WARNING_##name,
+    KEY_WARNINGS(X)
+#undef X
+        KEY_WARNING_KINDS
+};
+
+enum { KEY_REPORT_FIELDS_MAX = 256, KEY_WARNING_FIELD_BYTES = 64 };
+
+struct key_warning {
+    enum key_warning_kind kind;
+    char field[KEY_WARNING_FIELD_BYTES]; // valid UTF-8, possibly truncated; "" for a whole row
+    uint64_t field_hash;
+    uint64_t count;
+    uint64_t first_line; // 0 if unknown
+};
+
+// A zeroed report is empty.
+struct key_report {
+    struct key_warning warnings[KEY_WARNING_KINDS + KEY_REPORT_FIELDS_MAX];
+    size_t count;
+    size_t field_count;
+};
+
+// Records `count` occurrences of a warning about whole rows.
+void key_report_add(struct key_report *report, enum key_warning_kind kind, uint64_t line,
+                    uint64_t count);
+
+// Records that a field with content was not imported.
+void key_report_ignored(struct key_report *report, struct slice field, uint64_t line);
+
+const char *key_warning_code(const struct key_warning *warning);
+
+// Appends a sentence such as `line 2 and 4 more: the field "note" was not imported`.
+void key_warning_append(struct buf *out, const struct key_warning *warning);
+
+#endif

@@ -1,0 +1,98 @@
+"""`brusio import` and `export` against a node: repeated keys, the report, limits and batched reads."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import tempfile
+
+import cluster
+
+
+class Import(cluster.ClusterTest):
+    NODES = 1
+
+    def setUp(self) -> None:
+        scratch = tempfile.TemporaryDirectory(prefix="brusio-process-")
+        self.addCleanup(scratch.cleanup)
+        self.scratch = scratch.name
+        self.cluster.succeed("delete", "--prefix", "")
+
+    def write(self, name: str, text: str) -> str:
+        path = os.path.join(self.scratch, name)
+        with open(path, "w", encoding="utf-8") as stream:
+            stream.write(text)
+        return path
+
+    def stored(self, *options: str) -> dict[str, str]:
+        lines = self.cluster.succeed("export", "-", *options).output.splitlines()
+        values = {row["key"]: row["value"] for row in map(json.loads, lines)}
+        self.assertEqual(len(values), len(lines))
+        return values
+
+    def test_the_last_row_of_a_repeated_key_wins(self) -> None:
+        keys = [f"key-{number}" for number in range(100)]
+        rows = [f"{key},{value}," for value in ("old", "new") for key in keys] + ["gone,1,", "gone,2,1000000000"]
+        path = self.write("a.csv", "\n".join(["key,value,expires", *rows]))
+        for options in (["--if-absent"], []):
+            report = self.cluster.succeed("--json", "import", path, *options).json()
+            self.assertEqual(self.stored(), dict.fromkeys(keys, "new"))
+            self.assertEqual(report["keys"], 100)
+            self.assertEqual([(warning["code"], warning["count"]) for warning in report["warnings"]],
+                             [("repeated_key", 101), ("expired", 1)])
+
+    def test_a_dry_run_reports_the_same_and_writes_nothing(self) -> None:
+        self.cluster.succeed("put", "a", "old")
+        path = self.write("a.csv", "key,value,owner,expires_at\na,1,,\nb,2,x,\nc,3,y,2020-01-01T00:00:00Z\n")
+        ran = self.cluster.succeed("import", path, "--dry-run")
+        self.assertEqual(ran.output, "would import 2 keys\n")
+        self.assertIn('line 3 and 1 more: the field "owner" was not imported', ran.errors)
+        dry = self.cluster.succeed("--json", "import", path, "--if-absent", "--dry-run").json()
+        self.assertEqual(self.stored(), {"a": "old"})
+        self.assertEqual((dry["keys"], dry["existing"], dry["warnings"][0]["field"]), (1, 1, "owner"))
+        self.assertEqual(self.cluster.succeed("--json", "import", path, "--if-absent").json(),
+                         {**dry, "dry_run": False})
+        self.assertEqual(self.cluster.command("import", path, "--dry-run", "--keyspace", "none").status, 1)
+
+    def test_a_file_with_an_error_changes_nothing(self) -> None:
+        rows = "".join(f"key-{number},1\n" for number in range(200))
+        ran = self.cluster.command("import", self.write("a.csv", f'key,value\n{rows}last,"open\n'))
+        self.assertEqual(ran.status, 1)
+        self.assertIn("line 202: a quote is not closed", ran.errors)
+        self.assertEqual(self.stored(), {})
+
+    def test_a_pipe_is_imported_like_a_file(self) -> None:
+        source = self.write("source", "SET a old\n" * 10000 + "SET a new\n")
+        pipe = os.path.join(self.scratch, "pipe")
+        os.mkfifo(pipe)
+        with subprocess.Popen(["cp", source, pipe]) as writer:
+            try:
+                self.cluster.succeed("import", pipe)
+            finally:
+                writer.kill()
+        self.assertEqual(self.stored(), {"a": "new"})
+
+    def test_the_limits_are_named(self) -> None:
+        for name, start, length, limit in (("a.jsonl", '{"key":"a","value":"', 17, "16 MiB"),
+                                           ("a.csv", "key,value\na,", 9, "8 MiB"),
+                                           ("a.resp", "SET a ", 34, "8 MiB")):
+            ran = self.cluster.command("import", self.write(name, start + "x" * (length << 20) + '"}'))
+            self.assertEqual(ran.status, 1)
+            self.assertIn(limit, ran.errors)
+
+    def test_a_tsv_export_has_tabs(self) -> None:
+        self.cluster.succeed("put", "a", "1")
+        path = os.path.join(self.scratch, "a.tsv")
+        self.cluster.succeed("export", path)
+        with open(path, "rb") as stream:
+            self.assertEqual(stream.read(), b"key\tvalue\tencoding\texpires\r\na\t1\t\t\r\n")
+
+    def test_an_export_continues_after_full_requests_and_responses(self) -> None:
+        values = {f"{number} &+=%/" + "\u00fc" * 200: "x" * (100_000 if number % 20 == 0 else 1)
+                  for number in range(300)}
+        path = self.write("a.json", json.dumps([{"key": key, "value": value} for key, value in values.items()]))
+        self.cluster.succeed("keyspaces", "create", "loose", "--mode", "optimistic")
+        for keyspace in ("default", "loose"):
+            self.cluster.succeed("import", path, "--keyspace", keyspace)
+            self.assertEqual(self.stored("--keyspace", keyspace), values)
