@@ -8,11 +8,11 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 option(BRUSIO_SANITIZE "build with the address and undefined-behaviour sanitizers" OFF)
-option(BRUSIO_MUTANTS "build rules that a test can break on purpose" OFF)
+option(BRUSIO_MUTANTS "let tests disable protocol rules on purpose" OFF)
 option(BRUSIO_TESTS "build the tests" ON)
-option(BRUSIO_INSTALL "make what is installed beside the programs" OFF)
+option(BRUSIO_INSTALL "build the man pages, completions and systemd unit for installation" OFF)
 option(BRUSIO_BENCH "build the benchmarks" OFF)
-option(BRUSIO_FUZZ "build the fuzz targets, and all else, with libFuzzer's instrumentation (clang only)" OFF)
+option(BRUSIO_FUZZ "build the fuzz targets, and instrument all code for libFuzzer (clang only)" OFF)
 # A newer compiler may add warnings, so only the developers' builds treat them as errors.
 option(BRUSIO_WERROR "treat compiler warnings as errors" ${BRUSIO_SANITIZE})
 

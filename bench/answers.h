@@ -1,4 +1,5 @@
-// Where an answer ends, and whether it refuses: as much of a protocol as a load must understand.
+// Minimal reply parsers for the load generator. They find the end of a reply and whether it is an
+// error.
 #ifndef BRUSIO_BENCH_ANSWERS_H
 #define BRUSIO_BENCH_ANSWERS_H
 
@@ -11,13 +12,14 @@ struct answer {
     struct slice body;
 };
 
-// Reads the answer that `bytes` begin with. ERR_RETRY while it is not whole, ERR_INVALID.
+// Parses the reply at the start of `bytes`. Returns ERR_RETRY if it is incomplete, and ERR_INVALID
+// if it is malformed.
 typedef enum err answer_read(struct slice bytes, struct answer *out);
 
-// With a Content-Length, or without a body.
+// Parses an HTTP response that has a Content-Length or no body.
 answer_read answer_read_http;
 
-// Anything of RESP2 but arrays.
+// Parses any RESP2 reply except an array.
 answer_read answer_read_resp;
 
 #endif

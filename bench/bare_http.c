@@ -1,5 +1,5 @@
-// What an HTTP server costs that does nothing: libmicrohttpd alone, run as brusio runs it, which
-// answers each request with the same value. For servers.py.
+// The HTTP baseline for servers.py: libmicrohttpd, configured as in brusio, that answers every
+// request with the same value.
 //
 //   bare_http PORT VALUE_BYTES
 #include "base/check.h"
@@ -24,7 +24,7 @@ static enum MHD_Result answer(void *context, struct MHD_Connection *connection, 
     static int seen;
     (void)context, (void)url, (void)method, (void)version, (void)upload_data,
         (void)upload_data_size;
-    // The first call comes with the head alone.
+    // The first call for a request carries only the headers.
     if (*request == NULL) {
         *request = &seen;
         return MHD_YES;

@@ -1,12 +1,12 @@
-// What random puts cost as the store grows: three nodes of this machine over loopback, in both
-// durabilities. One JSON line for each size on standard output.
+// Measures the cost of random puts as the store grows, on three local nodes and with both
+// durability settings. Prints one JSON line per size.
 //
 //   bench_growth DIRECTORY [RECORDS...]
 //
-// RECORDS are the sizes. Each has a cluster of its own, which is filled once: also a later call
-// with the same DIRECTORY finds it. They are measured in turns, for a machine's speed changes, and
-// with full tables, long enough that these are filled anew: what is done behind the answers counts
-// too. The stores are held in memory, as they are where it suffices.
+// Each size in RECORDS has its own cluster, which is filled once and reused by later runs with the
+// same DIRECTORY. The sizes are measured in alternation, because a machine's speed varies. Each
+// measurement starts with full memtables and runs long enough to include their flushes. The store
+// files are kept in the page cache, as on a machine with enough memory.
 #include "base/check.h"
 #include "load.h"
 #include "local_cluster.h"
@@ -24,7 +24,7 @@ enum {
     CLIENTS = 48,
     TURNS = 5, // odd, so that there is a median
     RUN_OPERATIONS = 100000,
-    // And so many more for each record: tables grow with the store.
+    // One extra operation per this many records, because the memtable grows with the store.
     RECORDS_PER_OPERATION = 48,
     SIZES_MAX = 16,
     PATH_BYTES_MAX = 4096,
@@ -33,13 +33,13 @@ enum {
 enum { DURABILITIES = 2 };
 static const char *const durabilities[DURABILITIES] = {"interval", "commit"};
 
-// What was measured of one size.
+// The measurements for one size.
 struct figures {
     double rates[TURNS];
     uint64_t cpu_ns;
 };
 
-// A file whose pages stay in memory.
+// A file that is locked in memory.
 struct held {
     void *at;
     size_t length;
@@ -69,7 +69,7 @@ static uint64_t operations_of(uint64_t records)
     return RUN_OPERATIONS + records / RECORDS_PER_OPERATION;
 }
 
-// A start finds the tables as the last turn left them.
+// After a restart, WAL replay restores the memtables as the previous round left them.
 static enum err measure(struct growth *growth, size_t size, unsigned turn, struct errmsg *detail)
 {
     struct figures *figures = &growth->figures[size];
@@ -138,9 +138,8 @@ static void let_go(struct growth *growth)
     memset(growth->held, 0, sizeof growth->held);
 }
 
-// Most of a store that was just opened is on the disk only, and what is seldom read may go back
-// there. It is read in small pages, as a store that has run for a while: those that the system
-// reads ahead are large, and a write to a part of one costs more.
+// Loads a store file into the page cache and keeps it there. Readahead is disabled because it
+// creates large folios, which make small writes more expensive than in a long-running store.
 static enum err hold(int fd, struct held *out)
 {
     static uint8_t room[1 << 20];
@@ -189,7 +188,7 @@ static enum err run(struct growth *growth, const char *durability, size_t size, 
         local_cluster_start(&growth->cluster, BRUSIO_PROGRAM, path, durability, detail);
     if (error != ERR_OK)
         return error;
-    // Before there are connections, which the nodes would close meanwhile.
+    // Do this before connecting, because the nodes would close idle connections.
     error = hold_all(growth, detail);
     if (error == ERR_OK)
         error = load_open(&growth->load,

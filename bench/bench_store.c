@@ -201,7 +201,7 @@ int main(int argc, char **argv)
     for (int i = 2; i < argc && status == EXIT_SUCCESS; i++) {
         uint64_t records = strtoull(argv[i], NULL, 10);
         if (records == 0) {
-            fprintf(stderr, "RECORDS is at least 1\n");
+            fprintf(stderr, "RECORDS must be at least 1\n");
             return 2;
         }
         status = run_both(argv[1], records);

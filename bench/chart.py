@@ -1,4 +1,4 @@
-"""A chart of ratios for docs/performance.md, readable on a light and on a dark ground."""
+"""Draws the bar chart of docs/performance.md, for both light and dark backgrounds."""
 
 import html
 import math
@@ -21,7 +21,7 @@ def place(ratio: float) -> float:
 
 
 def ratios(title: str, rows: list[tuple[str, float]]) -> str:
-    """Returns an SVG image that shows the name of each row and its ratio as a bar that starts at 1."""
+    """Returns an SVG image that shows each row's ratio as a bar starting at 1, on a logarithmic scale."""
     height = TOP + ROW * len(rows) + 8
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" role="img">',
              f"<title>{html.escape(title)}</title>", f"<style>{STYLE}</style>"]

@@ -1,5 +1,7 @@
-"""What brusio does beside others, under the same load: the servers of a case take turns, round by round, so that a
-machine that grows slower slows all of them."""
+"""Compares brusio with other servers under the same load.
+
+The servers alternate in every round, so that a change in the machine's speed affects all of them equally.
+"""
 
 import dataclasses
 import statistics
@@ -25,8 +27,8 @@ CASES = [
     Case("read", [side(INTERVAL, "redis-get", True), side("Redis", "redis-get", True)]),
     Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side("Redis", "redis-get", True, 16)]),
     Case("replicated write", [side(INTERVAL, "redis-set"), side("Redis", "redis-set-wait")]),
-    Case("replicated write, pipeline of 16", [side(INTERVAL, "redis-set", False, 16),
-                                              side("Redis", "redis-set-wait", False, 16)]),
+    Case("replicated write, pipeline of 16",
+         [side(INTERVAL, "redis-set", False, 16), side("Redis", "redis-set-wait", False, 16)]),
     Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("Redis, synced", "redis-set-wait")]),
     Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
     Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side("Redis", "redis-mixed")]),
@@ -36,7 +38,7 @@ CASES = [
 
 
 def run_case(bench: servers.Bench, case: Case, rounds: int, seconds: float) -> list[Result]:
-    """The medians of the rounds, for each side."""
+    """Returns each side's medians over all rounds."""
     results: list[list[Result]] = [[] for _ in case.sides]
     counts = [0] * len(case.sides)
     for place, each in enumerate(case.sides):

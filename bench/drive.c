@@ -1,9 +1,9 @@
-// Load of one sort on running servers, for servers.py: prints one JSON line.
+// Runs one workload against running servers for servers.py, and prints one JSON line.
 //
 //   drive WHAT PORTS CONNECTIONS DEPTH OPERATIONS KEYS VALUE_BYTES PER_SECOND [TOKEN]
 //
-// WHAT is in the table below; PORTS are divided by commas. DEPTH operations are under way on each
-// connection. PER_SECOND 0: as fast as the answers come. With a TOKEN each connection shows it.
+// WHAT names a workload in the table below. PORTS is a comma-separated list. DEPTH is the pipeline
+// depth per connection. A PER_SECOND of 0 means no rate limit. TOKEN authenticates the requests.
 #include "base/check.h"
 #include "load.h"
 #include "measure.h"
@@ -56,8 +56,8 @@ static size_t read_ports(const char *text, uint16_t ports[PORTS_MAX])
     return count;
 }
 
-// Redis' connections show the token once; over HTTP each request has it.
-static enum err show_token(struct load *load, const char *token, struct errmsg *detail)
+// A Redis connection authenticates once. HTTP sends the token with every request.
+static enum err authenticate(struct load *load, const char *token, struct errmsg *detail)
 {
     char request[256];
     int length = snprintf(request, sizeof request, "*2\r\n$4\r\nAUTH\r\n$%zu\r\n%s\r\n",
@@ -100,7 +100,7 @@ int main(int argc, char **argv)
     CHECK(workload.value_bytes <= WORKLOAD_VALUE_BYTES_MAX);
     enum err error = load_open(&load, &config, &detail);
     if (error == ERR_OK && sort->read == answer_read_resp && token[0] != '\0')
-        error = show_token(&load, token, &detail);
+        error = authenticate(&load, token, &detail);
     if (error == ERR_OK)
         error = load_run(&load, &plan, &result, &detail);
     if (error != ERR_OK) {

@@ -63,7 +63,7 @@ enum err load_open(struct load *load, const struct load_config *config, struct e
         uint16_t port = config->ports[i % config->port_count];
         struct load_connection *connection = &load->connections[i];
         struct epoll_event interest = {.events = EPOLLIN, .data = {.ptr = connection}};
-        connection->under_way = connection->answered = 0;
+        connection->in_flight = connection->answered = 0;
         connection->first = connection->answer_bytes = 0;
         connection->fd = connect_to(port);
         if (connection->fd < 0) {
@@ -88,7 +88,7 @@ void load_close(struct load *load)
 
 // --- operations and their answers
 
-// Waits until the server has taken what the socket's buffer has no room for.
+// Blocks until the whole request is written to the socket.
 static enum err send_request(const struct load_connection *connection, struct slice request,
                              struct errmsg *detail)
 {
@@ -96,19 +96,18 @@ static enum err send_request(const struct load_connection *connection, struct sl
         ssize_t gone =
             send(connection->fd, request.bytes + sent, request.length - sent, MSG_NOSIGNAL);
         if (gone < 0)
-            return errmsg_set(detail, ERR_NETWORK, "a request could not be sent: %s",
-                              strerror(errno));
+            return errmsg_set(detail, ERR_NETWORK, "cannot send a request: %s", strerror(errno));
         sent += (size_t)gone;
     }
     return ERR_OK;
 }
 
-// ERR_RETRY when nothing has come.
+// Returns ERR_RETRY if no data is available.
 static enum err receive(struct load_connection *connection, struct errmsg *detail)
 {
     size_t room = sizeof connection->answer - connection->answer_bytes;
     if (room == 0)
-        return errmsg_set(detail, ERR_TOO_LARGE, "an answer is too large");
+        return errmsg_set(detail, ERR_TOO_LARGE, "a reply is too large");
     ssize_t length =
         recv(connection->fd, connection->answer + connection->answer_bytes, room, MSG_DONTWAIT);
     if (length < 0 && errno == EAGAIN)
@@ -120,7 +119,7 @@ static enum err receive(struct load_connection *connection, struct errmsg *detai
     return ERR_OK;
 }
 
-// The answer behind the first `taken` bytes. ERR_RETRY while it is not whole.
+// Parses the reply at offset `taken`. Returns ERR_RETRY if it is incomplete.
 static enum err read_answer(const struct load *load, const struct load_connection *connection,
                             size_t taken, struct answer *out, struct errmsg *detail)
 {
@@ -129,7 +128,7 @@ static enum err read_answer(const struct load *load, const struct load_connectio
     if (error == ERR_RETRY)
         return ERR_RETRY;
     if (error != ERR_OK)
-        return errmsg_set(detail, error, "an answer cannot be understood");
+        return errmsg_set(detail, error, "cannot parse a reply");
     if (out->refuses)
         return errmsg_set(detail, ERR_UNAVAILABLE, "a request was refused: %.*s",
                           (int)(out->body.length < 200 ? out->body.length : 200),
@@ -144,7 +143,7 @@ static enum err await(struct load *load, struct epoll_event *events, uint64_t ti
                                .tv_nsec = (long)(timeout_ns % 1000000000)};
     *count = epoll_pwait2(load->epoll_fd, events, LOAD_CONNECTIONS_MAX, &timeout, NULL);
     if (*count == 0 && timeout_ns == ANSWER_TIMEOUT_NS)
-        return errmsg_set(detail, ERR_TIMEOUT, "no answer in a minute");
+        return errmsg_set(detail, ERR_TIMEOUT, "no reply within 60 s");
     return *count >= 0 ? ERR_OK : errmsg_set(detail, ERR_IO, "stopped: %s", strerror(errno));
 }
 
@@ -173,23 +172,23 @@ enum err load_ask(struct load *load, size_t at, struct slice request, struct sli
 
 // --- many operations
 
-// When operation `number` should begin; 0: at once.
+// Returns the scheduled start of operation `number`, or 0 for immediately.
 static uint64_t due_ns(const struct run *run, uint64_t number)
 {
     double per_second = run->plan->per_second;
     return per_second > 0 ? run->begun_ns + (uint64_t)((double)number * 1e9 / per_second) : 0;
 }
 
-// Begins what this connection can take and what is due.
+// Starts as many of the due operations as this connection has room for.
 static enum err begin_operations(struct run *run, struct load_connection *connection,
                                  struct errmsg *detail)
 {
     uint64_t now = now_ns();
     buf_clear(&run->request);
     while (run->begun < run->plan->operations && due_ns(run, run->begun) <= now &&
-           connection->under_way < run->load->config.depth) {
+           connection->in_flight < run->load->config.depth) {
         uint64_t due = due_ns(run, run->begun++);
-        uint64_t place = connection->first + connection->under_way++;
+        uint64_t place = connection->first + connection->in_flight++;
         connection->begun_ns[place % LOAD_DEPTH_MAX] = due > 0 ? due : now;
         run->plan->next(run->plan->context, &run->request);
         CHECK(!run->request.overflown);
@@ -207,12 +206,12 @@ static enum err take_answers(struct run *run, struct load_connection *connection
     uint64_t now = now_ns();
     while (error == ERR_OK &&
            (error = read_answer(run->load, connection, taken, &answer, detail)) == ERR_OK) {
-        CHECK(connection->under_way > 0);
+        CHECK(connection->in_flight > 0);
         taken += answer.bytes;
         if (++connection->answered < run->load->config.answers)
             continue;
         connection->answered = 0;
-        connection->under_way--;
+        connection->in_flight--;
         run->latencies_ns[run->ended++] =
             now - connection->begun_ns[connection->first++ % LOAD_DEPTH_MAX];
     }
@@ -229,8 +228,9 @@ static enum err begin_all(struct run *run, struct errmsg *detail)
     return error;
 }
 
-// Until an answer, or until the next operation is due, if a connection is free for it.
-static uint64_t patience_ns(const struct run *run)
+// Returns how long to wait for replies. If a connection is free, the wait ends when the next
+// operation is due.
+static uint64_t timeout_ns(const struct run *run)
 {
     const struct load *load = run->load;
     uint64_t room = load->connection_count * load->config.depth;
@@ -248,7 +248,7 @@ static enum err make_operations(struct run *run, struct errmsg *detail)
     enum err error = begin_all(run, detail);
     while (error == ERR_OK && run->ended < run->plan->operations) {
         int count = 0;
-        error = await(run->load, events, patience_ns(run), &count, detail);
+        error = await(run->load, events, timeout_ns(run), &count, detail);
         for (int i = 0; i < count && error == ERR_OK; i++) {
             error = take_answers(run, events[i].data.ptr, detail);
             if (error == ERR_OK && !is_paced)

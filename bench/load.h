@@ -1,17 +1,16 @@
-// Load on servers from one thread: a few connections, and on each so many operations under way at
-// once as there are asked for.
+// A single-threaded load generator that pipelines operations over several connections.
 //
-// Promise: what it costs per operation is three system calls at most and a look at the answer, so
-// that on a machine that also runs the servers, what is measured is the servers.
+// An operation costs at most three system calls and a minimal parse of the reply, so the generator
+// barely affects servers on the same machine.
 //
 // Invariants
-//  1. A connection has at most `depth` operations under way. Those that can begin at once go out in
-//     one piece.
-//  2. Connection i goes to server i mod `port_count`, for ever.
-//  3. Operations are given to connections in the order in which these become free.
+//  1. A connection has at most `depth` operations in flight. Operations that can start together are
+//     sent in one write.
+//  2. Connection i always uses server i mod `port_count`.
+//  3. Operations go to connections in the order in which the connections become free.
 //
-// It does not reconnect: a lost connection is an error, for a rate with gaps in it would mean
-// nothing.
+// A lost connection is an error. Reconnecting would leave gaps that make the measured rate
+// meaningless.
 #ifndef BRUSIO_BENCH_LOAD_H
 #define BRUSIO_BENCH_LOAD_H
 
@@ -22,26 +21,26 @@ enum {
     LOAD_CONNECTIONS_MAX = 256,
     LOAD_DEPTH_MAX = 64,
     LOAD_REQUEST_BYTES_MAX = (1 << 20) + 2048,
-    LOAD_ANSWER_BYTES_MAX = 32 << 10, // of all that are under way on a connection
+    LOAD_ANSWER_BYTES_MAX = 32 << 10, // for all pending replies of a connection
 };
 
 struct load_connection {
     int fd;
-    unsigned under_way; // operations; the last one may have some of its answers
-    unsigned answered;  // of its `answers`
-    uint64_t first;     // of `begun_ns`: that of the oldest
+    unsigned in_flight; // operations; the oldest may be partly answered
+    unsigned answered;  // replies received for the oldest operation
+    uint64_t first;     // the oldest operation's position in `begun_ns`
     uint64_t begun_ns[LOAD_DEPTH_MAX];
     size_t answer_bytes;
     uint8_t answer[LOAD_ANSWER_BYTES_MAX];
 };
 
 struct load_config {
-    const uint16_t *ports; // of 127.0.0.1
+    const uint16_t *ports; // on 127.0.0.1
     size_t port_count;
     size_t connection_count; // at most LOAD_CONNECTIONS_MAX
-    unsigned depth;          // at most LOAD_DEPTH_MAX; 0: 1
-    unsigned answers;        // to each operation; 0: 1
-    answer_read *read;       // NULL: those of HTTP
+    unsigned depth;          // at most LOAD_DEPTH_MAX; 0 means 1
+    unsigned answers;        // replies per operation; 0 means 1
+    answer_read *read;       // the reply parser; NULL means HTTP
 };
 
 struct load {
@@ -56,13 +55,13 @@ typedef void load_next(void *context, struct buf *out);
 
 struct load_plan {
     uint64_t operations;
-    double per_second; // 0: as fast as the answers come
+    double per_second; // 0 means no rate limit
     load_next *next;
     void *context;
 };
 
-// With a rate, times count from when an operation should have begun, whether a connection was free
-// or not.
+// With a rate limit, latency is measured from the scheduled start of an operation, even if no
+// connection was free. This avoids coordinated omission.
 struct load_result {
     uint64_t wall_ns;
     uint64_t p50_ns;
@@ -74,11 +73,12 @@ WARN_UNUSED enum err load_open(struct load *load, const struct load_config *conf
                                struct errmsg *detail);
 void load_close(struct load *load);
 
-// Ends with an error at an answer that refuses, a lost connection or a signal.
+// Runs the plan. Fails on an error reply, a lost connection or a signal.
 WARN_UNUSED enum err load_run(struct load *load, const struct load_plan *plan,
                               struct load_result *result, struct errmsg *detail);
 
-// Makes one request on connection `at`. `body` borrows from the load until its next request.
+// Sends one request on connection `at` and waits for the reply. `body` is valid until the next
+// request.
 WARN_UNUSED enum err load_ask(struct load *load, size_t at, struct slice request,
                               struct slice *body, struct errmsg *detail);
 

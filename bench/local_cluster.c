@@ -66,7 +66,7 @@ static enum err read_nodes(struct local_cluster *cluster, struct errmsg *detail)
         whole = cluster->ports[i] > 0 && cluster->pids[i] > 0;
     }
     json_decref(file);
-    return whole ? ERR_OK : errmsg_set(detail, ERR_CORRUPT, "%.300s does not tell the nodes", path);
+    return whole ? ERR_OK : errmsg_set(detail, ERR_CORRUPT, "%.300s does not list the nodes", path);
 }
 
 enum err local_cluster_start(struct local_cluster *cluster, const char *program,
@@ -95,7 +95,7 @@ enum err local_cluster_cpu(const struct local_cluster *cluster, uint64_t *ns, st
         clockid_t clock;
         struct timespec time;
         if (clock_getcpuclockid(cluster->pids[i], &clock) != 0 || clock_gettime(clock, &time) != 0)
-            return errmsg_set(detail, ERR_UNAVAILABLE, "process %d does not run any more",
+            return errmsg_set(detail, ERR_UNAVAILABLE, "process %d is no longer running",
                               cluster->pids[i]);
         *ns += (uint64_t)time.tv_sec * 1000000000 + (uint64_t)time.tv_nsec;
     }

@@ -24,13 +24,12 @@ static void on_signal(int number)
 enum err bench_begin(const char *directory, struct errmsg *detail)
 {
     struct sigaction action = {.sa_handler = on_signal};
-    // A reader that leaves early ends the output, not the program: its nodes are still to be
-    // stopped.
+    // A closed output pipe must not kill the program, because it still has to stop its nodes.
     struct sigaction ignored = {.sa_handler = SIG_IGN};
     CHECK(sigaction(SIGINT, &action, NULL) == 0 && sigaction(SIGTERM, &action, NULL) == 0 &&
           sigaction(SIGPIPE, &ignored, NULL) == 0);
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return errmsg_set(detail, ERR_IO, "cannot make %.300s: %s", directory, strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot create %.300s: %s", directory, strerror(errno));
     return ERR_OK;
 }
 

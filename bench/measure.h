@@ -1,4 +1,4 @@
-// What every benchmark of a cluster needs: a beginning, the time, and the middle of several runs.
+// Setup, timing and statistics for the cluster benchmarks.
 #ifndef BRUSIO_BENCH_MEASURE_H
 #define BRUSIO_BENCH_MEASURE_H
 
@@ -9,11 +9,11 @@
 
 uint64_t now_ns(void);
 
-// Makes the directory, unless it is there, and lets a signal only end a wait for answers, so that
-// the nodes are stopped before this process ends. ERR_IO.
+// Creates the directory if needed. Installs signal handlers that only interrupt a wait for replies,
+// so that the benchmark can stop its nodes before it exits. Fails with ERR_IO.
 WARN_UNUSED enum err bench_begin(const char *directory, struct errmsg *detail);
 
-// Sorts `numbers`, of which there are `count`, an odd number.
+// Sorts `numbers` and returns the median. `count` must be odd.
 double median(double *numbers, size_t count);
 
 #endif

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
-"""Measures what docs/performance.md shows, and prints it: tables in Markdown.
+"""Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
 
 usage: bench/report.py [--only compare nodes sizes rate growth] [--rounds 5] [--seconds 3] [--records 1000 10000 ...]
                        [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE] [--bench build/bench]
 
-In --out (build/bench/report) stand tables.md, results.jsonl and, of the comparison, ratios.svg. With --into the tables
-of a page, docs/performance.md, are replaced where it says so, and the image beside it. Redis and etcd are Debian's
-packages redis-server and etcd-server, or what REDIS_SERVER and ETCD name. Stores that were filled for --growth stay
-there for the next time.
+--out (default build/bench/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
+replaces the marked tables in a page such as docs/performance.md, and the chart next to it. --growth keeps the filled
+stores for later runs. Redis and etcd come from the Debian packages redis-tools and etcd-server; set REDIS_SERVER or
+ETCD to use other binaries.
 """
 
 import argparse
@@ -32,12 +32,12 @@ RECORDS = (1000, 10000, 100000, 1000000)
 def machine() -> str:
     with open("/proc/cpuinfo", encoding="utf-8") as stream:
         model = re.search(r"^model name\s*: (.*)$", stream.read(), re.MULTILINE)
-    return (f"{len(servers.PROCESSORS)} processors ({model.group(1) if model else platform.machine()}), "
+    return (f"{len(servers.PROCESSORS)} CPUs ({model.group(1) if model else platform.machine()}), "
             f"Linux {platform.release().partition('-')[0]}")
 
 
 def missing_programs() -> list[str]:
-    wanted = (os.environ.get("REDIS_SERVER", "redis-server"), os.environ.get("ETCD", "etcd"))
+    wanted = (servers.redis_program(), os.environ.get("ETCD", "etcd"))
     return [name for name in wanted if shutil.which(name) is None]
 
 
@@ -63,17 +63,17 @@ class Report:
         self.add("compare", compare.table(rows))
         names = [f"{case.name} / {case.sides[1].servers.partition(',')[0]}" for case, _ in rows]
         self.image = chart.ratios("Throughput of Brusio relative to other servers", [
-            (name, compare.ratio(results)) for name, (case, results) in zip(names, rows)])
+            (name, compare.ratio(results)) for name, (_, results) in zip(names, rows)])
 
     def scale(self, bench: servers.Bench, growth: str) -> None:
-        of_all = scale.Scale(bench, self.arguments.rounds, self.arguments.seconds)
-        measures = {"nodes": of_all.by_nodes, "sizes": of_all.by_size, "rate": of_all.at_a_rate}
+        scaling = scale.Scale(bench, self.arguments.rounds, self.arguments.seconds)
+        measures = {"nodes": scaling.by_nodes, "sizes": scaling.by_size, "rate": scaling.at_a_rate}
         for name, measure in measures.items():
             if name in self.arguments.only:
                 self.add(name, measure())
         if "growth" in self.arguments.only:
-            self.add("growth", of_all.by_records(growth, self.arguments.records))
-        self.results += of_all.results
+            self.add("growth", scaling.by_records(growth, self.arguments.records))
+        self.results += scaling.results
 
     def write(self) -> None:
         out = self.arguments.out
@@ -115,8 +115,8 @@ def read_arguments() -> argparse.Namespace:
 def main() -> None:
     arguments = read_arguments()
     if "compare" in arguments.only and missing_programs():
-        raise SystemExit(f"not installed: {', '.join(missing_programs())} (Debian: redis-server, etcd-server); without "
-                         "them: --only nodes sizes rate growth")
+        raise SystemExit(f"cannot find {' and '.join(missing_programs())}: run `tools/install-deps bench`, or skip "
+                         "the comparison with --only nodes sizes rate growth")
     report = Report(arguments)
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="brusio-bench-"))

@@ -1,4 +1,4 @@
-"""What a cluster of brusio does by its number of nodes, by the size of values, at a steady rate, and as it grows."""
+"""Measures how brusio scales with the number of nodes, the value size, the request rate and the number of keys."""
 
 import json
 import os
@@ -11,7 +11,7 @@ Result = dict[str, float]
 
 NODES = (1, 2, 3, 5, 8)
 VALUE_BYTES = (10, 100, 1000, 10000, 100000, 1 << 20)
-SHARES = (0.2, 0.5, 0.8)  # of what it does at most
+SHARES = (0.2, 0.5, 0.8)  # fractions of the maximum throughput
 SET = servers.Side("brusio, interval", "redis-set", True)
 GET = servers.Side("brusio, interval", "redis-get", True)
 
@@ -64,7 +64,7 @@ class Scale:
         return lines
 
     def by_records(self, directory: str, records: list[int]) -> list[str]:
-        """The load is bench_growth's own, and all processors serve."""
+        """bench_growth generates its own load, and its nodes may use all CPUs."""
         program = os.path.join(self.bench.build, "bench", "bench_growth")
         output = subprocess.run([program, directory, *map(str, records)], check=True, stdout=subprocess.PIPE).stdout
         results = [json.loads(line) for line in output.splitlines()]

@@ -1,7 +1,7 @@
-"""Servers of several makes on this machine, and load on them.
+"""Starts brusio, Redis and etcd on this machine, and generates load on them.
 
-All servers share one processor, and the load has the others. So a rate says what an operation costs all servers of a
-group together, however much they could do side by side.
+All servers are pinned to one CPU, and the load generator uses the others. Throughput therefore reflects the total CPU
+cost of an operation across a group of servers, regardless of how well they parallelize.
 """
 
 import base64
@@ -23,8 +23,8 @@ VALUE_BYTES = 100
 CONNECTIONS = 50
 GROUP = 3
 BARE = "libmicrohttpd"
-RESTING_SECONDS = 5
-RESTING_SHARE = 0.1  # of a processor: leases, heartbeats
+IDLE_SECONDS = 5
+IDLE_SHARE = 0.1  # fraction of a CPU that leases and heartbeats may use
 PROCESSORS = sorted(os.sched_getaffinity(0))
 SERVING = PROCESSORS[:1]
 LOADING = PROCESSORS[1:] or PROCESSORS
@@ -32,31 +32,31 @@ LOADING = PROCESSORS[1:] or PROCESSORS
 
 @dataclasses.dataclass
 class Servers:
-    """Three running processes, and how each sort of load reaches them."""
+    """A group of running server processes and their ports."""
     pids: list[int]
-    ports: dict[str, list[int]]  # by protocol, first that of the node to which writes go
+    ports: dict[str, list[int]]  # by protocol; the primary's port comes first
     token: str = ""
-    directory: str = ""  # of a cluster
+    directory: str = ""  # brusio only: the cluster's directory
 
-    def worked_seconds(self) -> float:
+    def cpu_seconds(self) -> float:
         ticks = 0
         for pid in self.pids:
             with open(f"/proc/{pid}/stat", encoding="utf-8") as stream:
                 ticks += sum(map(int, stream.read().rpartition(")")[2].split()[11:13]))
         return ticks / os.sysconf("SC_CLK_TCK")
 
-    def rests(self) -> bool:
-        """Whether nothing is left to do behind the answers, which may begin some seconds after them."""
-        worked = self.worked_seconds()
-        time.sleep(RESTING_SECONDS)
-        return self.worked_seconds() - worked < RESTING_SECONDS * RESTING_SHARE
+    def is_idle(self) -> bool:
+        """Returns True if no background work is left. Such work can start seconds after the last reply."""
+        worked = self.cpu_seconds()
+        time.sleep(IDLE_SECONDS)
+        return self.cpu_seconds() - worked < IDLE_SECONDS * IDLE_SHARE
 
 
 @dataclasses.dataclass
 class Side:
     servers: str
     load: str
-    reads: bool = False  # any of the three may be asked
+    reads: bool = False  # requests may go to any server of the group
     depth: int = 1
 
 
@@ -69,17 +69,22 @@ def free_ports(count: int) -> list[int]:
     return ports
 
 
+def redis_program() -> str:
+    """Debian's redis-tools installs the server binary as redis-check-rdb."""
+    return os.environ.get("REDIS_SERVER") or shutil.which("redis-server") or "redis-check-rdb"
+
+
 def wait_until(what: str, holds: typing.Callable[[], bool]) -> None:
     for _ in range(600):
         with contextlib.suppress(OSError):
             if holds():
                 return
         time.sleep(0.1)
-    raise SystemExit(f"after a minute {what}")
+    raise SystemExit(f"timed out after 60 s: {what}")
 
 
 def primary_of(http_port: int, token: str) -> int:
-    """The node that orders all writes of the keyspace `default`."""
+    """Returns the node id of the primary of the keyspace `default`."""
     request = urllib.request.Request(f"http://127.0.0.1:{http_port}/nodes_for_key/key",
                                      headers={"Authorization": f"Bearer {token}"})
     with urllib.request.urlopen(request, timeout=10) as answer:
@@ -91,7 +96,7 @@ def on_processors(processors: list[int], command: list[str]) -> list[str]:
 
 
 class Bench:
-    """The servers that run, in a directory of their own."""
+    """Manages the running servers and their temporary directory."""
 
     def __init__(self, build: str, directory: str):
         self.build = build
@@ -105,7 +110,7 @@ class Bench:
         directory = os.path.join(self.directory, name)
         os.makedirs(directory)
         with open(os.path.join(directory, "log"), "wb") as log:
-            # A session of its own, as brusio's nodes have: the system shares a busy processor among these.
+            # Linux shares a CPU between sessions, so give each server its own, as brusio's nodes have.
             process = subprocess.Popen(on_processors(SERVING, command), cwd=directory, stdout=log, stderr=log,
                                        start_new_session=True)
         self.processes.append(process)
@@ -145,7 +150,10 @@ class Bench:
 
     def start_redis(self, synced: bool) -> Servers:
         ports = free_ports(GROUP)
-        program = os.environ.get("REDIS_SERVER", "redis-server")
+        # One binary acts according to the name that it is run as.
+        program = os.path.join(self.directory, "redis-server")
+        if not os.path.exists(program):
+            os.symlink(os.path.abspath(shutil.which(redis_program()) or redis_program()), program)
         pids = []
         for number, port in enumerate(ports):
             command = [program, "--port", str(port), "--bind", "127.0.0.1", "--save", "",
@@ -159,7 +167,7 @@ class Bench:
             with socket.create_connection(("127.0.0.1", ports[0]), 5) as client:
                 client.sendall(b"INFO replication\r\n")
                 return client.recv(65536).count(b"state=online") == GROUP - 1
-        wait_until("Redis' replicas do not follow", all_follow)
+        wait_until("the Redis replicas are not online", all_follow)
         return Servers(pids, {"redis": ports})
 
     def start_etcd(self) -> Servers:
@@ -180,7 +188,7 @@ class Bench:
             body = json.dumps({"key": base64.b64encode(b"a").decode(), "value": ""}).encode()
             with urllib.request.urlopen(f"http://127.0.0.1:{clients[-1]}/v3/kv/put", body, 5) as answer:
                 return bool(answer.status == 200)
-        wait_until("etcd takes no writes", takes_writes)
+        wait_until("etcd does not accept writes", takes_writes)
         return Servers(pids, {"etcd": clients})
 
     def start_bare(self) -> Servers:
@@ -193,11 +201,11 @@ class Bench:
             for port in ports:
                 socket.create_connection(("127.0.0.1", port), 5).close()
             return True
-        wait_until("libmicrohttpd does not listen", all_listen)
+        wait_until("libmicrohttpd is not listening", all_listen)
         return Servers(pids, {"http": ports})
 
     def servers(self, name: str) -> Servers:
-        """Those of that name, which are started and filled at their first use."""
+        """Returns the named group of servers. The first call starts it and loads the keys."""
         if name not in self.running:
             kind, _, how = name.partition(", ")
             if kind == "brusio":
@@ -211,7 +219,7 @@ class Bench:
             if kind != BARE:
                 protocol = "etcd" if kind == "etcd" else "redis"
                 self.drive(self.running[name], Side(name, f"{protocol}-fill"), KEYS)
-                wait_until(f"{name} still works on what it was filled with", self.running[name].rests)
+                wait_until(f"{name} is still busy after loading the keys", self.running[name].is_idle)
         return self.running[name]
 
     # --- the load
@@ -221,9 +229,9 @@ class Bench:
         ports = servers.ports[side.load.partition("-")[0]]
         command = [self.drive_path, side.load, ",".join(map(str, ports if side.reads else ports[:1])),
                    str(CONNECTIONS), str(side.depth), str(operations), str(KEYS), str(value_bytes), str(per_second)]
-        worked = servers.worked_seconds()
+        worked = servers.cpu_seconds()
         output = subprocess.run(on_processors(LOADING, command + ([servers.token] if servers.token else [])),
                                 check=True, stdout=subprocess.PIPE).stdout
         result: dict[str, float] = json.loads(output)
-        result["cpu_us"] = (servers.worked_seconds() - worked) * 1e6 / operations
+        result["cpu_us"] = (servers.cpu_seconds() - worked) * 1e6 / operations
         return result

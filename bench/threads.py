@@ -1,11 +1,11 @@
 #!/usr/bin/python3
-"""How long a node takes to say what is said of a link, in a channel with many notes, and a new one to fetch them.
+"""Measures the latency of reading a link's notes in a large channel, and the time that a new node needs to sync them.
 
 usage: [BRUSIO_BUILD_DIR=build] bench/threads.py [--notes 100000] [--links 30000] [--asked 1000]
 
-Starts a node of its own in a scratch directory, writes the notes there, and asks for threads one after the other over
-one connection. Prints the milliseconds of a request: minimum, median, 99th percentile, maximum. Then a second node
-joins, and the seconds are printed until it has all notes, and how long both were at work for that.
+Starts a node in a temporary directory, writes the notes, and requests threads sequentially over one connection. Prints
+the minimum, median, 99th percentile and maximum latency. Then a second node joins, and the script prints the time
+until that node has all notes, and the CPU time that both nodes used.
 """
 
 import argparse
@@ -39,10 +39,10 @@ def write_notes(client: cluster.Client, notes: int, links: int) -> None:
                   "target": link_of(number % links)} for number in range(first, min(first + AT_ONCE, notes))]
         document = {"@context": CONTEXT, "id": "urn:brusio:bench", "type": "AnnotationPage", "items": items}
         answer = client.post("/v1/annotations/import", document)
-        while answer.status == 503:  # the machine held it up: it takes the rest
+        while answer.status == 503:  # the import timed out; a retry continues it
             answer = client.post("/v1/annotations/import", document)
         if answer.status != 200:
-            raise SystemExit(f"the notes are not taken: {answer}")
+            raise SystemExit(f"cannot import the notes: {answer}")
 
 
 def measure(client: cluster.Client, notes: int, links: int, asked: int) -> list[float]:
@@ -59,8 +59,8 @@ def measure(client: cluster.Client, notes: int, links: int, asked: int) -> list[
     return sorted(taken)
 
 
-def worked_seconds(node: daemons.Daemons) -> float:
-    """The processor time of all nodes."""
+def cpu_seconds(node: daemons.Daemons) -> float:
+    """Returns the total CPU time of all nodes."""
     ticks = 0
     for process in node.processes.values():
         with open(f"/proc/{process.pid}/stat", encoding="utf-8") as stream:
@@ -69,7 +69,7 @@ def worked_seconds(node: daemons.Daemons) -> float:
 
 
 def fetch(node: daemons.Daemons, notes: int) -> float:
-    """Seconds until a new node has all of them; the last one comes last."""
+    """Returns the seconds until a new node has all notes. The notes arrive in order."""
     author = node.client(1).ask("GET", "/v1/channels").json()["author"]
     last = f"/v1/annotations/{author}-{notes:016x}?channel=bench"
     begun = time.perf_counter()
@@ -99,11 +99,11 @@ def main() -> None:
         write_notes(node.client(1), arguments.notes, arguments.links)
         print(f"{arguments.notes} notes written in {time.perf_counter() - begun:.1f} s")
         taken = measure(node.client(1), arguments.notes, arguments.links, arguments.asked)
-        print(f"a thread, ms: min {taken[0]:.2f}, median {taken[len(taken) // 2]:.2f}, "
-              f"99 % {taken[len(taken) * 99 // 100]:.2f}, max {taken[-1]:.2f}")
-        worked = worked_seconds(node)
+        print(f"thread latency in ms: min {taken[0]:.2f}, median {taken[len(taken) // 2]:.2f}, "
+              f"p99 {taken[len(taken) * 99 // 100]:.2f}, max {taken[-1]:.2f}")
+        worked = cpu_seconds(node)
         seconds = fetch(node, arguments.notes)
-        print(f"a new node has all after {seconds:.1f} s, {worked_seconds(node) - worked:.1f} s of processor time")
+        print(f"a new node synced in {seconds:.1f} s, using {cpu_seconds(node) - worked:.1f} s of CPU time")
     finally:
         node.end()
 

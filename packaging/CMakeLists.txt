@@ -1,10 +1,9 @@
-# What is installed: the programs, and what they print for manuals and shells; a unit for systemd, and the settings that it
-# starts with.
+# Installs the programs, the man pages and shell completions that they generate, a systemd unit and its configuration.
 include(GNUInstallDirs)
-set(BRUSIO_UNIT_DIR ${CMAKE_INSTALL_PREFIX}/lib/systemd/system CACHE PATH "where systemd looks for units")
+set(BRUSIO_UNIT_DIR ${CMAKE_INSTALL_PREFIX}/lib/systemd/system CACHE PATH "installation directory for systemd units")
 
 set(pages "")
-# brusio_page(file program words...): the file holds what the program prints.
+# brusio_page(file program words...): saves the program's output as `file`.
 function(brusio_page file program)
   add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${file}
     COMMAND ${program} ${ARGN} >${CMAKE_CURRENT_BINARY_DIR}/${file}
@@ -34,7 +33,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio DESTINATION ${CMAKE_INSTALL_DAT
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/_brusio DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/${zsh_functions})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusio.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/brusiod.service DESTINATION ${BRUSIO_UNIT_DIR})
-# Settings that somebody has changed stay.
+# An existing configuration file is never overwritten.
 install(CODE "
   set(file \"\$ENV{DESTDIR}${CMAKE_INSTALL_FULL_SYSCONFDIR}/brusio/brusiod.conf\")
   if(NOT EXISTS \"\${file}\")

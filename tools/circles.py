@@ -1,4 +1,4 @@
-"""Finds files of one folder that call or include each other in a circle."""
+"""Finds call and include cycles between the files of one folder."""
 
 import os
 import re
@@ -10,14 +10,14 @@ Graph = dict[str, set[str]]
 
 
 def calls(codes: dict[str, str]) -> Graph:
-    """Which .c file names functions of which others. `codes`: by path, without comments and literals."""
+    """Maps each .c file to the files whose functions it uses. `codes` has the sources without comments and literals."""
     definers = {name: path for path, code in codes.items() for name in DEFINITION.findall(code)}
     named = {path: set(re.findall(r"(?<![.>\w])\w+", code)) for path, code in codes.items()}
     return {path: {definers[name] for name in names if name in definers} - {path} for path, names in named.items()}
 
 
 def includes(texts: dict[str, str]) -> Graph:
-    """Which file includes which other one of the same folder."""
+    """Maps each file to the files of the same folder that it includes."""
     by_name = {os.path.basename(path): path for path in texts}
     graph: Graph = {}
     for path, text in texts.items():
@@ -27,7 +27,7 @@ def includes(texts: dict[str, str]) -> Graph:
 
 
 def find(graph: Graph) -> list[str]:
-    """A circle, as its files in order; empty when there is none."""
+    """Returns the files of one cycle in order, or an empty list if the graph has no cycle."""
     done: set[str] = set()
     for start in sorted(graph):
         way: list[str] = [start]
