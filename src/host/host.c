@@ -53,7 +53,7 @@ struct host {
     struct batches batches[EFFECT_STORE_COUNT];
     struct snapshots snapshots;
     uint64_t held_until_us; // writes of clients; 0: they are not held
-    struct tally tally;
+    struct request_stats stats;
     struct waiter *waiters;
     unsigned waiter_count;
     unsigned waiter_free; // index + 1; 0: none
@@ -136,8 +136,9 @@ static void answer(struct host *host, uint64_t handle, const struct reply *reply
     CHECK(waiter->reply != NULL && waiter->generation == handle >> INDEX_BITS);
     host_reply *call = waiter->reply;
     void *context = waiter->context;
-    tally_count(&host->tally, waiter->kind, reply->error,
-                host->stepped_us > waiter->asked_us ? host->stepped_us - waiter->asked_us : 0);
+    request_stats_count(&host->stats, waiter->kind, reply->error,
+                        host->stepped_us > waiter->asked_us ? host->stepped_us - waiter->asked_us
+                                                            : 0);
     waiter->reply = NULL;
     waiter->next_free = host->waiter_free;
     host->waiter_free = index + 1;
@@ -496,7 +497,7 @@ static bool read_now(struct host *host, const struct request *request, struct re
     if (!node_read_now(host->node, now, request, reply) || host->data.error != ERR_OK)
         return false;
     host->stepped_us = now;
-    tally_count(&host->tally, REQUEST_READ, reply->error, 0);
+    request_stats_count(&host->stats, REQUEST_READ, reply->error, 0);
     return true;
 }
 
@@ -521,9 +522,9 @@ void host_request(struct host *host, const struct request *request, host_reply *
     run(host, &event);
 }
 
-const struct tally *host_tally(const struct host *host)
+const struct request_stats *host_request_stats(const struct host *host)
 {
-    return &host->tally;
+    return &host->stats;
 }
 
 uint64_t host_store_id(const struct host *host)

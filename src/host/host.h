@@ -8,7 +8,7 @@
 
 #include "core/node/node.h"
 #include "host/snapshots.h"
-#include "host/tally.h"
+#include "host/request_stats.h"
 #include "port/clock.h"
 #include "port/net.h"
 #include "port/store.h"
@@ -68,7 +68,7 @@ void host_request(struct host *host, const struct request *request, host_reply *
 void host_retune(struct host *host, const struct node_config *config);
 
 // What was asked since the start. Borrowed.
-const struct tally *host_tally(const struct host *host);
+const struct request_stats *host_request_stats(const struct host *host);
 
 // The store id of this node, by which the net names it.
 uint64_t host_store_id(const struct host *host);

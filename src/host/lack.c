@@ -13,12 +13,12 @@ void lack_text(struct store_lack lack, char *out)
     uint64_t kibibytes = lack.bytes / KIBIBYTE + 1;
     int length = lack.of == STORE_LACK_DISK
                      ? snprintf(out, LACK_TEXT_BYTES_MAX,
-                                "the disk of this node is full: %" PRIu64
-                                " KiB have to get free there, or be deleted from the store",
+                                "the disk of this node is full: free %" PRIu64
+                                " KiB on it, or delete that much data",
                                 kibibytes)
                      : snprintf(out, LACK_TEXT_BYTES_MAX,
-                                "the store of this node is full: %" PRIu64
-                                " KiB have to be deleted, or added to --store-bytes-max",
+                                "the store of this node is full: delete %" PRIu64
+                                " KiB of data, or raise --store-bytes-max",
                                 kibibytes);
     CHECK(length > 0 && length < LACK_TEXT_BYTES_MAX);
 }

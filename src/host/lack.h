@@ -1,4 +1,4 @@
-// What a store lacks, in words.
+// The error text for a full store.
 #ifndef BRUSIO_HOST_LACK_H
 #define BRUSIO_HOST_LACK_H
 
@@ -6,8 +6,8 @@
 
 #define LACK_TEXT_BYTES_MAX 192
 
-// The part of a sentence that says which is full, the store's limit or the disk, and how much has
-// to get free; `out` has LACK_TEXT_BYTES_MAX bytes. `lack` is not STORE_LACK_NOTHING.
+// Writes a message that says whether the disk is full or the store has reached its limit, and how
+// much space is needed. `out` has LACK_TEXT_BYTES_MAX bytes. `lack` must not be STORE_LACK_NOTHING.
 void lack_text(struct store_lack lack, char *out);
 
 #endif

@@ -8,17 +8,17 @@
 
 #include <stdlib.h>
 
-// So long the loop stays with one page, whatever its slots hold.
+// VISITS_MAX limits the records examined per page, so that one page cannot stall the event loop.
 enum { VISITS_MAX = 8192, SLOT_BYTES = SLOTS / 8 };
 
 struct covered {
     uint32_t keyspace;
-    uint8_t slots[SLOT_BYTES]; // a bit for each
+    uint8_t slots[SLOT_BYTES]; // a bitmap of the slots in the snapshot
 };
 
-// A record as it was at the beginning: one that was not there is kept, too.
+// The saved state of a record that was modified after the snapshot began. Absence is saved too.
 struct former {
-    struct ordered_node node; // by store key, which stands first in `bytes`
+    struct ordered_node node; // ordered by store key, which is stored at the start of `bytes`
     bool is_there;
     size_t value_length;
     uint8_t bytes[];
@@ -28,14 +28,14 @@ struct snapshot {
     struct covered *covered;
     size_t covered_count;
     struct ordered formers;
-    size_t bytes; // that these take
+    size_t bytes; // memory used by `formers`
     size_t bytes_max;
     enum err error;
-    uint64_t page;          // that was read last
-    struct store_key first; // where it began
-    struct store_key next;  // where the next one begins; or the end of all that is read
-    struct store_key end;   // of that
-    bool over;              // the last page was read
+    uint64_t page;          // number of the last page read
+    struct store_key first; // first key of that page
+    struct store_key next;  // first key of the next page, or `end`
+    struct store_key end;   // exclusive upper bound of the snapshot's keys
+    bool over;              // the final page has been read
 };
 
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
@@ -117,7 +117,7 @@ static bool covers(const struct snapshot *snapshot, uint32_t keyspace, uint16_t 
     return false;
 }
 
-// --- writes meanwhile
+// --- copy on write
 
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name)
 {
@@ -155,14 +155,15 @@ void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct 
 struct page {
     const struct snapshot *snapshot;
     struct buf *out;
-    size_t begun_at;       // the length of `out` before
-    struct slice end;      // nothing from here on belongs to it
-    bool is_again;         // it ends there, and not when it is full
-    struct former *former; // the next one that was not passed
+    size_t begun_at;  // length of `out` before this page
+    struct slice end; // exclusive upper bound of the page's keys
+    // the page is being repeated, so it ends at `end` and not when it is full
+    bool is_again;
+    struct former *former; // the next saved record to merge in
     unsigned visits;
     bool full;
     bool damaged;
-    struct store_key last; // that was looked at
+    struct store_key last; // the last key examined
 };
 
 static void take(struct page *page, struct slice name, struct slice value)
@@ -218,7 +219,7 @@ static bool visit(void *context, struct slice name, struct slice value)
     return !page->full;
 }
 
-// The next page begins just after the last record that was looked at.
+// Sets the start of the next page to just after the last record examined.
 static void move_on(struct snapshot *snapshot, const struct page *page)
 {
     snapshot->over = !page->full;

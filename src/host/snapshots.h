@@ -1,9 +1,7 @@
-// The snapshots that are being read of a node's store.
+// The table of a node's open snapshots, at most SNAPSHOTS_MAX.
 //
-// Promise: each is found by its id until it is ended, or was not asked for in SNAPSHOT_IDLE_MS. An
-// id is never that of another snapshot, of any process.
-//
-// Invariant: there are SNAPSHOTS_MAX at most.
+// A snapshot can be found by its id until it is closed or has been idle for SNAPSHOT_IDLE_MS. Ids
+// are not reused, even by other processes.
 #ifndef BRUSIO_HOST_SNAPSHOTS_H
 #define BRUSIO_HOST_SNAPSHOTS_H
 
@@ -14,25 +12,25 @@
 
 struct snapshots {
     struct kept_snapshot {
-        struct snapshot *snapshot; // owned; NULL: none
+        struct snapshot *snapshot; // owned; NULL if the entry is free
         uint64_t id;
         uint64_t asked_us;
     } items[SNAPSHOTS_MAX];
     uint64_t begun;
 };
 
-// Takes the snapshot. ERR_BUSY when there are too many: then it is freed. `salt` is of this process
-// alone.
+// Takes ownership of the snapshot and assigns its id. If the table is full, frees the snapshot and
+// returns ERR_BUSY. `salt` must be unique to this process.
 WARN_UNUSED enum err snapshots_add(struct snapshots *snapshots, struct snapshot *snapshot,
                                    uint64_t salt, uint64_t now_us, uint64_t *id);
 
-// NULL when there is none. Borrowed until the next call.
+// Returns the snapshot, which is valid until the next call, or NULL if the id is unknown.
 struct snapshot *snapshots_find(struct snapshots *snapshots, uint64_t id, uint64_t now_us);
 
 void snapshots_end(struct snapshots *snapshots, uint64_t id);
 void snapshots_end_all(struct snapshots *snapshots);
 
-// To be called before a record is put or removed: see snapshot_keep.
+// Calls snapshot_keep on every open snapshot. Call it before each put or remove of a record.
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
                     uint64_t now_us);
 

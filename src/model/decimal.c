@@ -4,7 +4,7 @@ enum { FRACTION = 17, DIGITS = DECIMAL_WHOLE_MAX + FRACTION, EXPONENT_MOST = 100
 
 struct decimal {
     bool is_negative;
-    uint8_t digits[DIGITS]; // the last FRACTION ones stand behind the point
+    uint8_t digits[DIGITS]; // the last FRACTION digits follow the decimal point
 };
 
 static bool is_digit(struct slice text, size_t at)
@@ -12,7 +12,7 @@ static bool is_digit(struct slice text, size_t at)
     return at < text.length && text.bytes[at] >= '0' && text.bytes[at] <= '9';
 }
 
-// Moves behind a sign; true for a minus.
+// Skips an optional sign. Returns true for a minus sign.
 static bool take_sign(struct slice text, size_t *at)
 {
     bool is_negative = *at < text.length && text.bytes[*at] == '-';
@@ -20,7 +20,7 @@ static bool take_sign(struct slice text, size_t *at)
     return is_negative;
 }
 
-// What stands behind the digits, from `at` on: nothing, or a power of ten.
+// Parses the optional exponent that starts at `at` and must extend to the end of the text.
 static bool read_exponent(struct slice text, size_t at, int *out)
 {
     *out = 0;
@@ -52,7 +52,7 @@ static bool decimal_read(struct slice text, struct decimal *out)
     bool has_digits = point > first || end > point + 1;
     if (!has_digits || text.length > INT32_MAX || !read_exponent(text, end, &exponent))
         return false;
-    // Where the first digit goes.
+    // Index of the first digit in out->digits.
     long at = DECIMAL_WHOLE_MAX - (long)(point - first) - exponent;
     for (size_t i = first; i < end; i++) {
         if (i == point)
@@ -66,7 +66,7 @@ static bool decimal_read(struct slice text, struct decimal *out)
     return true;
 }
 
-// Adds `other`, or takes it away, without a look at signs; false when a digit is left over.
+// Adds (`sign` 1) or subtracts (`sign` -1) the magnitude of `other`. Returns false on overflow.
 static bool combine(struct decimal *decimal, const struct decimal *other, int sign)
 {
     int carried = 0;

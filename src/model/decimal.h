@@ -1,13 +1,13 @@
-// Sums of decimal numbers that stand as text, such as "-12.5" or "3e2": exact, and the same on
-// every machine.
+// Exact addition of decimal numbers in text form, such as "-12.5" or "3e2". It uses no floating
+// point, so every machine gets the same result.
 #ifndef BRUSIO_MODEL_DECIMAL_H
 #define BRUSIO_MODEL_DECIMAL_H
 
 #include "base/buf.h"
 
-// Appends the sum, without an exponent or zeros at its end. Of digits behind the point 17 count.
-// False, and nothing appended, when one is no number or has more than DECIMAL_WHOLE_MAX digits
-// before the point, or the sum has.
+// Appends the sum without an exponent or trailing zeros. Only the first 17 fractional digits are
+// used. Returns false and appends nothing if an operand is not a number, or if an operand or the
+// sum has more than DECIMAL_WHOLE_MAX digits before the decimal point.
 #define DECIMAL_WHOLE_MAX 308
 bool decimal_add(struct slice left, struct slice right, struct buf *out);
 

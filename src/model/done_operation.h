@@ -1,8 +1,8 @@
-// An operation that its client may repeat, as it is remembered once a later one has replaced what
-// it wrote: repeated, it has no effect, and is answered as it was. One that comes back with another
-// value is another operation, whose client has taken an id twice.
+// The remembered result of a write with an idempotency key, kept after a later write has replaced
+// its value. A retry has no effect and gets the original reply. A retry with a different value
+// means that the client reused the key for another write.
 //
-// Each takes DONE_OPERATION_BYTES; several stand one behind the other, the newest last.
+// Each entry is encoded in DONE_OPERATION_BYTES. A list is a concatenation of entries, newest last.
 #ifndef BRUSIO_MODEL_DONE_OPERATION_H
 #define BRUSIO_MODEL_DONE_OPERATION_H
 
@@ -13,23 +13,24 @@ struct done_operation {
     struct stamp stamp; // of the version that it wrote
     bool deleted;       // it was a delete
     bool replaced;      // there was a value before
-    uint32_t sum;       // of the value that it wrote
+    uint32_t sum;       // checksum of the value that it wrote
 };
 
-// Tells values apart, but for one pair in 2^32.
+// Returns a 32-bit checksum of the value.
 uint32_t done_operation_sum(struct slice value);
 
-// As the operation that wrote this record is remembered.
+// Returns the entry for the operation that wrote this record.
 struct done_operation done_operation_of(const struct record *record);
 
 void done_operation_encode(struct buf *out, const struct done_operation *done);
 struct done_operation done_operation_decode(struct cursor *in);
 
-// The operation of this id and kind among `all`; false when it is not there.
+// Looks for the put or delete with this id in the encoded list `all`. Returns false if it is
+// absent.
 bool done_operation_find(struct slice all, struct operation_id id, bool deletes,
                          struct done_operation *out);
 
-// Adds one; at RECORD_DONE_MAX the oldest goes.
+// A list of at most RECORD_DONE_MAX entries. Adding to a full list drops the oldest entry.
 struct done_operations {
     uint8_t bytes[RECORD_DONE_MAX * DONE_OPERATION_BYTES];
     size_t length;

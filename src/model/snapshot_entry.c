@@ -27,7 +27,8 @@ bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out)
 
 struct hash128 snapshot_entry_hash(const struct snapshot_entry *entry)
 {
-    // The key's hash is the seed of the value's: nothing is copied, and no two pairs are one.
+    // The key's hash seeds the value's hash. This avoids concatenating them, and keeps pairs such
+    // as ("ab", "c") and ("a", "bc") distinct.
     struct hash128 key = hash128(entry->key, CONTENTS_SEED + entry->type);
     struct hash128 value = hash128(entry->value, key.low ^ entry->expiry_ms);
     return (struct hash128){.high = value.high ^ key.high, .low = value.low};

@@ -1,8 +1,7 @@
-// One value of a strong keyspace as a backup has it: what readers see of a key, and nothing of when
-// or where it was written.
+// One key of a strong keyspace as a backup stores it: the value, type and expiry time, without the
+// version or the node that wrote it. Clusters with equal contents therefore produce equal entries.
 //
-// Promise: taking off what was appended gives the same; any bytes give entries or a failed cursor.
-// Two clusters with equal contents give equal entries, in whatever order.
+// The decoder accepts any bytes, and fails the cursor if they are malformed.
 #ifndef BRUSIO_MODEL_SNAPSHOT_ENTRY_H
 #define BRUSIO_MODEL_SNAPSHOT_ENTRY_H
 
@@ -13,7 +12,7 @@
 #define SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX (KEY_BYTES_MAX + 32u)
 
 struct snapshot_entry {
-    uint32_t keyspace; // its id in the cluster that it is of
+    uint32_t keyspace; // keyspace id in the source cluster
     uint8_t type;      // as in struct record
     uint64_t expiry_ms;
     struct slice key;
@@ -22,10 +21,11 @@ struct snapshot_entry {
 
 void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry);
 
-// False at the end or when the bytes are bad (then `in->failed`). Slices borrow from the bytes.
+// Decodes the next entry. Returns false at the end, or with `in->failed` set for malformed bytes.
+// The entry's slices point into the input.
 bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out);
 
-// Of all but the keyspace, for a digest of the contents.
+// Hashes every field except the keyspace id, for a digest of a keyspace's contents.
 struct hash128 snapshot_entry_hash(const struct snapshot_entry *entry);
 
 #endif

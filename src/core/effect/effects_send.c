@@ -1,4 +1,4 @@
-// Whether a message goes at all, and whole or in pieces.
+// Sends a message whole or in fragments. Drops it if the cluster's feature level is too low for it.
 #include "core/effect/effects.h"
 
 size_t effects_send(struct effects *effects, uint64_t peer, uint64_t to_incarnation,

@@ -10,7 +10,7 @@ enum { AGAIN_US = 400 * 1000, AGAIN_DELAYS = 4 };
 struct parcel {
     struct list link;
     uint64_t sequence;
-    uint64_t start; // in the stream
+    uint64_t start; // offset of the message in the stream
     enum message_kind kind;
     struct buf bytes;
 };
@@ -37,7 +37,7 @@ void parcel_queue_init(struct parcel_queue *queue, uint64_t peer)
     *queue = (struct parcel_queue){.peer = peer};
     list_init(&queue->parcels);
     queue->next = &queue->parcels;
-    line_init(&queue->line);
+    congestion_init(&queue->congestion);
 }
 
 void parcel_queue_release(struct parcel_queue *queue)
@@ -110,7 +110,7 @@ static void send_piece(struct parcel_queue *queue, struct effects *effects)
 
 static uint64_t patience_us(const struct parcel_queue *queue)
 {
-    return AGAIN_US + AGAIN_DELAYS * queue->line.delay_us;
+    return AGAIN_US + AGAIN_DELAYS * queue->congestion.delay_us;
 }
 
 void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects)
@@ -118,7 +118,7 @@ void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects)
     uint64_t before = queue->sent;
     if (queue->taken == queue->sent)
         queue->again_us = effects->now_us + patience_us(queue);
-    while (queue->sent < queue->end && queue->sent - queue->taken < queue->line.window)
+    while (queue->sent < queue->end && queue->sent - queue->taken < queue->congestion.window)
         send_piece(queue, effects);
     if (queue->timed_to == 0 && queue->sent > before) {
         queue->timed_to = queue->sent;
@@ -129,7 +129,7 @@ void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects)
     invariants(queue);
 }
 
-// Sends anew from where the peer is.
+// Restarts transmission at the last position that the peer acknowledged.
 static void rewind_to_taken(struct parcel_queue *queue)
 {
     queue->sent = queue->taken;
@@ -142,8 +142,8 @@ static void note_answer(struct parcel_queue *queue, uint64_t now_us, uint64_t po
 {
     if (queue->timed_to == 0 || position < queue->timed_to)
         return;
-    bool full = queue->sent - queue->taken + PIECE_BYTES_MAX > queue->line.window;
-    line_on_answer(&queue->line, now_us, now_us - queue->timed_us, full);
+    bool full = queue->sent - queue->taken + PIECE_BYTES_MAX > queue->congestion.window;
+    congestion_on_ack(&queue->congestion, now_us, now_us - queue->timed_us, full);
     queue->timed_to = 0;
 }
 
@@ -182,10 +182,10 @@ void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects)
     if (effects->now_us >= queue->moved_us + PARCEL_PATIENCE_US) {
         take_to(queue, queue->end);
         queue->reached = queue->end;
-        line_on_silence(&queue->line);
+        congestion_on_timeout(&queue->congestion);
     } else if (effects->now_us >= queue->again_us && queue->sent > queue->taken) {
         rewind_to_taken(queue);
-        line_on_silence(&queue->line);
+        congestion_on_timeout(&queue->congestion);
         parcel_queue_pump(queue, effects);
     } else {
         effects_wake(effects, queue->again_us);

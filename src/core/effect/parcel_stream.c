@@ -5,10 +5,10 @@
 
 #include <stdlib.h>
 
-// A handed out message that has grown past this gives its memory back.
+// The buffer of a delivered message is freed rather than reused if it exceeds this size.
 enum { KEPT_BYTES_MAX = 256 << 10 };
 
-// A piece that came before its turn.
+// A fragment that arrived out of order.
 struct piece {
     struct list link;
     uint64_t position;
@@ -69,7 +69,7 @@ static void keep_ahead(struct parcel_stream *stream, const struct message *messa
     kept->length = piece->bytes.length;
     memcpy(kept->bytes, piece->bytes.bytes, piece->bytes.length);
     stream->ahead_bytes += kept->length;
-    list_append(after->next, &kept->link); // before what follows it
+    list_append(after->next, &kept->link); // keeps the list sorted by position
 }
 
 static void drop_message(struct parcel_stream *stream)
@@ -91,7 +91,7 @@ static void append(struct parcel_stream *stream, uint64_t sequence, struct slice
         drop_message(stream);
 }
 
-// Appends what follows of that which came before its turn, up to the end of one message.
+// Appends buffered fragments that are now contiguous, up to the end of one message.
 static void append_ahead(struct parcel_stream *stream)
 {
     while (!stream->whole && !list_empty(&stream->ahead)) {

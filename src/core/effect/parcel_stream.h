@@ -1,12 +1,11 @@
-// The stream of pieces that comes from one peer, put together to messages (parcel_queue.h sends
-// it).
+// Reassembles large messages from the fragments ("pieces") that one peer sends (parcel_queue.h).
 //
 // Invariants
-//  1. `position` is up to where the stream was taken; what came from behind that waits in `ahead`,
-//     in order, at most PARCEL_AHEAD_BYTES_MAX.
-//  2. A message is handed out once, when all before it were, and as soon as it is whole.
-//  3. `sequence` is the greatest number of a piece up to `position`: when that was sent, all that
-//     is handed out with it was still on its way.
+//  1. All bytes before `position` have been received. Later fragments wait in `ahead`, sorted by
+//     position, up to PARCEL_AHEAD_BYTES_MAX.
+//  2. Each message is delivered once, in order, as soon as it is complete.
+//  3. `sequence` is the highest sequence number of any fragment before `position`. When that
+//     fragment was sent, all messages delivered with it were still in transit.
 #ifndef BRUSIO_CORE_EFFECT_PARCEL_STREAM_H
 #define BRUSIO_CORE_EFFECT_PARCEL_STREAM_H
 
@@ -18,29 +17,30 @@
 
 struct parcel_stream {
     uint64_t incarnation; // of the sender
-    uint64_t number;      // of the stream; a later one has a greater number
+    uint64_t number;      // identifies the stream; later streams have higher numbers
     uint64_t position;
     uint64_t sequence;
     struct list ahead; // of struct piece
     size_t ahead_bytes;
-    struct buf message; // that is coming, or was handed out last
+    struct buf message; // the message being assembled, or the last one delivered
     bool whole;
 };
 
 void parcel_stream_init(struct parcel_stream *stream);
 void parcel_stream_release(struct parcel_stream *stream);
 
-// Takes a piece. False when it is of an earlier stream, and deserves no answer.
+// Accepts a fragment. Returns false if it belongs to an earlier stream and must not be
+// acknowledged.
 bool parcel_stream_take(struct parcel_stream *stream, const struct message *message);
 
-// Up to where nothing is missing, which is what the messages go to that can be handed out now.
+// Returns the position up to which the stream has no gaps, including buffered fragments.
 uint64_t parcel_stream_reach(const struct parcel_stream *stream);
 
-// The message that is whole, borrowed until the next one or the next piece; empty when there is
-// none.
+// Returns the next complete message, or an empty slice if there is none. It is valid until the
+// stream advances or accepts another fragment.
 struct slice parcel_stream_whole(const struct parcel_stream *stream);
 
-// Goes on to the message behind it, for several may have waited for one piece.
+// Advances to the next message. One fragment can complete several messages by filling a gap.
 void parcel_stream_go_on(struct parcel_stream *stream);
 
 #endif

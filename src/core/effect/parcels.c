@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-// What is known of a peer with which nothing was exchanged for so long is forgotten.
+// The state of a peer is freed after this long without a large transfer.
 enum { IDLE_US = 30 * 1000 * 1000 };
 
 struct parcel_peer {
@@ -49,7 +49,7 @@ static bool is_peer(const struct table_node *node, const void *wanted)
     return of_node(node)->queue.peer == *(const uint64_t *)wanted;
 }
 
-// Store ids are random numbers already, each its own hash.
+// Store ids are random, so they serve as their own hashes.
 static struct parcel_peer *find(const struct parcels *parcels, uint64_t peer)
 {
     struct table_node *node =

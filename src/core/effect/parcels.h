@@ -1,16 +1,15 @@
-// Large messages between this node and others: each is sent in pieces, and put together again.
+// Fragmentation and reassembly of large messages ("parcels") between this node and its peers.
 //
-// Promise
-//  1. A message arrives whole, at most once, and never before one that was given earlier for the
-//     same peer in this way. It may be lost, like any other. Small messages overtake it, but for
-//     those of sessions, which wait their turn behind it.
-//  2. It counts as sent when its last piece is: so whoever takes it takes nothing that is older
-//     than what it has taken from that sender.
-//  3. What waits for one peer, and what came of a message from one, is bounded (parcel_queue.h,
-//     MESSAGE_BYTES_MAX).
+// Guarantees
+//  1. A large message is delivered whole, at most once, and in order with the other large messages
+//     to the same peer. It can be lost like any message. Small messages overtake it, except
+//     anti-entropy session messages, which queue behind it.
+//  2. A large message takes the sequence number of its last fragment, so the receiver never sees it
+//     as older than a message that it has already accepted.
+//  3. Memory per peer is bounded in both directions (parcel_queue.h, MESSAGE_BYTES_MAX).
 //
-// Whoever waits for an answer to a large message asks here what is still on its way, instead of
-// sending it again.
+// Code that waits for the reply to a large message checks here whether the message is still in
+// transit before it resends.
 #ifndef BRUSIO_CORE_EFFECT_PARCELS_H
 #define BRUSIO_CORE_EFFECT_PARCELS_H
 
@@ -18,49 +17,51 @@
 #include "core/effect/parcel_queue.h"
 #include "core/effect/parcel_stream.h"
 
-// From this length on, a message in the bulk lane is sent in pieces.
+// Bulk messages of at least this size are fragmented.
 #define PARCEL_BYTES_MIN (4u << 10)
-// A client waits no longer than this for a request, however well its value moves.
+// The maximum time that a client request may take, even while its value is being transferred.
 #define PARCELS_AGE_MAX_US (25 * 1000 * 1000)
 
 struct parcels {
     struct table peers; // of struct parcel_peer
-    uint64_t self;      // store id: what a node sends to itself crosses no line
-    uint64_t moved_us;  // when anything large last moved, to or from anyone
+    uint64_t self;      // this node's store id; messages to itself are not fragmented
+    uint64_t moved_us;  // the last progress of any large transfer, in either direction
 };
 
 void parcels_init(struct parcels *parcels, uint64_t self);
 void parcels_release(struct parcels *parcels);
 
-// Whether a message is to go in pieces.
+// Returns whether the message must be fragmented.
 bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message);
 
-// Queues a copy of the message, whose head is filled in, and begins to send it. Gives its length, 0
-// when there is no room for it.
+// Queues a copy of the message, whose header is filled in, and starts sending it. Returns its
+// length, or 0 if the queue is full.
 size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t peer,
                     const struct message *message);
 
-// A piece came. The caller takes all messages of the stream that are whole now, before the next
-// piece of this peer; NULL: there is none.
+// Accepts a fragment and returns the peer's stream, or NULL if no message is complete. The caller
+// must consume all complete messages before the next fragment from this peer.
 struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *effects,
                                        uint64_t peer, const struct message *message);
 void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t peer,
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);
 
-// Whether a message that was sent to the peer as this number, or before, is still on its way.
+// Returns whether a message to the peer with at most this sequence number is still in transit.
 bool parcels_has(const struct parcels *parcels, uint64_t peer, uint64_t sequence);
 bool parcels_has_kind(const struct parcels *parcels, uint64_t peer, enum message_kind kind);
 
-// When something large last moved to the peer, and from it; 0: never, or long ago.
+// Return the time of the last progress in sending to, and receiving from, the peer. They return 0
+// if there has been no recent transfer.
 uint64_t parcels_sent_us(const struct parcels *parcels, uint64_t peer);
 uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t peer);
 
-// Until when to wait for something that began at `since_us` and may take `age_us` without a move of
-// anything large: the last such move was at `moved_us`.
+// Returns the deadline of an operation that started at `since_us`. The operation times out `age_us`
+// after its start or after the last transfer progress, `moved_us`, whichever is later. Progress
+// does not extend it beyond PARCELS_AGE_MAX_US.
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us);
 
-// Whether a further message of `bytes` to the peer would be kept.
+// Returns whether the peer's queue has space for another message of `bytes`.
 bool parcels_have_room(const struct parcels *parcels, uint64_t peer, size_t bytes);
 
 #endif

@@ -26,7 +26,7 @@ struct helped {
 struct membership {
     struct agreement *agreement;
     struct want_admit self;
-    bool asks; // what was heard of it, and for nothing else yet (recall.h)
+    bool asks; // what was heard of it, and for nothing else yet (rollback_check.h)
     char join_addresses[NET_SEEDS_BYTES_MAX]; // as the port takes them; empty: none
     bool looks_around;                        // PEER_SEED has a route
     bool heard_own;                           // some other member of its cluster

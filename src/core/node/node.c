@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "core/map/next_map.h"
-#include "core/node/entrances.h"
-#include "core/node/founding.h"
+#include "core/node/redis_addresses.h"
+#include "core/node/bootstrap.h"
 #include "core/node/message_order.h"
 #include "core/node/peering.h"
-#include "core/node/recall.h"
+#include "core/node/rollback_check.h"
 #include "core/node/router.h"
 
 #include <stdlib.h>
@@ -21,10 +21,10 @@ struct node {
     struct coordinator coordinator;
     struct strong strong;
     struct recent posts; // posts.h
-    struct entrances entrances;
+    struct redis_addresses redis_addresses;
     struct router router;
     struct membership membership;
-    struct founding founding;
+    struct bootstrap bootstrap;
     struct rng rng; // of the first map, if this node comes to make one
     struct peering peering;
     struct message_order order;
@@ -32,8 +32,8 @@ struct node {
     // When each member was last heard, also by a process that no map names yet.
     uint64_t heard_us[NODES_MAX + 1];
     uint64_t pauses;
-    struct recall recall;
-    struct reaches reaches;
+    struct rollback_check rollback_check;
+    struct watermarks watermarks;
     bool is_copy;   // and its original runs where the map names it
     bool went_back; // others have heard this very process say that it had more
 };
@@ -57,9 +57,9 @@ static void hear_of_map(struct node *node, struct effects *effects)
     effects->epoch = node->epoch_seen;
     effects->level = node->agreement.map.level;
     bool named = agreement_is_named(&node->agreement);
-    reaches_on_map(&node->reaches, effects, named ? node->agreement.identity.incarnation : 0);
+    watermarks_on_map(&node->watermarks, effects, named ? node->agreement.identity.incarnation : 0);
     membership_on_map(&node->membership, effects);
-    entrances_on_map(&node->entrances, effects);
+    redis_addresses_on_map(&node->redis_addresses, effects);
     node->agreement.abstains = node->strong.draining && membership_has_left(&node->membership);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     strong_on_map(&node->strong, effects);
@@ -76,7 +76,7 @@ static void tell_wants(struct node *node, struct effects *effects)
 {
     struct wants *wants = &node->membership.outgoing;
     bool dirty = node->strong.wants_changed || node->router.changes_dirty;
-    if (node->recall.asks || !membership_tells_now(&node->membership, effects, dirty))
+    if (node->rollback_check.asks || !membership_tells_now(&node->membership, effects, dirty))
         return;
     node->strong.wants_changed = false;
     node->router.changes_dirty = false;
@@ -133,13 +133,13 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     }
     node->agreement.roams = config->roams;
     node->agreement.was_named &= !config->roams; // it has a map, as one that was never in it
-    reaches_init(&node->reaches, stores->data);
-    recall_init(&node->recall, config, &node->agreement, &node->reaches.own);
+    watermarks_init(&node->watermarks, stores->data);
+    rollback_check_init(&node->rollback_check, config, &node->agreement, &node->watermarks.own);
     coordinator_init(&node->coordinator, config->repair_delay_ms);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     membership_init(&node->membership, config, &node->agreement);
-    entrances_init(&node->entrances, config->redis_address);
-    founding_init(&node->founding, config);
+    redis_addresses_init(&node->redis_addresses, config->redis_address);
+    bootstrap_init(&node->bootstrap, config);
     error =
         strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng), effects->now_us);
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
@@ -216,7 +216,7 @@ static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
         posts_add(&node->posts,
                   &(struct post){.channel = message->post.channel, .text = message->post.text});
     else if (message->kind == MESSAGE_ENTRANCE)
-        entrances_hear(&node->entrances, from, message->entrance.address);
+        redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
     else
         strong_on_message(&node->strong, effects, from->id, message);
 }
@@ -248,11 +248,11 @@ static void hear(struct node *node, struct effects *effects, uint64_t peer,
                                  effects->now_us);
         return;
     }
-    reaches_hear(&node->reaches, from, message);
+    watermarks_hear(&node->watermarks, from, message);
     coordinator_on_heard(&node->coordinator, from->id, effects->now_us);
     // Most often it was only overtaken by one that says more: the sender knows.
-    if (message->kind == MESSAGE_PING && reaches_is_beyond(&node->reaches, from, message))
-        recall_tell(&node->reaches, effects, from);
+    if (message->kind == MESSAGE_PING && watermarks_is_beyond(&node->watermarks, from, message))
+        rollback_check_answer(&node->watermarks, effects, from);
     if (message->kind != MESSAGE_PING || message->epoch != node->agreement.map.epoch)
         return;
     strong_on_room(&node->strong, from->id, message->ping.full);
@@ -277,13 +277,13 @@ static void on_prefix(struct node *node, struct effects *effects, uint64_t peer,
 static void take_claim(struct node *node, struct effects *effects)
 {
     struct membership *membership = &node->membership;
-    membership->self.claim = node->recall.claim;
+    membership->self.claim = node->rollback_check.claim;
     membership->self.incarnation = node->agreement.identity.incarnation;
-    if (membership->asks && !node->recall.asks) {
+    if (membership->asks && !node->rollback_check.asks) {
         membership->join_us = 0; // now it asks to be named
         effects_wake(effects, effects->now_us);
     }
-    membership->asks = node->recall.asks;
+    membership->asks = node->rollback_check.asks;
 }
 
 static void on_past(struct node *node, struct effects *effects, uint64_t peer,
@@ -293,8 +293,8 @@ static void on_past(struct node *node, struct effects *effects, uint64_t peer,
     if (from == NULL)
         return;
     node->went_back |= message->past.incarnation == node->agreement.identity.incarnation &&
-                       message->past.token > effects->durable && !node->recall.asks;
-    recall_on_past(&node->recall, &node->agreement, effects, from->id, message);
+                       message->past.token > effects->durable && !node->rollback_check.asks;
+    rollback_check_on_past(&node->rollback_check, &node->agreement, effects, from->id, message);
     take_claim(node, effects);
 }
 
@@ -307,7 +307,7 @@ static void on_join(struct node *node, struct effects *effects, uint64_t peer,
     if (from == NULL)
         return;
     (void)is_of_this_epoch(node, effects, peer, message);
-    recall_tell(&node->reaches, effects, from);
+    rollback_check_answer(&node->watermarks, effects, from);
 }
 
 // Who gave a roaming peer its first map, wherever that was asked for, is somebody to greet: it may
@@ -416,13 +416,15 @@ static void tick(struct node *node, struct effects *effects)
 {
     parcels_tick(&node->parcels, effects);
     struct cluster_map first;
-    if (founding_begins(&node->founding, &node->membership, &node->rng, effects->now_us, &first))
+    if (bootstrap_creates_cluster(&node->bootstrap, &node->membership, &node->rng, effects->now_us,
+                                  &first))
         agreement_learn(&node->agreement, effects, &first);
-    recall_tick(&node->recall, &node->agreement, effects, membership_has_moved(&node->membership));
+    rollback_check_tick(&node->rollback_check, &node->agreement, effects,
+                        membership_has_moved(&node->membership));
     take_claim(node, effects);
     membership_tick(&node->membership, effects, strong_is_full(&node->strong));
-    entrances_tick(&node->entrances, &node->agreement, effects);
-    reaches_tick(&node->reaches, effects);
+    redis_addresses_tick(&node->redis_addresses, &node->agreement, effects);
+    watermarks_tick(&node->watermarks, effects);
     agreement_tick(&node->agreement, effects);
     hear_of_map(node, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
@@ -494,7 +496,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         break;
     case NODE_EVENT_DATA_DURABLE:
         node->router.now_us = event->now_us;
-        reaches_on_durable(&node->reaches, effects, event->token);
+        watermarks_on_durable(&node->watermarks, effects, event->token);
         strong_on_durable(&node->strong, effects, event->token);
         peering_on_durable(&node->peering, effects, event->token);
         break;
@@ -521,7 +523,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     case NODE_EVENT_BEACON:
         node->is_copy |= event->peer == node->agreement.identity.store_id &&
                          membership_has_moved(&node->membership);
-        founding_on_met(&node->founding, event->peer, event->address);
+        bootstrap_on_met(&node->bootstrap, event->peer, event->address);
         membership_on_beacon(&node->membership, effects, event->peer, event->address);
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
@@ -546,7 +548,7 @@ bool node_read_now(struct node *node, uint64_t now_us, const struct request *req
 void node_end_batch(struct node *node, struct effects *effects)
 {
     if (!node->membership.roams)
-        reaches_write(&node->reaches, effects);
+        watermarks_write(&node->watermarks, effects);
 }
 
 const struct cluster_map *node_map(const struct node *node)
@@ -611,7 +613,7 @@ struct node_status node_status(const struct node *node)
                                 .epoch = node->agreement.map.epoch,
                                 .serving = node_is_serving(node),
                                 .roams = node->membership.roams,
-                                .is_old_copy = node->recall.is_old_copy,
+                                .is_old_copy = node->rollback_check.is_old_copy,
                                 .lease_held = lease_is_held(&node->agreement.lease),
                                 .cut_off_us = router_cut_off_us(&node->router),
                                 .unheard = unheard(node),
@@ -653,7 +655,7 @@ const struct recent *node_posts(const struct node *node)
 
 const char *node_entrance(const struct node *node, node_id of)
 {
-    return entrances_find(&node->entrances, &node->agreement, of);
+    return redis_addresses_find(&node->redis_addresses, &node->agreement, of);
 }
 
 void node_follow_posts(struct node *node)

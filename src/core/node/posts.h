@@ -1,8 +1,5 @@
-// What clients publish for whoever hears a channel just now: told to every member, and kept for a
-// moment only.
-//
-// Promise: as base/recent.h has it, of what came here. What is lost between nodes is not sent
-// again.
+// A ring buffer (base/recent.h) of the pub/sub messages that have reached this node. A published
+// message is broadcast to every member once and is not retransmitted if it is lost.
 #ifndef BRUSIO_CORE_NODE_POSTS_H
 #define BRUSIO_CORE_NODE_POSTS_H
 
@@ -12,17 +9,17 @@
 #define POSTS_BYTES_MAX (64u << 20)
 
 struct post {
-    struct slice channel; // borrowed from the posts until the next one
+    struct slice channel; // valid until the next message is added
     struct slice text;
 };
 
-// From now on they are kept.
+// Starts buffering messages.
 void posts_follow(struct recent *posts);
 
-// Does nothing while nobody follows.
+// Appends a message. Does nothing until posts_follow has been called.
 void posts_add(struct recent *posts, const struct post *post);
 
-// As recent_after.
+// Reads the message that follows sequence number `after`, with the errors of recent_after.
 WARN_UNUSED enum err posts_after(const struct recent *posts, uint64_t after, struct post *out);
 
 #endif

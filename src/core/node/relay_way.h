@@ -1,11 +1,11 @@
-// What is known of a forwarded request that is on its way, or whose answer is: a gateway waits for
-// what moves, and asks after a large write instead of sending it again.
+// Tracks the transfer of a forwarded request and its reply. The forwarding node keeps waiting while
+// data is moving, and polls the primary about a large write instead of resending it.
 #ifndef BRUSIO_CORE_NODE_RELAY_WAY_H
 #define BRUSIO_CORE_NODE_RELAY_WAY_H
 
 #include "core/node/router.h"
 
-// A forwarded request is tried again after this, unless it is on its way.
+// Retry intervals for a forwarded request that is no longer being transferred.
 #define READ_AGAIN_US (300 * 1000)
 #define WRITE_AGAIN_US (1000 * 1000)
 
@@ -20,18 +20,18 @@ static inline uint16_t slot_of(const struct request *request)
     return request->kind == REQUEST_LIST ? request->cursor.slot : slot_of_key(request->key);
 }
 
-// The store id of a member; PEER_SEED when there is none.
+// Returns the store id of a member, or PEER_SEED if there is no such member.
 uint64_t relay_store(const struct router *router, node_id id);
 
-// Whether its value goes in pieces.
+// Returns whether the request's value is large enough to be fragmented.
 bool relay_is_large(const struct relay *relay);
 
-// When something large last moved that the relay may wait for.
+// Returns the last time that a large transfer relevant to this request made progress.
 uint64_t relay_moved_us(const struct router *router, const struct effects *effects,
                         const struct relay *relay);
 
-// Whether what was sent, or its answer, may still be on its way: then it is not sent again yet. A
-// large write is asked after.
+// Returns true if the request must not be resent yet because it or its reply may still be in
+// transit. For a large write, this also polls the primary.
 bool relay_is_patient(const struct router *router, struct effects *effects, struct relay *relay);
 
 #endif

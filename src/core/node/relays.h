@@ -1,36 +1,37 @@
-// The requests on their way, in the order of their arrival, found by id.
+// The table of client requests that this node is handling or has forwarded, in arrival order and
+// indexed by id.
 #ifndef BRUSIO_CORE_NODE_RELAYS_H
 #define BRUSIO_CORE_NODE_RELAYS_H
 
 #include "core/strong/strong.h"
 
-// The most bytes of a listing that one answer gathers.
+// Size limit of the entries in one reply to a listing.
 #define LIST_BYTES_MAX (4 << 20)
 
 enum relay_state {
-    RELAY_WAITING, // to be tried again at retry_us, or with the next map; nobody knows of it
-    RELAY_HERE,    // core/strong has it
-    RELAY_SENT,    // to another node
-    RELAY_CHANGE   // a change of the map, wished for
+    RELAY_WAITING, // not submitted anywhere; retried at retry_us or with the next map
+    RELAY_HERE,    // submitted to the local replica
+    RELAY_SENT,    // forwarded to another node
+    RELAY_CHANGE   // a requested change of the cluster map
 };
 
 struct relay {
     struct table_node node;
     struct list link; // oldest first
     uint64_t id;
-    uint64_t origin_peer; // 0: this node's own client
+    uint64_t origin_peer; // store id of the forwarding node; 0 for a local client
     uint64_t origin_id;   // the client's handle, or the gateway's id
     uint64_t since_us;
-    uint64_t retry_us; // when to try again, or to ask after a large write
+    uint64_t retry_us; // when to retry, or to poll the primary about a large write
     enum relay_state state;
     node_id sent_to;
-    bool for_primary;        // of a read: another replica could not answer it
-    uint64_t sent_sequence;  // of the FORWARD
-    uint64_t heard_us;       // when its primary last said that it is at work on it
-    uint64_t sent_epoch;     // of the last try, until it is answered
-    struct stamp sent_stamp; // that it would have had, if its primary gave it up
-    bool lost_try;           // some try was never answered: nobody knows what stamp it had
-    struct buf entries;      // of a listing, so far
+    bool for_primary;        // a replica could not serve this read, so it goes to the primary
+    uint64_t sent_sequence;  // sequence number of the FORWARD message
+    uint64_t heard_us;       // when the primary last confirmed that it has the request
+    uint64_t sent_epoch;     // epoch of the last attempt; 0 once that attempt is answered
+    struct stamp sent_stamp; // stamp of an attempt that the primary reported as undecided
+    bool lost_try;           // an attempt was never answered, so its stamp is unknown
+    struct buf entries;      // the entries of a listing collected so far
     struct buf cursor_key;
     struct request request; // slices borrow from bytes, and cursor_key
     uint8_t bytes[];
@@ -45,7 +46,7 @@ struct relays {
 void relays_init(struct relays *relays, uint64_t first_id);
 void relays_release(struct relays *relays);
 
-// Copies what the request's slices hold.
+// Adds a copy of the request, including the bytes that its slices point to.
 struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin_peer,
                          uint64_t origin_id, const struct request *request);
 struct relay *relays_find(const struct relays *relays, uint64_t id);

@@ -1,25 +1,25 @@
-// Data of keyspaces that were deleted: it is removed bit by bit.
+// Removes the data of deleted keyspaces in small batches.
 //
-// A node notes of each keyspace for which slots it is listed (prefix.c), before it has anything
-// else of it. So whose number has such a note, and is in no map any more, is to be cleared here,
-// also by a node that was away when the keyspace went. The note goes last, so that a node that is
-// started again goes on.
+// Before a node stores anything of a keyspace, it writes a note of the slots that it holds
+// (prefix.c). A note whose keyspace is no longer in the map therefore marks data to remove, even on
+// a node that was down during the deletion. The note is removed last, so the work resumes after a
+// restart.
 //
-// A scan does not show what is still queued: each bit waits until the one before it is durable.
+// A scan does not see queued writes, so each batch waits until the previous one is durable.
 
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/strong_parts.h"
 
 enum {
-    PAIRS_MAX = 1024,    // that one bit removes,
-    BYTES_MAX = 1 << 20, // and about how much it looks at
+    PAIRS_MAX = 1024,    // entries removed per batch
+    BYTES_MAX = 1 << 20, // approximate limit of the bytes scanned per batch
     AGAIN_US = 20 * 1000
 };
 
 struct place {
     enum store_table table;
-    const char *before; // the number of the keyspace, in its names
+    const char *before; // the prefix that precedes the keyspace id in this table's keys
 };
 
 static const struct place places[] = {{STORE_RECORDS, ""},
@@ -29,7 +29,7 @@ static const struct place places[] = {{STORE_RECORDS, ""},
                                       {STORE_META, NOTE_SWEPT}};
 
 struct bit {
-    struct buf names; // counted, each
+    struct buf names; // length-prefixed store keys
     unsigned count;
     size_t bytes;
 };
@@ -51,7 +51,7 @@ static void append_bound(struct buf *out, const char *before, uint32_t keyspace)
     buf_append_u32_be(out, keyspace);
 }
 
-// Removes some of what is in one place.
+// Removes the keyspace's entries from one key range, until the batch is full.
 static enum err clear_place(const struct strong *strong, struct effects *effects,
                             const struct place *place, uint32_t keyspace, struct bit *bit)
 {
@@ -72,7 +72,7 @@ static enum err clear_place(const struct strong *strong, struct effects *effects
     return error;
 }
 
-// What cannot be read now is looked at again: the store fails its node by itself.
+// Removes one batch. A read error needs no handling here: a store error stops the node.
 static void clear_bit(const struct strong *strong, struct effects *effects, uint32_t keyspace)
 {
     struct bit bit = {.count = 0};

@@ -1,7 +1,8 @@
-// What was committed here of late in strong keyspaces, for readers who follow.
+// The change feed of strong keyspaces: a ring buffer (base/recent.h) of recent commits for
+// watchers.
 //
-// Promise: as base/recent.h has it. Each key's versions come in order; of those that follow each
-// other fast some may be left out, never the newest; after a takeover one may be told twice.
+// The versions of each key appear in order. Versions that follow each other quickly may be skipped,
+// but the newest never is. After a takeover a version may appear twice.
 #ifndef BRUSIO_CORE_STRONG_COMMITS_H
 #define BRUSIO_CORE_STRONG_COMMITS_H
 
@@ -14,25 +15,25 @@ enum commit_kind {
     COMMIT_PUT,
     COMMIT_DELETE,
     COMMIT_EXPIRED,
-    COMMIT_MISSED // not all commits of the keyspace came here before: its state is to be read anew
+    COMMIT_MISSED // this node missed commits of the keyspace, so watchers must read it again
 };
 
 struct commit {
     enum commit_kind kind;
     uint32_t keyspace;
-    struct slice key; // borrowed from the commits until the next one; empty for COMMIT_MISSED
+    struct slice key; // valid until the next commit is added; empty for COMMIT_MISSED
     struct stamp stamp;
-    // of the version that it replaced; zero: there was none, or it is not known
+    // Stamp of the replaced version. Zero if there was none or it is unknown.
     struct stamp former;
 };
 
-// From now on they are kept.
+// Starts recording commits.
 void commits_follow(struct recent *commits);
 
-// Does nothing while nobody follows.
+// Appends a commit. Does nothing until commits_follow has been called.
 void commits_add(struct recent *commits, const struct commit *commit);
 
-// As recent_after.
+// Reads the commit that follows sequence number `after`, with the errors of recent_after.
 WARN_UNUSED enum err commits_after(const struct recent *commits, uint64_t after,
                                    struct commit *out);
 

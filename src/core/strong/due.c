@@ -1,22 +1,22 @@
-// The end of what has expired, as a delete that the slot's primary orders like any other.
+// Deletes expired keys. The slot's primary orders each expiry as an ordinary delete.
 //
-// The index is gone through from the earliest entry on. What belongs to other primaries is passed
-// over: they end it, and their record takes the entry along. An entry that stays for long has no
-// record any more, and is removed.
+// The expiry index is scanned from the earliest entry. Entries of other primaries' slots are
+// skipped, because the replicated delete removes them. An entry that is long overdue and has no
+// matching record is removed locally.
 
 #include "core/strong/strong_parts.h"
 
 enum {
     VISITS_MAX = 65536,
     ENDS_PER_TICK = 1024,
-    AGAIN_MS = 20,      // after something was due
-    LEFT_MS = 5000,     // past their time entries of other primaries are looked at, too
-    LOOK_MS_MAX = 1000, // what is queued for the store does not show yet
+    AGAIN_MS = 20,      // delay before the next scan if this one found expired keys
+    LEFT_MS = 5000,     // entries of other primaries are checked once they are this overdue
+    LOOK_MS_MAX = 1000, // maximum scan interval, because a scan does not see queued writes
 };
 
 struct look {
     const struct strong *strong;
-    struct buf names; // of entries that are due, and this node's to end or to remove
+    struct buf names; // the expired index entries that this node must handle
     unsigned count;
     unsigned visits;
     uint64_t next_ms;
@@ -57,12 +57,13 @@ static bool visit(void *context, struct slice name, struct slice value)
     return is_due && look->count < ENDS_PER_TICK && look->visits < VISITS_MAX;
 }
 
-// Ends the record, or removes the entry if that is of none. False when no more can be ended now.
+// Deletes the expired record, or removes the index entry if no record matches it. Returns false if
+// no further deletes can be ordered now.
 static bool take(struct strong *strong, struct effects *effects, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);
     if (is_in_flight(strong, expiry))
-        return true; // of two entries of one key the other was taken just now
+        return true; // another index entry of the same key has just been handled
     if (strong_expiry(strong, expiry->keyspace, expiry->slot, expiry->key, NULL) != expiry->at_ms)
         expiries_move(&strong->expiries, effects, expiry->keyspace, expiry->slot, expiry->key,
                       expiry->at_ms, 0);

@@ -61,7 +61,7 @@ enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit
                             entry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context);
 }
 
-// When full, it may know of fewer than there are.
+// A full list is left unchanged, because it may be incomplete and stands for all keyspaces.
 void expiries_on_map(struct expiries *expiries, const struct cluster_map *map)
 {
     unsigned kept = 0;

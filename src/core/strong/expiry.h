@@ -1,11 +1,10 @@
-// Which records expire, in the store by when they do: so that a primary finds what is due without
-// looking at the rest.
+// The expiry index, which lets a primary find expired records without scanning all records.
 //
-// Promise: each record that expires has an entry in STORE_EXPIRIES, written in its own batch: its
-// key is (keyspace 4, UTC in milliseconds 8, slot 2, key). Mostly there are no others; one may be
-// left where a record was replaced that the store did not show yet, until its time has come.
+// Each record with a TTL has an entry in STORE_EXPIRIES, written in the same batch as the record.
+// The entry's key is the keyspace (4 bytes), the UTC time in milliseconds (8), the slot (2) and the
+// key. A stale entry can remain until its time if a record was replaced before the store showed it.
 //
-// It does not end records: due.c does.
+// due.c deletes the expired records.
 #ifndef BRUSIO_CORE_STRONG_EXPIRY_H
 #define BRUSIO_CORE_STRONG_EXPIRY_H
 
@@ -15,9 +14,9 @@
 #define EXPIRY_PREFIX_BYTES 14
 
 struct expiries {
-    uint32_t keyspaces[KEYSPACES_MAX]; // in which records may expire; when full: all
+    uint32_t keyspaces[KEYSPACES_MAX]; // the keyspaces that may have TTLs; a full list means all
     unsigned count;
-    uint64_t next_ms; // when to look for what is due
+    uint64_t next_ms; // time of the next scan
 };
 
 // One entry of the index.
@@ -33,11 +32,11 @@ WARN_UNUSED enum err expiries_init(struct expiries *expiries, const struct store
 // Forgets keyspaces that were deleted.
 void expiries_on_map(struct expiries *expiries, const struct cluster_map *map);
 
-// Whether some record of the keyspace may expire.
+// Returns whether the keyspace may have records with a TTL.
 bool expiries_has(const struct expiries *expiries, uint32_t keyspace);
 
-// A record is written, or removed, with this step's batch: it expires at `next_ms`, and the one
-// that it replaces would at `former_ms`. 0: never, or there is none.
+// Updates the index for a record that is written or removed in this step's batch. `former_ms` and
+// `next_ms` are the old and new expiry times; 0 means no TTL or no record.
 void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
                    uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms);
 
@@ -45,7 +44,7 @@ void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t 
 WARN_UNUSED enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit *visit,
                                    void *context);
 
-// Takes an entry's key in the store apart; false when it is none.
+// Parses the store key of an index entry. Returns false if it is malformed.
 bool expiry_parse(struct slice bytes, struct expiry *out);
 
 #endif

@@ -1,4 +1,4 @@
-// What readers who follow are told of strong keyspaces.
+// Adds the commits of strong keyspaces to the change feed (commits.h).
 
 #include "core/strong/strong_parts.h"
 
@@ -15,7 +15,7 @@ struct stamp follow_former(const struct strong *strong, uint32_t keyspace, struc
     return newest.dead ? (struct stamp){0} : newest.stamp;
 }
 
-// Whoever deletes names the operation; what ends by itself has none.
+// A client's delete has an operation id. A delete caused by expiry has none.
 static enum commit_kind kind_of(const struct record *record)
 {
     return !record->dead                             ? COMMIT_PUT
@@ -31,7 +31,7 @@ void follow_on_commit(struct strong *strong, const struct flight *flight)
                             .key = flight_key(flight),
                             .stamp = record->stamp,
                             .former = flight->former};
-    // Otherwise it was committed here before, and a new primary has told it again.
+    // Equal stamps mean that a new primary resent a record that had already committed here.
     if (stamp_compare(record->stamp, flight->former) != 0)
         commits_add(&strong->commits, &commit);
 }
@@ -47,7 +47,8 @@ bool strong_has_all(const struct strong *strong, uint32_t id)
     return true;
 }
 
-// Who comes into sync gets records in other ways than by commits.
+// A node that has just caught up received records outside the feed, so watchers must read the
+// keyspace again.
 void follow_on_map(struct strong *strong)
 {
     const struct cluster_map *map = &strong->agreement->map;

@@ -1,10 +1,10 @@
-// Operations whose clients may repeat them, and whose traces in the record are gone with it.
+// Remembers idempotency keys after their record has been deleted.
 //
-// A record carries the operations that its key saw last (model/done_operation.h). When a death
-// certificate goes, these are noted beside the records, in the same batch, by each replica for
-// itself. A note has one of REPEATS_PER_SLOT places, by the operation's id: it is written without
-// a look at what stood there, and the latest one of a place stays. What a note says is true for
-// ever, so that none has to be taken back. A joiner is told those of the slots that differ.
+// A record carries its key's most recent idempotent operations (model/done_operation.h). When a
+// replica removes a tombstone, it saves these operations as notes in the same batch. Each slot has
+// REPEATS_PER_SLOT places for notes, chosen by operation id, and a new note overwrites the old one
+// without reading it. A note never becomes false, so none has to be revoked. A joining replica
+// receives the notes of the slots that differ.
 
 #include "base/hash.h"
 #include "core/strong/strong_parts.h"
@@ -77,7 +77,7 @@ bool repeats_find(const struct store *store, uint32_t keyspace, uint16_t slot,
                                request->kind == REQUEST_DELETE, out);
 }
 
-// --- for joiners
+// --- transfer to joining replicas
 
 static bool tell(void *context, struct slice name, struct slice note)
 {

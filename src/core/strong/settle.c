@@ -1,12 +1,11 @@
-// Settling: before a node gives up its slots in good order, no committed record is in flight.
+// Drains a primary before a planned stop, so that no replica holds a committed record as in flight.
 //
-// A record that a replica still holds in flight is ordered again by the next primary, and commits
-// only once all that are down have left the slot's list. So a VAL that was on its way while nodes
-// were stopped or failed one after the other would leave the data to the last of them alone.
+// The next primary would commit such a record again, which first removes all down nodes from the
+// slot's in-sync set. If nodes are stopped or failed one after another, a single delayed VAL could
+// thus leave the last node as the only in-sync replica.
 //
-// The node orders nothing new, waits for what it has in flight, and asks the replicas of its slots
-// what they have in flight of these, as a takeover does; whoever has something is told the verdict,
-// and asked again.
+// The primary stops ordering writes, waits for its own in-flight records, and then asks its
+// replicas for theirs, as in a takeover. It sends VAL for each record reported, and asks again.
 
 #include "core/strong/strong_parts.h"
 
@@ -26,7 +25,7 @@ static void ask_peers(struct strong *strong, struct effects *effects)
     node_set wanted = strong->settle_wanted;
     struct message message = {.kind = MESSAGE_TAKEOVER_WANT};
     agreement_send_all(strong->agreement, effects, wanted, &message);
-    // Of others' slots: their primaries know what became of it.
+    // For records in other primaries' slots, ask those primaries whether they have committed.
     for (struct flight *flight = flights_next(&strong->flights, NULL);
          flight != NULL && !effects_over_budget(effects);
          flight = flights_next(&strong->flights, flight))

@@ -1,7 +1,7 @@
-// Which members keep a record from committing, or a takeover from ending, for too long: their
-// leases are renewed, but they do not acknowledge. This one's own disk may be it too.
+// Detects members that block a commit or a takeover: they renew their leases but do not
+// acknowledge. This node reports itself if its own disk is stalled.
 //
-// Taking data as fast as the line goes is not being stuck.
+// A member that is still receiving data over a slow link is not reported.
 
 #include "core/strong/strong_parts.h"
 
@@ -39,8 +39,9 @@ void stuck_look(struct strong *strong, const struct effects *effects, uint64_t n
     note_stuck(strong, stuck, now_us);
 }
 
-// Since when a replica could have acknowledged the flight and did not: not while the record is on
-// its way and moves, nor while it acknowledges what came before, if that is not for ever.
+// Returns the time from which the replica's ACK is overdue. The timer does not run while the record
+// is being transferred, or, for up to ACKS_BEFORE_MAX_US, while the replica acknowledges earlier
+// records.
 static uint64_t owed_since_us(const struct strong *strong, const struct effects *effects,
                               const struct flight *flight, node_id id)
 {

@@ -1,4 +1,5 @@
-// What this node is to a slot by the newest map, and what it may answer.
+// This node's role in each slot according to the newest map, and the reads that it can serve
+// locally.
 
 #include "core/strong/strong_parts.h"
 
@@ -139,7 +140,7 @@ bool strong_read_now(const struct strong *strong, const struct request *request,
     strong_add_watermark(strong, request, reply);
     if (!strong_is_due(strong, reply->expiry_ms))
         return true;
-    // Whoever asks for no more than this node has is shown nothing that has expired here.
+    // A local read treats a record as absent once it has expired by this node's clock.
     *reply = (struct reply){.error = ERR_NOT_FOUND};
     return request->consistency == CONSISTENCY_LOCAL;
 }

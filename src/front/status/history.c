@@ -17,11 +17,11 @@ static void forget(struct history *history, uint64_t step)
         history->samples[step % HISTORY_STEPS][i] = NAN;
 }
 
-void history_begin(struct history *history, const struct tally *tally, uint64_t now_us)
+void history_begin(struct history *history, const struct request_stats *stats, uint64_t now_us)
 {
     history->step = now_us / STEP_US;
     history->looked_us = now_us;
-    history->before = *tally;
+    history->before = *stats;
     for (unsigned i = 0; i < HISTORY_STEPS; i++)
         forget(history, i);
 }
@@ -37,8 +37,8 @@ static bool is_answer(enum err outcome)
     return outcome == ERR_OK || outcome == ERR_NOT_FOUND || outcome == ERR_MISMATCH;
 }
 
-static uint64_t count(const struct tally *now, const struct tally *before, enum request_kind kind,
-                      bool answered)
+static uint64_t count(const struct request_stats *now, const struct request_stats *before,
+                      enum request_kind kind, bool answered)
 {
     uint64_t sum = 0;
     for (unsigned outcome = 0; outcome < ERR_COUNT; outcome++) {
@@ -50,16 +50,16 @@ static uint64_t count(const struct tally *now, const struct tally *before, enum 
 
 // None at all say something only of a node that serves. Others may still answer for optimistic
 // keyspaces.
-static double count_answered(const struct history_state *state, const struct tally *before,
+static double count_answered(const struct history_state *state, const struct request_stats *before,
                              const enum request_kind *kinds, size_t kind_count)
 {
     uint64_t sum = 0;
     for (size_t i = 0; i < kind_count; i++)
-        sum += count(state->tally, before, kinds[i], true);
+        sum += count(state->stats, before, kinds[i], true);
     return sum > 0 || state->serves ? (double)sum : NAN;
 }
 
-static double count_failed(const struct tally *now, const struct tally *before)
+static double count_failed(const struct request_stats *now, const struct request_stats *before)
 {
     uint64_t sum = 0;
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++)
@@ -68,13 +68,13 @@ static double count_failed(const struct tally *now, const struct tally *before)
 }
 
 // Between two bounds it is taken to grow evenly, as Prometheus does.
-static double slowest(const struct tally *now, const struct tally *before,
+static double slowest(const struct request_stats *now, const struct request_stats *before,
                       const enum request_kind *kinds, size_t kind_count)
 {
-    double within[TALLY_BOUNDS + 1] = {0};
+    double within[REQUEST_STATS_BOUNDS + 1] = {0};
     double total = 0;
     for (size_t i = 0; i < kind_count; i++) {
-        for (unsigned bound = 0; bound <= TALLY_BOUNDS; bound++) {
+        for (unsigned bound = 0; bound <= REQUEST_STATS_BOUNDS; bound++) {
             uint64_t more = now->within[kinds[i]][bound] - before->within[kinds[i]][bound];
             within[bound] += (double)more;
             total += (double)more;
@@ -84,19 +84,19 @@ static double slowest(const struct tally *now, const struct tally *before,
         return NAN;
     double rest = slowest_share * total;
     double from = 0;
-    for (unsigned bound = 0; bound < TALLY_BOUNDS; bound++) {
+    for (unsigned bound = 0; bound < REQUEST_STATS_BOUNDS; bound++) {
         if (rest <= within[bound])
-            return from + (tally_bounds_s[bound] - from) * rest / within[bound];
+            return from + (request_stats_bounds_s[bound] - from) * rest / within[bound];
         rest -= within[bound];
-        from = tally_bounds_s[bound];
+        from = request_stats_bounds_s[bound];
     }
     return from;
 }
 
 static void add(struct history *history, const struct history_state *state, uint64_t now_us)
 {
-    const struct tally *now = state->tally;
-    const struct tally *before = &history->before;
+    const struct request_stats *now = state->stats;
+    const struct request_stats *before = &history->before;
     double passed_s = (double)(now_us - history->looked_us) / 1e6;
     double *sample = history->samples[history->step % HISTORY_STEPS];
     sample[HISTORY_FAILURES] = count_failed(now, before) / passed_s;
@@ -120,7 +120,7 @@ void history_look(struct history *history, const struct history_state *state, ui
     if (!missed)
         add(history, state, now_us);
     history->looked_us = now_us;
-    history->before = *state->tally;
+    history->before = *state->stats;
 }
 
 double history_sample(const struct history *history, enum history_series series, unsigned ago)

@@ -10,7 +10,7 @@
 #ifndef BRUSIO_FRONT_STATUS_HISTORY_H
 #define BRUSIO_FRONT_STATUS_HISTORY_H
 
-#include "host/tally.h"
+#include "host/request_stats.h"
 
 #include <stdbool.h>
 
@@ -30,7 +30,7 @@ enum history_series {
 
 // How the node does now.
 struct history_state {
-    const struct tally *tally;
+    const struct request_stats *stats;
     bool serves;
     double room_bytes; // NAN: not known
     double rumors;
@@ -39,11 +39,11 @@ struct history_state {
 struct history {
     uint64_t step; // the number of the newest, by the clock
     uint64_t looked_us;
-    struct tally before;                                 // as it was then
+    struct request_stats before;                         // as it was then
     double samples[HISTORY_STEPS][HISTORY_SERIES_COUNT]; // by number; NAN: none
 };
 
-void history_begin(struct history *history, const struct tally *tally, uint64_t now_us);
+void history_begin(struct history *history, const struct request_stats *stats, uint64_t now_us);
 
 // When the next step ends.
 uint64_t history_due_us(const struct history *history);

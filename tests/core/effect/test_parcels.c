@@ -203,7 +203,7 @@ TEST(test_parcels__cross_a_sound_line_once)
 {
     struct bench *bench = bench_new(1);
     give(bench, ONE, 1, 8 << 20);
-    assert_true(bench->ends[ONE].effects.bytes.length < LINE_WINDOW_FIRST * 2);
+    assert_true(bench->ends[ONE].effects.bytes.length < CONGESTION_WINDOW_FIRST * 2);
     carry(bench, ONE);
     run(bench);
     assert_all_in_order(&bench->ends[OTHER], 1);
@@ -234,7 +234,7 @@ TEST(test_parcels__are_not_overtaken_by_messages_of_sessions)
     effects_send(effects, store_of(OTHER), 1, &close);
     assert_int_equal(effects->send_count, 1);
     effects_clear(effects);
-    give(bench, ONE, 1, 2 * LINE_WINDOW_FIRST);
+    give(bench, ONE, 1, 2 * CONGESTION_WINDOW_FIRST);
     size_t pieces = effects->send_count;
     effects_send(effects, store_of(OTHER), 1, &close);
     assert_int_equal(effects->send_count, pieces);
@@ -259,7 +259,7 @@ TEST(test_parcels__are_given_up_when_nobody_takes_them)
     for (uint64_t us = 0; us < PARCEL_PATIENCE_US; us += 100 * TURN_US)
         pass(bench, 100 * TURN_US);
     assert_false(parcels_has(parcels, store_of(OTHER), UINT64_MAX));
-    assert_in_range(bench->bytes, 1, 4 * LINE_WINDOW_FIRST);
+    assert_in_range(bench->bytes, 1, 4 * CONGESTION_WINDOW_FIRST);
     bench->lose_one_in = 0;
     give(bench, ONE, 1, 1 << 20);
     carry(bench, ONE);

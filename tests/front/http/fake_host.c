@@ -468,9 +468,9 @@ const struct cluster_map *host_map(const struct host *host)
     return host->has_map ? &host->map : NULL;
 }
 
-const struct tally *host_tally(const struct host *host)
+const struct request_stats *host_request_stats(const struct host *host)
 {
-    static const struct tally nothing;
+    static const struct request_stats nothing;
     (void)host;
     return &nothing;
 }

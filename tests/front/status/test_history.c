@@ -10,7 +10,7 @@
 
 struct bench {
     struct history history;
-    struct tally tally;
+    struct request_stats stats;
     struct history_state state;
     uint64_t now_us;
 };
@@ -19,7 +19,7 @@ static struct bench begin(void)
 {
     struct bench bench = {.state = {.serves = true, .room_bytes = 1e9, .rumors = 3},
                           .now_us = 7 * STEP_US};
-    history_begin(&bench.history, &bench.tally, bench.now_us);
+    history_begin(&bench.history, &bench.stats, bench.now_us);
     return bench;
 }
 
@@ -27,14 +27,14 @@ static void pass(struct bench *bench, unsigned steps)
 {
     bench->now_us += steps * STEP_US;
     assert_true(bench->now_us >= history_due_us(&bench->history));
-    bench->state.tally = &bench->tally;
+    bench->state.stats = &bench->stats;
     history_look(&bench->history, &bench->state, bench->now_us);
 }
 
 static void answer(struct bench *bench, enum request_kind kind, enum err outcome, unsigned times)
 {
     for (unsigned i = 0; i < times; i++)
-        tally_count(&bench->tally, kind, outcome, 2000);
+        request_stats_count(&bench->stats, kind, outcome, 2000);
 }
 
 static void expect(const struct bench *bench, enum history_series series, unsigned ago,
@@ -72,10 +72,10 @@ TEST(test_history__says_how_long_the_slowest_took)
     struct bench bench = begin();
     answer(&bench, REQUEST_READ, ERR_OK, 100);
     for (unsigned i = 0; i < 2; i++)
-        tally_count(&bench.tally, REQUEST_PUT, ERR_OK, 60000000);
+        request_stats_count(&bench.stats, REQUEST_PUT, ERR_OK, 60000000);
     pass(&bench, 1);
     expect(&bench, HISTORY_READ_TIME, 0, 0.001 + 0.99 * 0.0015);
-    expect(&bench, HISTORY_WRITE_TIME, 0, tally_bounds_s[TALLY_BOUNDS - 1]);
+    expect(&bench, HISTORY_WRITE_TIME, 0, request_stats_bounds_s[REQUEST_STATS_BOUNDS - 1]);
     pass(&bench, 1);
     expect(&bench, HISTORY_READ_TIME, 0, NAN);
 }

@@ -11,7 +11,7 @@ enum { ANSWER_BYTES = 16 << 10 };
 
 void last_hour_begin(struct front *front)
 {
-    history_begin(&front->history, host_tally(front->host), front_now_us(front));
+    history_begin(&front->history, host_request_stats(front->host), front_now_us(front));
 }
 
 bool last_hour_is_due(const struct front *front)
@@ -31,7 +31,7 @@ void last_hour_look(struct front *front)
     const struct gossip *gossip = host_gossip(front->host);
     struct node_status status = host_status(front->host);
     struct history_state state = {
-        .tally = host_tally(front->host),
+        .stats = host_request_stats(front->host),
         .serves = status.serving || status.roams,
         .room_bytes =
             front->room_bytes != NULL ? (double)front->room_bytes(front->measure_context) : NAN,

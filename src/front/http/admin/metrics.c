@@ -7,27 +7,27 @@
 
 enum { METRICS_BYTES_MAX = 4 << 20 };
 
-static void add_requests(struct buf *out, const struct tally *tally)
+static void add_requests(struct buf *out, const struct request_stats *stats)
 {
     struct exposition family;
     exposition_begin(&family, out, "brusio_requests_total", EXPOSITION_COUNTER,
                      "Requests that were answered, by kind and outcome.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
         for (unsigned outcome = 0; outcome < ERR_COUNT; outcome++) {
-            const struct exposition_label labels[] = {{"kind", tally_kind_name(kind)},
+            const struct exposition_label labels[] = {{"kind", request_stats_kind_name(kind)},
                                                       {"outcome", err_name(outcome)}};
-            if (outcome == ERR_OK || tally->outcomes[kind][outcome] > 0)
-                exposition_value(&family, labels, 2, (double)tally->outcomes[kind][outcome]);
+            if (outcome == ERR_OK || stats->outcomes[kind][outcome] > 0)
+                exposition_value(&family, labels, 2, (double)stats->outcomes[kind][outcome]);
         }
     }
     exposition_begin(&family, out, "brusio_request_duration_seconds", EXPOSITION_HISTOGRAM,
                      "From the question to this node until its answer, without the network.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
-        const struct exposition_label label = {"kind", tally_kind_name(kind)};
-        const struct exposition_histogram histogram = {.bounds = tally_bounds_s,
-                                                       .bound_count = TALLY_BOUNDS,
-                                                       .counts = tally->within[kind],
-                                                       .sum = (double)tally->total_us[kind] / 1e6};
+        const struct exposition_label label = {"kind", request_stats_kind_name(kind)};
+        const struct exposition_histogram histogram = {.bounds = request_stats_bounds_s,
+                                                       .bound_count = REQUEST_STATS_BOUNDS,
+                                                       .counts = stats->within[kind],
+                                                       .sum = (double)stats->total_us[kind] / 1e6};
         exposition_distribution(&family, &label, &histogram);
     }
 }
@@ -153,7 +153,7 @@ void handle_metrics(struct exchange *exchange)
         shares_count(&shares, map);
     struct buf out;
     buf_init(&out, METRICS_BYTES_MAX);
-    add_requests(&out, host_tally(front->host));
+    add_requests(&out, host_request_stats(front->host));
     add_node(&out, &status, &shares);
     add_callers(&out, front);
     if (map != NULL)

@@ -178,10 +178,10 @@ TEST_WITH(test_records__names_the_hosts_errors, testbed_setup, testbed_teardown)
     assert_non_null(strstr(t->body, "a node that keeps this key has no room"));
     t->host.lack = (struct store_lack){.of = STORE_LACK_DISK, .bytes = 5000};
     testbed_ask(t, "POST /write", "", "{\"key\":\"a\",\"value\":\"b\"}");
-    assert_non_null(strstr(t->body, "the disk of this node is full: 5 KiB have to get free"));
+    assert_non_null(strstr(t->body, "the disk of this node is full: free 5 KiB"));
     t->host.lack.of = STORE_LACK_LIMIT;
     testbed_ask(t, "POST /write", "", "{\"key\":\"a\",\"value\":\"b\"}");
-    assert_non_null(strstr(t->body, "the store of this node is full: 5 KiB have to be deleted"));
+    assert_non_null(strstr(t->body, "the store of this node is full: delete 5 KiB"));
     t->host.error = ERR_UNAVAILABLE;
     t->host.awaited = node_bit(2) | node_bit(3) | node_bit(7);
     testbed_ask(t, "GET /read/a", "", NULL);

@@ -1,6 +1,6 @@
 // When `--init` with `--join` begins a cluster.
 
-#include "core/node/founding.h"
+#include "core/node/bootstrap.h"
 #include "testing.h"
 
 enum { SELF = 50, LOWER = 10, HIGHER = 90, NOW_US = 100 * 1000 * 1000, LONG_US = 3 * 1000 * 1000 };
@@ -10,7 +10,7 @@ enum { SELF = 50, LOWER = 10, HIGHER = 90, NOW_US = 100 * 1000 * 1000, LONG_US =
 struct scene {
     struct agreement agreement;
     struct membership membership;
-    struct founding founding;
+    struct bootstrap bootstrap;
 };
 
 static void begin(struct scene *scene, const char *join)
@@ -22,7 +22,7 @@ static void begin(struct scene *scene, const char *join)
                                        .replication_factor = 2};
     *scene = (struct scene){.membership.self.store_id = SELF};
     scene->membership.agreement = &scene->agreement;
-    founding_init(&scene->founding, &config);
+    bootstrap_init(&scene->bootstrap, &config);
 }
 
 // Somebody in no cluster asks to join.
@@ -34,7 +34,7 @@ static void ask(struct scene *scene, uint64_t store_id, bool begins, uint64_t as
 
 static void meet(struct scene *scene, uint64_t store_id, const char *address)
 {
-    founding_on_met(&scene->founding, store_id, slice_of_text(address));
+    bootstrap_on_met(&scene->bootstrap, store_id, slice_of_text(address));
 }
 
 static bool begins(const struct scene *scene)
@@ -43,7 +43,8 @@ static bool begins(const struct scene *scene)
     struct cluster_map map;
     rng_init(&rng, 1);
     cluster_map_init(&map);
-    bool outcome = founding_begins(&scene->founding, &scene->membership, &rng, NOW_US, &map);
+    bool outcome =
+        bootstrap_creates_cluster(&scene->bootstrap, &scene->membership, &rng, NOW_US, &map);
     assert_int_equal(map.epoch, outcome);
     if (outcome) {
         assert_int_equal(map.node_count, 1);
@@ -54,7 +55,7 @@ static bool begins(const struct scene *scene)
     return outcome;
 }
 
-TEST(test_founding__waits_for_everybody)
+TEST(test_bootstrap__waits_for_everybody)
 {
     struct scene scene;
     begin(&scene, "b:1," OWN ",c:1");
@@ -71,7 +72,7 @@ TEST(test_founding__waits_for_everybody)
     assert_false(begins(&scene));
 }
 
-TEST(test_founding__who_has_fallen_silent_may_be_in_a_cluster_by_now)
+TEST(test_bootstrap__who_has_fallen_silent_may_be_in_a_cluster_by_now)
 {
     struct scene scene;
     begin(&scene, "b:1");
@@ -80,7 +81,7 @@ TEST(test_founding__who_has_fallen_silent_may_be_in_a_cluster_by_now)
     assert_false(begins(&scene));
 }
 
-TEST(test_founding__of_several_one_begins)
+TEST(test_bootstrap__of_several_one_begins)
 {
     struct scene scene;
     begin(&scene, "b:1");
@@ -92,7 +93,7 @@ TEST(test_founding__of_several_one_begins)
     assert_false(begins(&scene));
 }
 
-TEST(test_founding__is_for_who_was_told_so)
+TEST(test_bootstrap__is_for_who_was_told_so)
 {
     struct scene scene;
     begin(&scene, OWN);

@@ -1,19 +1,20 @@
-#include "host/tally.h"
+#include "host/request_stats.h"
 
-const double tally_bounds_s[TALLY_BOUNDS] = {0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01,
-                                             0.025,  0.05,    0.1,    0.25,  0.5,    1,     5};
+const double request_stats_bounds_s[REQUEST_STATS_BOUNDS] = {
+    0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5};
 
-void tally_count(struct tally *tally, enum request_kind kind, enum err outcome, uint64_t took_us)
+void request_stats_count(struct request_stats *stats, enum request_kind kind, enum err outcome,
+                         uint64_t took_us)
 {
     size_t bound = 0;
-    while (bound < TALLY_BOUNDS && (double)took_us > tally_bounds_s[bound] * 1e6)
+    while (bound < REQUEST_STATS_BOUNDS && (double)took_us > request_stats_bounds_s[bound] * 1e6)
         bound++;
-    tally->outcomes[kind][outcome]++;
-    tally->within[kind][bound]++;
-    tally->total_us[kind] += took_us;
+    stats->outcomes[kind][outcome]++;
+    stats->within[kind][bound]++;
+    stats->total_us[kind] += took_us;
 }
 
-const char *tally_kind_name(enum request_kind kind)
+const char *request_stats_kind_name(enum request_kind kind)
 {
     static const char *const names[REQUEST_KIND_COUNT] = {
         [REQUEST_READ] = "read",

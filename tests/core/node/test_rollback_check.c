@@ -69,14 +69,15 @@ static bool an_old_copy_gives_old_data(void)
     return stale;
 }
 
-TEST_WITH(test_recall__an_older_copy_answers_with_what_the_others_know, NULL, release_copies)
+TEST_WITH(test_rollback_check__an_older_copy_answers_with_what_the_others_know, NULL,
+          release_copies)
 {
     assert_false(an_old_copy_gives_old_data());
     (void)broken_rule_goes_wrong(RULE_KNOWN_DATA, an_old_copy_gives_old_data);
 }
 
 // Its next incarnation is the one that the map names already.
-TEST_WITH(test_recall__two_starts_from_one_copy_are_two_processes, NULL, release_copies)
+TEST_WITH(test_rollback_check__two_starts_from_one_copy_are_two_processes, NULL, release_copies)
 {
     struct node_bench *bench = node_bench_new(3);
     put_ok(bench, 1, "old");
@@ -93,7 +94,7 @@ TEST_WITH(test_recall__two_starts_from_one_copy_are_two_processes, NULL, release
 }
 
 // All were stopped, and what the others had heard is on their disks.
-TEST_WITH(test_recall__others_remember_over_a_restart, NULL, release_copies)
+TEST_WITH(test_rollback_check__others_remember_over_a_restart, NULL, release_copies)
 {
     for (unsigned old = 1; old <= 3; old++) {
         struct node_bench *bench = node_bench_new(3);
@@ -116,7 +117,7 @@ TEST_WITH(test_recall__others_remember_over_a_restart, NULL, release_copies)
 }
 
 // A restart costs no sync, whoever else is restarted.
-TEST_WITH(test_recall__a_node_that_was_only_killed_stays_in_sync, NULL, release_copies)
+TEST_WITH(test_rollback_check__a_node_that_was_only_killed_stays_in_sync, NULL, release_copies)
 {
     struct node_bench *bench = node_bench_new(3);
     put_ok(bench, 1, "old");
@@ -136,7 +137,7 @@ TEST_WITH(test_recall__a_node_that_was_only_killed_stays_in_sync, NULL, release_
 }
 
 // The only one that is left gives up nothing, whatever copy it is.
-TEST_WITH(test_recall__who_is_alone_serves_what_it_has, NULL, release_copies)
+TEST_WITH(test_rollback_check__who_is_alone_serves_what_it_has, NULL, release_copies)
 {
     struct node_bench *bench = node_bench_new(1);
     put_ok(bench, 1, "old");
@@ -170,7 +171,7 @@ static bool a_forgetful_voter_votes(void)
     return voted;
 }
 
-TEST_WITH(test_recall__an_older_copy_does_not_vote_again, NULL, release_copies)
+TEST_WITH(test_rollback_check__an_older_copy_does_not_vote_again, NULL, release_copies)
 {
     assert_false(a_forgetful_voter_votes());
     (void)broken_rule_goes_wrong(RULE_KNOWN_VOTES, a_forgetful_voter_votes);
@@ -191,7 +192,7 @@ static void hear(struct node_bench *bench, unsigned number, unsigned from, struc
 }
 
 // It had asked to be named before it was killed, by a number above those of the copy.
-TEST_WITH(test_recall__a_former_process_that_is_named_late_is_outdone, NULL, release_copies)
+TEST_WITH(test_rollback_check__a_former_process_that_is_named_late_is_outdone, NULL, release_copies)
 {
     struct node_bench *bench = node_bench_new(3);
     struct cluster_map late;
@@ -220,7 +221,7 @@ TEST_WITH(test_recall__a_former_process_that_is_named_late_is_outdone, NULL, rel
 
 // Node 1 hears from node 3 that it has more than it will have for long: as if that one had been set
 // back since, memory and all.
-TEST_WITH(test_recall__a_process_that_went_back_ends, NULL, release_copies)
+TEST_WITH(test_rollback_check__a_process_that_went_back_ends, NULL, release_copies)
 {
     struct node_bench *bench = node_bench_new(3);
     const struct cluster_map *map = node_map(bench->nodes[1].node);

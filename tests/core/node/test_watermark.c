@@ -1,5 +1,5 @@
 #include "base/random.h"
-#include "core/node/reach.h"
+#include "core/node/watermark.h"
 #include "memory_disk.h"
 #include "testing.h"
 
@@ -21,74 +21,74 @@ static void write_to(struct memory_disk *disk, struct effects *effects)
     effects_clear(effects);
 }
 
-TEST(test_reach__keeps_the_greatest_that_was_heard)
+TEST(test_watermark__keeps_the_greatest_that_was_heard)
 {
-    struct reaches reaches = {0};
+    struct watermarks watermarks = {0};
     struct message later = durable_of(&second, 9);
     struct message earlier = durable_of(&second, 8);
     struct message nothing = durable_of(&second, 0);
-    reaches_hear(&reaches, &second, &later);
-    reaches_hear(&reaches, &second, &earlier);
-    reaches_hear(&reaches, &second, &nothing);
-    assert_int_equal(reaches_of(&reaches, &second).incarnation, 5);
-    assert_int_equal(reaches_of(&reaches, &second).token, 9);
+    watermarks_hear(&watermarks, &second, &later);
+    watermarks_hear(&watermarks, &second, &earlier);
+    watermarks_hear(&watermarks, &second, &nothing);
+    assert_int_equal(watermarks_of(&watermarks, &second).incarnation, 5);
+    assert_int_equal(watermarks_of(&watermarks, &second).token, 9);
     // A later process counts from the beginning.
     const struct map_node again = {.id = 2, .store_id = 200, .incarnation = 6};
     struct message first = durable_of(&again, 1);
-    reaches_hear(&reaches, &again, &first);
-    assert_int_equal(reaches_of(&reaches, &again).incarnation, 6);
-    assert_int_equal(reaches_of(&reaches, &again).token, 1);
+    watermarks_hear(&watermarks, &again, &first);
+    assert_int_equal(watermarks_of(&watermarks, &again).incarnation, 6);
+    assert_int_equal(watermarks_of(&watermarks, &again).token, 1);
     // Another store under the same id has nothing of it.
     const struct map_node other = {.id = 2, .store_id = 201, .incarnation = 1};
-    assert_int_equal(reaches_of(&reaches, &other).incarnation, 0);
-    reaches_hear(&reaches, &other, &nothing);
-    assert_int_equal(reaches_of(&reaches, &other).token, 0);
+    assert_int_equal(watermarks_of(&watermarks, &other).incarnation, 0);
+    watermarks_hear(&watermarks, &other, &nothing);
+    assert_int_equal(watermarks_of(&watermarks, &other).token, 0);
 }
 
 // However often a process starts that no map names, it says what it found.
-TEST(test_reach__own_data_change_only_while_named)
+TEST(test_watermark__own_data_change_only_while_named)
 {
     struct effects effects;
     struct memory_disk disk;
-    struct reaches reaches;
+    struct watermarks watermarks;
     effects_init(&effects);
     memory_disk_init(&disk);
     struct store store = memory_disk_reader(&disk);
     struct message heard = durable_of(&second, 9);
-    reaches_init(&reaches, &store);
-    reaches_on_map(&reaches, &effects, 3);
+    watermarks_init(&watermarks, &store);
+    watermarks_on_map(&watermarks, &effects, 3);
     (void)effects_token(&effects, EFFECT_DATA);
-    reaches_hear(&reaches, &second, &heard);
-    reaches_write(&reaches, effects_at(&effects, 0));
+    watermarks_hear(&watermarks, &second, &heard);
+    watermarks_write(&watermarks, effects_at(&effects, 0));
     write_to(&disk, &effects);
     for (unsigned i = 0; i < 2; i++) {
-        reaches_init(&reaches, &store);
-        assert_int_equal(reaches.own.incarnation, 3);
-        assert_int_equal(reaches.own.token, 1);
-        assert_int_equal(reaches_of(&reaches, &second).token, 9);
+        watermarks_init(&watermarks, &store);
+        assert_int_equal(watermarks.own.incarnation, 3);
+        assert_int_equal(watermarks.own.token, 1);
+        assert_int_equal(watermarks_of(&watermarks, &second).token, 9);
         (void)effects_token(&effects, EFFECT_DATA);
-        reaches_on_durable(&reaches, &effects, effects.tokens[EFFECT_DATA]);
+        watermarks_on_durable(&watermarks, &effects, effects.tokens[EFFECT_DATA]);
         assert_int_equal(effects.durable, 0);
-        reaches_write(&reaches, effects_at(&effects, 0));
+        watermarks_write(&watermarks, effects_at(&effects, 0));
         write_to(&disk, &effects);
     }
     // What was written before the map named the process does not say so.
-    reaches_on_map(&reaches, &effects, 7);
-    reaches_on_durable(&reaches, &effects, effects.tokens[EFFECT_DATA]);
+    watermarks_on_map(&watermarks, &effects, 7);
+    watermarks_on_durable(&watermarks, &effects, effects.tokens[EFFECT_DATA]);
     assert_int_equal(effects.durable, 0);
     uint64_t token = effects_token(&effects, EFFECT_DATA);
-    reaches_on_durable(&reaches, &effects, token);
+    watermarks_on_durable(&watermarks, &effects, token);
     assert_int_equal(effects.durable, token);
     memory_disk_release(&disk);
     effects_release(&effects);
 }
 
 // What any bytes are taken for is written, and read, as the same.
-TEST(test_reach__reads_any_bytes)
+TEST(test_watermark__reads_any_bytes)
 {
     struct rng rng;
-    struct reaches reaches;
-    struct reaches again;
+    struct watermarks watermarks;
+    struct watermarks again;
     struct effects effects;
     unsigned taken = 0;
     rng_init(&rng, 1);
@@ -102,15 +102,15 @@ TEST(test_reach__reads_any_bytes)
         memory_disk_init(&disk);
         struct store store = memory_disk_reader(&disk);
         memory_disk_put(&disk, STORE_META, slice_of_text("reach"), slice_of(bytes, length));
-        reaches_init(&reaches, &store);
-        reaches_write(&reaches, effects_at(&effects, 0));
+        watermarks_init(&watermarks, &store);
+        watermarks_write(&watermarks, effects_at(&effects, 0));
         write_to(&disk, &effects);
-        reaches_init(&again, &store);
-        assert_memory_equal(&again.own, &reaches.own, sizeof again.own);
-        assert_memory_equal(again.store_ids, reaches.store_ids, sizeof again.store_ids);
-        assert_memory_equal(again.of, reaches.of, sizeof again.of);
-        assert_int_equal(again.changed, reaches.changed);
-        taken += reaches.own.token != 0;
+        watermarks_init(&again, &store);
+        assert_memory_equal(&again.own, &watermarks.own, sizeof again.own);
+        assert_memory_equal(again.store_ids, watermarks.store_ids, sizeof again.store_ids);
+        assert_memory_equal(again.of, watermarks.of, sizeof again.of);
+        assert_int_equal(again.changed, watermarks.changed);
+        taken += watermarks.own.token != 0;
         memory_disk_release(&disk);
     }
     assert_true(taken > 0);

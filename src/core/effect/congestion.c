@@ -1,0 +1,42 @@
+#include "core/effect/congestion.h"
+
+// The minimum delay is measured again after this time, because the network route may have changed.
+enum { LEAST_AGE_MAX_US = 10 * 1000 * 1000 };
+
+void congestion_init(struct congestion *congestion)
+{
+    *congestion = (struct congestion){.window = CONGESTION_WINDOW_FIRST};
+}
+
+static uint64_t within_bounds(uint64_t window)
+{
+    if (window < CONGESTION_WINDOW_MIN)
+        return CONGESTION_WINDOW_MIN;
+    return window < CONGESTION_WINDOW_MAX ? window : CONGESTION_WINDOW_MAX;
+}
+
+void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t delay_us, bool full)
+{
+    delay_us += delay_us == 0;
+    congestion->delay_us = delay_us;
+    if (congestion->least_us == 0 || delay_us <= congestion->least_us) {
+        congestion->least_us = delay_us;
+        congestion->least_since_us = now_us;
+    } else if (now_us >= congestion->least_since_us + LEAST_AGE_MAX_US) {
+        congestion->least_us = 0; // the next ACK measures it again, after the queue has drained
+        congestion->window = CONGESTION_WINDOW_MIN;
+        return;
+    }
+    uint64_t queue_us = delay_us - congestion->least_us;
+    if (queue_us > CONGESTION_QUEUE_US)
+        congestion->window = within_bounds(congestion->window / 4 * 3);
+    else if (full && queue_us < CONGESTION_QUEUE_US / 4)
+        congestion->window = within_bounds(congestion->window * 2);
+    else if (full && queue_us < CONGESTION_QUEUE_US / 2)
+        congestion->window = within_bounds(congestion->window + CONGESTION_WINDOW_MIN);
+}
+
+void congestion_on_timeout(struct congestion *congestion)
+{
+    congestion->window = CONGESTION_WINDOW_MIN;
+}

@@ -1,0 +1,36 @@
+// A congestion window, which limits the unacknowledged bytes sent to one peer.
+//
+// The window is based on delay rather than loss, as in LEDBAT (RFC 6817). It shrinks while the
+// round trip exceeds the recent minimum by more than CONGESTION_QUEUE_US, and grows while it is
+// fully used. Lease messages and small writes that share the link therefore queue for no longer
+// than that.
+//
+// This module only computes the window. The caller sends the data and supplies the time.
+#ifndef BRUSIO_CORE_EFFECT_CONGESTION_H
+#define BRUSIO_CORE_EFFECT_CONGESTION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CONGESTION_WINDOW_MIN (64u << 10)
+#define CONGESTION_WINDOW_FIRST (256u << 10)
+#define CONGESTION_WINDOW_MAX (16u << 20)
+#define CONGESTION_QUEUE_US (20 * 1000)
+
+struct congestion {
+    uint64_t window;         // bytes
+    uint64_t delay_us;       // the last round-trip time
+    uint64_t least_us;       // the recent minimum round-trip time; 0 if none was measured
+    uint64_t least_since_us; // when that minimum was measured
+};
+
+void congestion_init(struct congestion *congestion);
+
+// Updates the window for an ACK that took `delay_us`. `full` is true if the window was fully used.
+void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t delay_us,
+                       bool full);
+
+// Resets the window to its minimum after a timeout.
+void congestion_on_timeout(struct congestion *congestion);
+
+#endif

@@ -1,0 +1,63 @@
+#include "core/node/bootstrap.h"
+
+#include "core/map/next_map.h"
+
+void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *config)
+{
+    *bootstrap = (struct bootstrap){.is_wanted = config->init && config->join_address != NULL,
+                                    .strategy = config->strategy,
+                                    .replication_factor = config->replication_factor,
+                                    .primaries = config->primaries,
+                                    .lease_ms = config->lease_ms};
+    const char *text = config->init && config->join_address != NULL ? config->join_address : "";
+    while (*text != '\0' && bootstrap->seed_count < JOIN_ADDRESSES_MAX) {
+        struct slice address = slice_of(text, strcspn(text, ","));
+        bool is_own = slice_equal(address, slice_of_text(config->peer_address));
+        if (!is_own && address_copy(bootstrap->seeds[bootstrap->seed_count].address, address))
+            bootstrap->seed_count++;
+        text += address.length;
+        text += *text == ',';
+    }
+}
+
+void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address)
+{
+    for (unsigned i = 0; i < bootstrap->seed_count; i++) {
+        struct bootstrap_seed *seed = &bootstrap->seeds[i];
+        if (!slice_equal(address, slice_of_text(seed->address)))
+            continue;
+        seed->store_id = store_id;
+        seed->is_self = store_id == PEER_SEED;
+    }
+}
+
+// Returns whether that node is currently asking to join. Until this node has a map, only nodes that
+// belong to no cluster do so.
+static bool is_free(const struct membership *membership, uint64_t store_id, uint64_t now_us)
+{
+    for (unsigned i = 0; i < membership->candidate_count; i++)
+        if (membership->candidates[i].admit.store_id == store_id)
+            return membership_is_asking(&membership->candidates[i], now_us);
+    return false;
+}
+
+bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
+                               const struct membership *membership, struct rng *rng,
+                               uint64_t now_us, struct cluster_map *out)
+{
+    if (!bootstrap->is_wanted || membership->agreement->map.epoch > 0)
+        return false;
+    for (unsigned i = 0; i < bootstrap->seed_count; i++)
+        if (!bootstrap->seeds[i].is_self &&
+            !is_free(membership, bootstrap->seeds[i].store_id, now_us))
+            return false;
+    for (unsigned i = 0; i < membership->candidate_count; i++)
+        if (membership->candidates[i].begins &&
+            membership->candidates[i].admit.store_id < membership->self.store_id)
+            return false;
+    struct cluster_id cluster = {.high = rng_u64(rng), .low = rng_u64(rng)};
+    cluster_map_init(out);
+    next_map_first(cluster, &membership->self, bootstrap->strategy, bootstrap->replication_factor,
+                   bootstrap->primaries, bootstrap->lease_ms, out);
+    return true;
+}

@@ -1,0 +1,43 @@
+// Cluster bootstrap with both `--init` and `--join`: a new cluster is created only if none exists.
+//
+// A node with an empty directory, for example after a disk was replaced or not mounted, therefore
+// never creates a second cluster while its command line lists the other nodes. If all nodes use the
+// same command line, one creates the cluster and the others join it.
+//
+// The node waits until every `--join` address except its own is answered by a node that belongs to
+// no cluster. Of the nodes that were started with `--init`, the one with the lowest store id then
+// creates the cluster.
+#ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
+#define BRUSIO_CORE_NODE_BOOTSTRAP_H
+
+#include "core/node/membership.h"
+
+// One `--join` address.
+struct bootstrap_seed {
+    char address[ADDRESS_BYTES_MAX + 1];
+    uint64_t store_id; // of the node that answered at the address; 0 if none has
+    bool is_self;      // the address is an alias of this node
+};
+
+struct bootstrap {
+    bool is_wanted;
+    enum strategy strategy;
+    uint8_t replication_factor;
+    enum primaries primaries;
+    uint32_t lease_ms;
+    struct bootstrap_seed seeds[JOIN_ADDRESSES_MAX];
+    unsigned seed_count;
+};
+
+void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *config);
+
+// Records which node answered at an address. PEER_SEED stands for this node itself.
+void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address);
+
+// Returns true and writes the first cluster map to `out` if this node should create the cluster
+// now. Otherwise it leaves `out` untouched, because a map is large and this runs on every tick.
+bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
+                               const struct membership *membership, struct rng *rng,
+                               uint64_t now_us, struct cluster_map *out);
+
+#endif

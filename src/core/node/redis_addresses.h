@@ -1,0 +1,40 @@
+// The Redis Cluster address of each member. A member that has such an address broadcasts it every
+// second and after each new cluster map.
+//
+// An address is returned only if it came from the process that the map names. Just after a start no
+// addresses are known, and callers must handle that.
+#ifndef BRUSIO_CORE_NODE_REDIS_ADDRESSES_H
+#define BRUSIO_CORE_NODE_REDIS_ADDRESSES_H
+
+#include "core/map/agreement.h"
+
+struct redis_address {
+    uint64_t store_id;
+    uint64_t incarnation;
+    char address[ADDRESS_BYTES_MAX + 1]; // "host:port"
+};
+
+struct redis_addresses {
+    char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no address
+    // time of the last broadcast; 0 if there was none since the last map
+    uint64_t told_us;
+    struct redis_address heard[NODES_MAX + 1]; // indexed by node id
+};
+
+// Copies `own`, which may be NULL. It must not exceed ADDRESS_BYTES_MAX (checked).
+void redis_addresses_init(struct redis_addresses *addresses, const char *own);
+
+void redis_addresses_on_map(struct redis_addresses *addresses, struct effects *effects);
+void redis_addresses_tick(struct redis_addresses *addresses, const struct agreement *agreement,
+                          struct effects *effects);
+
+// Records the address that a member advertised. An invalid address is ignored.
+void redis_addresses_record(struct redis_addresses *addresses, const struct map_node *from,
+                            struct slice address);
+
+// Returns the member's address, or NULL if it is unknown. The string is valid until the member
+// advertises another address.
+const char *redis_addresses_find(const struct redis_addresses *addresses,
+                                 const struct agreement *agreement, node_id node);
+
+#endif

@@ -1,0 +1,138 @@
+#include "core/node/rollback_check.h"
+
+#include "base/rule.h"
+
+enum {
+    // Timeout for a member's reply, at the default lease length. After a restart of all nodes, an
+    // absent member delays writes by one lease anyway.
+    SILENT_US = 1000 * 1000,
+    // A process whose address has changed waits this long, so that a clone can detect its original.
+    ELSEWHERE_US = 300 * 1000
+};
+
+void rollback_check_init(struct rollback_check *check, const struct node_config *config,
+                         struct agreement *agreement, const struct watermark *own)
+{
+    *check = (struct rollback_check){.own = *own, .trusts = config->trusts, .claim = config->claim};
+    check->own.epoch = agreement->kept_epoch;
+    check->asks =
+        agreement_self(agreement) != NODE_NONE && !agreement_is_named(agreement) && !config->roams;
+    check->ended = !check->asks;
+    if (check->asks)
+        agreement_doubt(agreement);
+}
+
+static node_set others_of(const struct agreement *agreement, node_set nodes)
+{
+    return nodes & ~node_bit(agreement_self(agreement));
+}
+
+// Returns the members that are not down in the map and have not replied.
+static node_set awaited(const struct rollback_check *check, const struct agreement *agreement)
+{
+    const struct cluster_map *map = &agreement->map;
+    return others_of(agreement, cluster_map_members(map)) &
+           ~(cluster_map_in_state(map, NODE_DOWN) | check->told);
+}
+
+// Returns the newest epoch in which this node may have cast a vote that it has forgotten, or 0 if
+// no forgotten vote can matter.
+static uint64_t forgot_epoch(const struct rollback_check *check, const struct agreement *agreement)
+{
+    bool all_told = (others_of(agreement, agreement->map.voters) & ~check->told) == 0;
+    if (!check->is_old_copy || all_told || check->trusts || !RULE(KNOWN_VOTES))
+        return 0;
+    return check->heard_epoch > check->own.epoch ? check->heard_epoch : check->own.epoch;
+}
+
+static void look_for_end(struct rollback_check *check, struct agreement *agreement,
+                         struct effects *effects)
+{
+    node_set voters = agreement->map.voters;
+    node_set told = check->told | node_bit(agreement_self(agreement));
+    if (2 * node_set_count(voters & told) <= node_set_count(voters) ||
+        agreement->renamed_token != 0)
+        return;
+    if (check->enough_us == 0)
+        check->enough_us = effects->now_us;
+    bool waits = awaited(check, agreement) != 0 || agreement->map.epoch < check->epoch;
+    uint64_t silent_us = cluster_map_paced_us(&agreement->map, SILENT_US);
+    uint64_t until_us = waits              ? check->enough_us + silent_us
+                        : check->has_moved ? check->enough_us + ELSEWHERE_US
+                                           : 0;
+    if (effects->now_us < until_us) {
+        effects_wake(effects, until_us);
+        return;
+    }
+    check->asks = false;
+    agreement_end_doubt(agreement, effects, forgot_epoch(check, agreement));
+}
+
+// Handles a map that names a higher incarnation of this store. That process was admitted and then
+// killed before this one started from an older copy, so this process asks again with a still higher
+// incarnation. If the map has the other process at a different address, it may still be running and
+// is left alone.
+static void outdo_former(struct rollback_check *check, struct agreement *agreement,
+                         struct effects *effects)
+{
+    const struct map_node *self =
+        cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
+    if (check->asks || check->has_moved || self == NULL ||
+        self->incarnation <= agreement->identity.incarnation)
+        return;
+    check->asks = true;
+    check->ended = false;
+    check->enough_us = 0;
+    agreement_doubt(agreement);
+    agreement_rename(agreement, effects, self->incarnation);
+}
+
+void rollback_check_tick(struct rollback_check *check, struct agreement *agreement,
+                         struct effects *effects, bool has_moved)
+{
+    check->has_moved = has_moved;
+    check->ended |= !check->asks && agreement_is_named(agreement);
+    outdo_former(check, agreement, effects);
+    if (check->asks)
+        look_for_end(check, agreement, effects);
+}
+
+void rollback_check_answer(const struct watermarks *watermarks, struct effects *effects,
+                           const struct map_node *from)
+{
+    struct watermark heard = watermarks_of(watermarks, from);
+    struct message past = {
+        .kind = MESSAGE_PAST,
+        .past = {.incarnation = heard.incarnation, .token = heard.token, .kept = heard.epoch}};
+    effects_send(effects, from->store_id, 0, &past);
+}
+
+// Compares this node's watermark with one that a member reported. A store that lost writes in a
+// power failure already reports that itself, and is not treated as an older copy.
+static void judge(struct rollback_check *check, const struct watermark *heard)
+{
+    bool lacks_data = watermark_lacks_data(&check->own, heard) && check->claim == CLAIM_WHOLE;
+    check->is_old_copy |= lacks_data || heard->epoch > check->own.epoch;
+    if (heard->epoch > check->heard_epoch)
+        check->heard_epoch = heard->epoch;
+    if (lacks_data && RULE(KNOWN_DATA))
+        check->claim = check->trusts ? CLAIM_TRUSTED : CLAIM_SUSPECT;
+}
+
+void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,
+                            struct effects *effects, node_id from, const struct message *message)
+{
+    const struct message_past *past = &message->past;
+    if (check->ended || agreement_is_named(agreement))
+        return;
+    agreement_rename(agreement, effects, past->incarnation);
+    check->told |= node_bit(from);
+    judge(check, &(struct watermark){
+                     .incarnation = past->incarnation, .token = past->token, .epoch = past->kept});
+    if (message->epoch > check->epoch)
+        check->epoch = message->epoch;
+    if (check->asks)
+        look_for_end(check, agreement, effects);
+    else
+        agreement_end_doubt(agreement, effects, forgot_epoch(check, agreement));
+}
