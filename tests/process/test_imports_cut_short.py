@@ -92,14 +92,14 @@ class ImportsCutShort(unittest.TestCase):
             threading.Thread(target=cutter.serve_forever, daemon=True).start()
             refused = self.bring_in(cutter.server_port, status=1)
             cutter.shutdown()
-        self.assertRegex(refused["message"], "^after [0-9]+ annotations: .* brings in the rest")
+        self.assertRegex(refused["message"], "^after [0-9]+ annotations: .* import the rest")
         self.network.restart(1)
         self.expect_completed()
 
     def test_a_store_that_is_full(self) -> None:
         self.start("--store-bytes-max", str(ROOM_BYTES))
         refused = self.bring_in(self.network.http_port(1), status=1)
-        self.assertRegex(refused["message"], "^after [0-9]+ annotations: .* brings in the rest")
+        self.assertRegex(refused["message"], "^after [0-9]+ annotations: .* import the rest")
         self.network.stop_node(1)
         self.network.options = ()
         self.network.restart(1)

@@ -32,21 +32,24 @@ static enum err read_id(const json_t *item, struct sha256 *out, struct errmsg *d
                              "an older release");
 }
 
+struct visitor {
+    signed_visit *visit;
+    void *context;
+};
+
+static enum err visit_item(void *context, json_t *item, struct errmsg *detail)
+{
+    const struct visitor *visitor = context;
+    struct sha256 id;
+    enum err e = read_id(item, &id, detail);
+    return e == ERR_OK ? visitor->visit(visitor->context, &id, item, detail) : e;
+}
+
 static enum err read_channel(struct client *client, const char *channel, signed_visit *visit,
                              void *context, struct errmsg *detail)
 {
-    json_t *document = NULL;
-    enum err e = channel_fetch(client, channel, &document, detail);
-    const json_t *items = json_object_get(json_object_get(document, "first"), "items");
-    for (size_t i = 0; i < json_array_size(items) && e == ERR_OK; i++) {
-        const json_t *item = json_array_get(items, i);
-        struct sha256 id;
-        e = read_id(item, &id, detail);
-        if (e == ERR_OK)
-            e = visit(context, &id, item, detail);
-    }
-    json_decref(document);
-    return e;
+    struct visitor visitor = {.visit = visit, .context = context};
+    return channel_for_each(client, channel, visit_item, &visitor, detail);
 }
 
 static enum err write_channel(struct client *client, const char *channel, const json_t *things,

@@ -1,5 +1,6 @@
 // A channel as a file.
 #include "app/annotations/cli/annotate_commands.h"
+#include "app/annotations/cli/annotations.h"
 #include "app/annotations/cli/channel_pieces.h"
 #include "app/annotations/files/found.h"
 
@@ -60,6 +61,13 @@ static void print_count(const struct session *session, size_t count, size_t tota
     putchar('\n');
 }
 
+static enum err collect(void *items, json_t *item, struct errmsg *detail)
+{
+    (void)detail;
+    CHECK(json_array_append(items, item) == 0);
+    return ERR_OK;
+}
+
 enum exit_code annotate_export_command(struct session *session)
 {
     struct errmsg detail = {0};
@@ -69,8 +77,11 @@ enum exit_code annotate_export_command(struct session *session)
     const struct found_format *format = format_of(session);
     size_t count = 0;
     buf_init(&file, FILE_BYTES_MAX);
-    enum err e = channel_fetch(&session->client, session->words[0], &document, &detail);
-    const json_t *items = json_object_get(json_object_get(document, "first"), "items");
+    json_t *items = json_array();
+    char id[128];
+    enum err e = channel_for_each(&session->client, session->words[0], collect, items, &detail);
+    snprintf(id, sizeof id, "urn:brusio:channel:%.64s", session->words[0]);
+    document = annotations_document(id, items);
     if (e == ERR_OK)
         count = format != NULL ? format->write(&file, slice_of_text(session->words[0]), items)
                                : write_document(&file, document);

@@ -1,6 +1,7 @@
 // Many annotations, their channels, and authors who are not to be seen.
 #include "app/annotations/amule/opinion.h"
 #include "app/annotations/cli/annotate_commands.h"
+#include "app/annotations/cli/annotation_spool.h"
 #include "app/annotations/cli/annotation_view.h"
 #include "app/annotations/cli/annotations.h"
 
@@ -10,7 +11,7 @@
 
 #include <string.h>
 
-enum { PAGE_ITEMS = 100, PAGES_MAX = 1000000, LIMIT_DEFAULT = 50 };
+enum { PAGE_ITEMS = ANNOTATION_LIMIT_MAX, PAGES_MAX = 1000000, LIMIT_DEFAULT = 50 };
 
 void annotate_add_filters(const struct session *session, struct buf *path)
 {
@@ -99,6 +100,74 @@ static enum err list_pages(struct session *session, struct listing *listing, str
     return e;
 }
 
+// Downloads all matching annotations in storage order.
+static enum err scan_pages(struct session *session, struct annotation_spool *spool,
+                           struct errmsg *detail)
+{
+    char cursor[CURSOR_BYTES_MAX] = "";
+    bool more = true;
+    enum err e = ERR_OK;
+    for (size_t i = 0; i < PAGES_MAX && more && e == ERR_OK; i++) {
+        struct buf path;
+        json_t *page = NULL;
+        annotations_path_begin(&path, "/v1/annotations/scan");
+        annotate_add_filters(session, &path);
+        annotations_path_argument(&path, "cursor", cursor[0] != '\0' ? cursor : NULL);
+        const char *text = annotations_path_end(&path, detail);
+        e = text != NULL ? annotations_page(&session->client, text, &page, detail) : ERR_TOO_LARGE;
+        const json_t *items = json_object_get(page, "annotations");
+        for (size_t j = 0; j < json_array_size(items) && e == ERR_OK; j++)
+            e = annotation_spool_add(spool, json_array_get(items, j), detail);
+        if (e == ERR_OK)
+            e = cursor_move(cursor, page, &more, detail);
+        json_decref(page);
+        buf_release(&path);
+    }
+    return e;
+}
+
+static bool is_chosen(const struct session *session, unsigned option, const char *choice)
+{
+    const char *text = session->options.text[option];
+    return text != NULL && strcmp(text, choice) == 0;
+}
+
+// Each sorted page costs the server a scan of all annotations. A listing of several pages is
+// therefore scanned once and sorted here.
+static enum err list_sorted_locally(struct session *session, struct listing *listing,
+                                    struct errmsg *detail)
+{
+    struct annotation_spool spool;
+    enum annotation_sort sort = is_chosen(session, OPTION_SORT, "rating") ? ANNOTATION_SORT_RATING
+                                : is_chosen(session, OPTION_SORT, "created")
+                                    ? ANNOTATION_SORT_CREATED
+                                    : ANNOTATION_SORT_TIME;
+    enum err e =
+        annotation_spool_open(&spool, sort, is_chosen(session, OPTION_ORDER, "asc"), detail);
+    if (e == ERR_OK)
+        e = scan_pages(session, &spool, detail);
+    annotation_spool_sort(&spool);
+    for (size_t i = 0; i < spool.count && listing->left > 0 && e == ERR_OK; i++) {
+        json_t *item = NULL;
+        e = annotation_spool_get(&spool, i, &item, detail);
+        if (e == ERR_OK)
+            print_item(session, listing, item);
+        json_decref(item);
+    }
+    annotation_spool_close(&spool);
+    return e;
+}
+
+static enum err list(struct session *session, struct listing *listing, struct errmsg *detail)
+{
+    // The server has an index for links.
+    if (listing->left <= PAGE_ITEMS || options_have(&session->options, OPTION_LINK))
+        return list_pages(session, listing, detail);
+    enum err e = list_sorted_locally(session, listing, detail);
+    // An older node rejects "scan" as an invalid annotation id.
+    return e == ERR_INVALID ? list_pages(session, listing, detail) : e;
+}
+
 enum exit_code annotate_ls_command(struct session *session)
 {
     struct errmsg detail = {0};
@@ -107,7 +176,7 @@ enum exit_code annotate_ls_command(struct session *session)
                                           : LIMIT_DEFAULT};
     if (session->output.json)
         printf("{\"status\": \"success\", \"annotations\": [");
-    enum err e = list_pages(session, &listing, &detail);
+    enum err e = list(session, &listing, &detail);
     if (session->output.json)
         printf("], \"complete\": %s}\n", e == ERR_OK ? "true" : "false");
     else if (e == ERR_OK && listing.shown == 0 && session->output.terminal)

@@ -2,118 +2,141 @@
 
 #include "app/annotations/cli/annotations.h"
 #include "base/check.h"
+#include "json/members.h"
 
 enum {
     PAGES_MAX = 1000000,
-    // Of one request: less than the server takes.
-    PIECE_ITEMS_MAX = 5000,
-    PIECE_BYTES_MAX = 900 * 1024
+    // Limits of one upload request. Both are below the server's limits.
+    PAGE_ITEMS_MAX = 5000,
+    PAGE_BYTES_MAX = 900 * 1024
 };
 
 const char *const channel_sum_names[CHANNEL_SUMS] = {"items",     "created", "replaced",
                                                      "unchanged", "foreign", "unproven"};
 
-// --- from a server
+// --- download
 
-// Adds the items of a collection, or of a page of one; `id` is the collection's.
-static enum err add_items(json_t *items, const json_t *document, const char **id,
-                          struct errmsg *detail)
+// `document` is either a collection that embeds its only page, or one page of a collection.
+static enum err visit_page(const json_t *document, channel_visit *visit, void *context,
+                           struct errmsg *detail)
 {
-    const json_t *page = json_object_get(document, "first");
-    const json_t *whole = page != NULL ? document : json_object_get(document, "partOf");
-    const json_t *found = json_object_get(page != NULL ? page : document, "items");
-    *id = json_string_value(json_object_get(whole, "id"));
-    if (*id == NULL || !json_is_array(found))
-        return errmsg_set(detail, ERR_CORRUPT, "the server's answer is no collection");
-    for (size_t i = 0; i < json_array_size(found); i++)
-        CHECK(json_array_append(items, json_array_get(found, i)) == 0);
-    return ERR_OK;
+    const json_t *first = json_object_get(document, "first");
+    const json_t *items = json_object_get(first != NULL ? first : document, "items");
+    enum err e = ERR_OK;
+    if (!json_is_array(items))
+        return errmsg_set(detail, ERR_CORRUPT,
+                          "the server's reply is not an annotation collection");
+    for (size_t i = 0; i < json_array_size(items) && e == ERR_OK; i++)
+        e = visit(context, json_array_get(items, i), detail);
+    return e;
 }
 
-enum err channel_fetch(struct client *client, const char *channel, json_t **out,
-                       struct errmsg *detail)
+enum err channel_for_each(struct client *client, const char *channel, channel_visit *visit,
+                          void *context, struct errmsg *detail)
 {
     struct buf path;
-    json_t *items = json_array();
     json_t *document = NULL;
-    const char *id = "";
-    enum err e = ERR_OK;
-    CHECK(items != NULL);
     annotations_path_begin(&path, "/v1/annotations/export");
     annotations_path_argument(&path, "channel", channel);
     const char *next = annotations_path_end(&path, detail);
-    if (next == NULL)
-        e = ERR_TOO_LARGE;
+    enum err e = next != NULL ? ERR_OK : ERR_TOO_LARGE;
     for (size_t i = 0; i < PAGES_MAX && next != NULL && e == ERR_OK; i++) {
         json_t *page = NULL;
         e = client_ask_json(client, METHOD_GET, next, NULL, &page, detail);
         json_decref(document);
         document = page;
         if (e == ERR_OK)
-            e = add_items(items, document, &id, detail);
+            e = visit_page(document, visit, context, detail);
         next = json_string_value(json_object_get(document, "next"));
     }
-    if (e == ERR_OK)
-        *out = annotations_document(id, json_incref(items));
-    json_decref(items);
     json_decref(document);
     buf_release(&path);
     return e;
 }
 
-// --- to a server
+// --- upload
 
-static enum err send_piece(struct client *client, const char *path, json_t *items,
-                           long long sums[CHANNEL_SUMS], struct errmsg *detail)
+// Returns a new array with as many items, from `first` on, as fit into one request.
+static json_t *make_page(const struct channel_upload *upload, size_t first)
 {
-    json_t *answer = NULL;
-    json_t *body = annotations_document("urn:brusio:import", json_incref(items));
-    enum err e = client_ask_json(client, METHOD_POST, path, body, &answer, detail);
+    json_t *page = json_array();
+    size_t bytes = 0;
+    CHECK(page != NULL);
+    for (size_t i = first; i < upload->item_count && i - first < PAGE_ITEMS_MAX; i++) {
+        json_t *item = upload->item_at(upload->items, i);
+        bytes += json_dumpb(item, NULL, 0, JSON_COMPACT);
+        if (i > first && bytes > PAGE_BYTES_MAX) {
+            json_decref(item);
+            break;
+        }
+        members_append(page, item);
+    }
+    return page;
+}
+
+static void report_skipped(const struct channel_upload *upload, size_t first, const json_t *skipped)
+{
+    for (size_t i = 0; i < json_array_size(skipped) && upload->on_skipped != NULL; i++) {
+        const json_t *entry = json_array_get(skipped, i);
+        const char *reason = json_string_value(json_object_get(entry, "reason"));
+        uint64_t index = members_number(entry, "index");
+        if (reason != NULL && index < upload->item_count - first)
+            upload->on_skipped(upload->context, first + index, reason);
+    }
+}
+
+// Sends the page that starts at item `*next`, and advances `*next` past it.
+static enum err send_page(const struct channel_upload *upload, const char *path, size_t *next,
+                          long long sums[CHANNEL_SUMS], struct errmsg *detail)
+{
+    json_t *reply = NULL;
+    json_t *page = make_page(upload, *next);
+    json_t *body = annotations_document("urn:brusio:import", page);
+    enum err e = client_ask_json(upload->client, METHOD_POST, path, body, &reply, detail);
     for (size_t i = 0; i < CHANNEL_SUMS && e == ERR_OK; i++)
-        sums[i] += (long long)json_integer_value(json_object_get(answer, channel_sum_names[i]));
-    json_decref(answer);
+        sums[i] += (long long)members_number(reply, channel_sum_names[i]);
+    if (e == ERR_OK)
+        report_skipped(upload, *next, json_object_get(reply, "skipped"));
+    *next += json_array_size(page);
+    json_decref(reply);
     json_decref(body);
     return e;
 }
 
-static enum err send_to(struct client *client, const char *path, const json_t *items,
-                        long long sums[CHANNEL_SUMS], struct errmsg *detail)
+enum err channel_upload(const struct channel_upload *upload, long long sums[CHANNEL_SUMS],
+                        struct errmsg *detail)
 {
-    json_t *piece = json_array();
-    size_t bytes = 0;
-    enum err e = ERR_OK;
-    CHECK(piece != NULL);
-    for (size_t i = 0; i < json_array_size(items) && e == ERR_OK; i++) {
-        json_t *item = json_array_get(items, i);
-        size_t more = json_dumpb(item, NULL, 0, JSON_COMPACT);
-        if (json_array_size(piece) == PIECE_ITEMS_MAX ||
-            (bytes > 0 && bytes + more > PIECE_BYTES_MAX)) {
-            e = send_piece(client, path, piece, sums, detail);
-            CHECK(json_array_clear(piece) == 0);
-            bytes = 0;
-        }
-        CHECK(json_array_append(piece, item) == 0);
-        bytes += more;
-    }
-    if (e == ERR_OK)
-        e = send_piece(client, path, piece, sums, detail);
-    json_decref(piece);
+    struct buf path;
+    annotations_path_begin(&path, "/v1/annotations/import");
+    annotations_path_argument(&path, "channel", upload->channel);
+    annotations_path_argument(&path, "dry_run", upload->is_dry_run ? "true" : NULL);
+    const char *text = annotations_path_end(&path, detail);
+    enum err e = text != NULL ? ERR_OK : ERR_TOO_LARGE;
+    size_t next = 0;
+    // An empty upload is sent too, so that the server checks the channel name and the token.
+    for (bool more = true; more && e == ERR_OK; more = next < upload->item_count)
+        e = send_page(upload, text, &next, sums, detail);
+    struct errmsg cause = *detail;
+    if (e != ERR_OK && sums[CHANNEL_ITEMS] > 0 && !upload->is_dry_run)
+        errmsg_set(detail, e,
+                   "after %lld annotations: %.400s. Run the same command again to import the rest",
+                   sums[CHANNEL_ITEMS], cause.text);
+    buf_release(&path);
     return e;
+}
+
+json_t *channel_array_item(const void *array, size_t index)
+{
+    return json_incref(json_array_get(array, index));
 }
 
 enum err channel_send(struct client *client, const char *channel, const json_t *items,
                       long long sums[CHANNEL_SUMS], struct errmsg *detail)
 {
-    struct buf path;
-    annotations_path_begin(&path, "/v1/annotations/import");
-    annotations_path_argument(&path, "channel", channel);
-    const char *text = annotations_path_end(&path, detail);
-    enum err e = text == NULL ? ERR_TOO_LARGE : send_to(client, text, items, sums, detail);
-    struct errmsg inner = *detail;
-    if (e != ERR_OK && sums[CHANNEL_ITEMS] > 0)
-        errmsg_set(detail, e,
-                   "after %lld annotations: %.400s. The same command again brings in the rest",
-                   sums[CHANNEL_ITEMS], inner.text);
-    buf_release(&path);
-    return e;
+    struct channel_upload upload = {.client = client,
+                                    .channel = channel,
+                                    .item_at = channel_array_item,
+                                    .items = items,
+                                    .item_count = json_array_size(items)};
+    return channel_upload(&upload, sums, detail);
 }

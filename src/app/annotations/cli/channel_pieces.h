@@ -1,14 +1,19 @@
-// A channel of annotations on its way from a server, and to one: both take it in pieces.
+// Downloads and uploads a channel one page at a time, so that memory use does not depend on the
+// size of the channel. An item is an annotation in JSON-LD (annotation_jsonld.h).
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
 
 #include "cli/client/client.h"
 
-// Gives the whole channel as one collection, whose items say what proves them.
-WARN_UNUSED enum err channel_fetch(struct client *client, const char *channel, json_t **document,
-                                   struct errmsg *detail);
+// Borrows `item` for the call. An error stops the download.
+typedef enum err channel_visit(void *context, json_t *item, struct errmsg *detail);
 
-// What becomes of items that a server is sent, as it counts them.
+// Calls `visit` for every item of the channel. The items include their authors' signatures. Returns
+// ERR_NOT_FOUND if the node does not have the channel.
+WARN_UNUSED enum err channel_for_each(struct client *client, const char *channel,
+                                      channel_visit *visit, void *context, struct errmsg *detail);
+
+// The counters in the server's reply to an import.
 enum channel_sum {
     CHANNEL_ITEMS,
     CHANNEL_CREATED,
@@ -20,7 +25,27 @@ enum channel_sum {
 };
 extern const char *const channel_sum_names[CHANNEL_SUMS];
 
-// Sends items to a channel (NULL: each to its own), and adds to `sums`.
+struct channel_upload {
+    struct client *client; // borrowed
+    const char *channel;   // borrowed; if NULL, each item goes to the channel that it names
+    bool is_dry_run;
+    // Returns a new reference to item `index`.
+    json_t *(*item_at)(const void *items, size_t index);
+    const void *items;
+    size_t item_count;
+    // Optional. Called for each item that the server skipped, with the server's reason code.
+    void (*on_skipped)(void *context, size_t index, const char *reason);
+    void *context;
+};
+
+// Uploads the items and adds the server's counters to `sums`.
+WARN_UNUSED enum err channel_upload(const struct channel_upload *upload,
+                                    long long sums[CHANNEL_SUMS], struct errmsg *detail);
+
+// An `item_at` function for items in a JSON array.
+json_t *channel_array_item(const void *array, size_t index);
+
+// Like channel_upload, for a JSON array of items.
 WARN_UNUSED enum err channel_send(struct client *client, const char *channel, const json_t *items,
                                   long long sums[CHANNEL_SUMS], struct errmsg *detail);
 

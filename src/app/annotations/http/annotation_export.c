@@ -2,6 +2,9 @@
 //
 // What fits goes into one collection; more comes page by page, each of which names the next. The
 // pages of one export are those of one moment only if nothing changes meanwhile.
+//
+// Only the first page counts the channel. The cursor carries that total to the later pages, so a
+// whole export takes linear time.
 #include "app/annotations/annotation_collection.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_scan.h"
@@ -16,7 +19,9 @@ enum {
     // less than this much, and a character of its texts at most two.
     PAGE_BYTES = 900 << 10,
     ITEM_BYTES = 1 << 10,
-    PLACE_BYTES = 8 + 2 + ANNOTATION_KEY_BYTES,
+    // Cursors of earlier releases end before the total.
+    PLACE_WITHOUT_TOTAL_BYTES = 8 + 2 + ANNOTATION_KEY_BYTES,
+    PLACE_BYTES = PLACE_WITHOUT_TOTAL_BYTES + 8,
     PATH_BYTES_MAX = 512,
 };
 
@@ -26,6 +31,7 @@ struct place {
     uint16_t slot;  // goes on behind `key` in the slot; without a key, at the slot's beginning
     size_t key_length;
     uint8_t key[ANNOTATION_KEY_BYTES];
+    uint64_t total; // of the channel, as an earlier page counted it; 0 if not counted yet
 };
 
 struct work {
@@ -68,6 +74,7 @@ static void append_path(struct buf *out, const struct work *work, const struct p
         buf_append_u64_be(&bytes, place->start);
         buf_append_u16_be(&bytes, place->slot);
         buf_append(&bytes, place->key, place->key_length);
+        buf_append_u64_be(&bytes, place->total);
         buf_append_slice(out, slice_of_text("&cursor="));
         base64url_append(out, buf_slice(&bytes));
         buf_release(&bytes);
@@ -84,8 +91,10 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
         return true;
     work->total++;
     work->full |= work->count >= ANNOTATION_ITEMS_MAX || work->bytes >= PAGE_BYTES;
-    if (work->full)
-        return true;
+    if (work->full) {
+        work->scan.with_operations = false;
+        return work->from.total == 0;
+    }
     CHECK(annotation_collection_add(work->collection, &entry.annotation) == ERR_OK);
     annotation_collection_prove(work->collection, scanned->operation);
     work->count++;
@@ -98,11 +107,14 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
 }
 
 // The page that holds the items, taken from the collection.
-static json_t *make_page(const struct work *work)
+static json_t *make_page(struct work *work)
 {
     struct buf id;
     struct buf whole;
     struct buf next;
+    work->next.total = work->from.start + work->total;
+    if (work->full && work->from.total > work->next.total)
+        work->next.total = work->from.total;
     buf_init(&id, PATH_BYTES_MAX);
     buf_init(&whole, PATH_BYTES_MAX);
     buf_init(&next, PATH_BYTES_MAX);
@@ -111,7 +123,7 @@ static json_t *make_page(const struct work *work)
     append_path(&next, work, &work->next);
     struct annotation_page page = {.id = (const char *)id.bytes,
                                    .collection = (const char *)whole.bytes,
-                                   .total = work->from.start + work->total,
+                                   .total = work->next.total,
                                    .start = work->from.start,
                                    .next = work->full ? (const char *)next.bytes : NULL};
     json_t *json = annotation_page_new(&page);
@@ -140,16 +152,18 @@ static bool take_cursor(struct exchange *exchange, struct place *out)
     struct slice text = exchange_argument(exchange, "cursor");
     if (text.bytes == NULL)
         return true;
-    if (base64url_decode(text, bytes, sizeof bytes, &length) == ERR_OK && length == PLACE_BYTES) {
+    if (base64url_decode(text, bytes, sizeof bytes, &length) == ERR_OK &&
+        (length == PLACE_BYTES || length == PLACE_WITHOUT_TOTAL_BYTES)) {
         struct cursor in = cursor_of(slice_of(bytes, length));
         out->start = cursor_u64_be(&in);
         out->slot = cursor_u16_be(&in);
         out->key_length = ANNOTATION_KEY_BYTES;
-        memcpy(out->key, in.next, ANNOTATION_KEY_BYTES);
+        memcpy(out->key, cursor_bytes(&in, ANNOTATION_KEY_BYTES).bytes, ANNOTATION_KEY_BYTES);
+        out->total = cursor_left(&in) > 0 ? cursor_u64_be(&in) : 0;
         if (out->start > 0 && out->slot < SLOTS)
             return true;
     }
-    exchange_fail(exchange, 400, "invalid", "the cursor must be one that an earlier page gave");
+    exchange_fail(exchange, 400, "invalid", "invalid cursor: pass the cursor of the previous page");
     return false;
 }
 

@@ -13,6 +13,9 @@ void handle_channel_unsubscribe(struct exchange *exchange);
 // annotation_list.c
 void handle_annotations(struct exchange *exchange);
 
+// annotation_unsorted.c
+void handle_annotations_unsorted(struct exchange *exchange);
+
 // annotations.c: one annotation, and what else stands below /v1/annotations/.
 void handle_annotation_create(struct exchange *exchange);
 void handle_annotation_get(struct exchange *exchange);

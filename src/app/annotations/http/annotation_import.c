@@ -4,6 +4,7 @@
 // compared with what is stored under its id; then what is new is written, several at a time.
 #include "app/annotations/annotation_import.h"
 
+#include "app/annotations/annotation_content.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
@@ -23,12 +24,14 @@ enum fate { FATE_FOREIGN, FATE_UNPROVEN, FATE_NEW, FATE_NEWER, FATE_UNCHANGED, F
 
 struct item {
     enum fate fate;
+    bool differs;        // it is not newer than the stored version, but has other content
     struct stamp stored; // the version that a newer one replaces
 };
 
 struct work {
     struct annotation_target target;
     struct annotation_import import;
+    bool is_dry_run;
     json_t *fields;
     struct item *items;
     size_t at;
@@ -68,6 +71,22 @@ static struct request request_for(const struct work *work, enum request_kind kin
 
 // --- writing
 
+// Returns the items that are not stored although their content is not in the channel.
+static json_t *list_skipped(const struct work *work)
+{
+    json_t *skipped = json_array();
+    for (size_t i = 0; i < work->import.items.count; i++) {
+        const struct item *item = &work->items[i];
+        const char *reason = item->fate == FATE_FOREIGN    ? "foreign"
+                             : item->fate == FATE_UNPROVEN ? "unproven"
+                             : item->differs               ? "not_newer"
+                                                           : NULL;
+        if (reason != NULL)
+            members_append(skipped, json_pack("{sI,ss}", "index", (json_int_t)i, "reason", reason));
+    }
+    return skipped;
+}
+
 static void answer(struct exchange *exchange)
 {
     const struct work *work = exchange->work;
@@ -80,6 +99,10 @@ static void answer(struct exchange *exchange)
     members_put(json, "items", json_integer((json_int_t)work->import.items.count));
     for (size_t i = 0; i < FATE_COUNT; i++)
         members_put(json, names[i], json_integer((json_int_t)work->counts[i]));
+    json_t *skipped = list_skipped(work);
+    if (json_array_size(skipped) > 0)
+        members_put(json, "skipped", json_incref(skipped));
+    json_decref(skipped);
     exchange_answer(exchange, 200, json);
 }
 
@@ -122,7 +145,10 @@ static void write_more(struct exchange *exchange)
     while (work->at < work->import.items.count && exchange->asked < WRITES_AT_ONCE &&
            work->failed.error == ERR_OK) {
         const struct item *item = &work->items[work->at];
-        if (item->fate == FATE_NEW || item->fate == FATE_NEWER)
+        bool is_written = item->fate == FATE_NEW || item->fate == FATE_NEWER;
+        if (is_written && work->is_dry_run)
+            work->counts[item->fate]++;
+        else if (is_written)
             write_one(exchange, item);
         work->at++;
     }
@@ -157,6 +183,8 @@ static void respond_stored(struct exchange *exchange, const struct reply *reply)
         item->fate = FATE_NEWER;
     else
         item->fate = FATE_UNCHANGED;
+    item->differs = item->fate == FATE_UNCHANGED &&
+                    annotation_content_hash(&work->annotation) != annotation_content_hash(&stored);
     work->counts[FATE_UNCHANGED] += item->fate == FATE_UNCHANGED;
     work->at++;
     exchange_later(exchange, compare);
@@ -192,7 +220,10 @@ static void begin_comparing(struct exchange *exchange)
     if (!annotation_family(exchange, &work->target.family, &found))
         return;
     work->at = 0;
-    exchange_later(exchange, compare);
+    if (work->is_dry_run && !found)
+        write_more(exchange); // nothing is stored yet, so every item is new
+    else
+        exchange_later(exchange, compare);
 }
 
 // --- reading
@@ -220,6 +251,8 @@ static void read_some(struct exchange *exchange)
         exchange_later(exchange, read_some);
     else if (work->counts[FATE_FOREIGN] + work->counts[FATE_UNPROVEN] == work->import.items.count)
         answer(exchange);
+    else if (work->is_dry_run)
+        begin_comparing(exchange);
     else
         annotation_family_make(exchange, begin_comparing);
 }
@@ -236,12 +269,19 @@ static uint64_t space_of(void *context, struct slice channel)
 
 static bool take_arguments(struct exchange *exchange, struct work *work)
 {
-    static const char *const names[] = {"channel", "as"};
-    if (!annotation_arguments_only(exchange, names, 2) ||
+    static const char *const names[] = {"channel", "as", "dry_run"};
+    if (!annotation_arguments_only(exchange, names, 3) ||
         !annotation_take_channel(exchange, &work->target) ||
         !annotation_author(exchange, &work->import.author))
         return false;
     work->import.channel = slice_of(work->target.channel, work->target.channel_length);
+    struct slice dry_run = exchange_argument(exchange, "dry_run");
+    work->is_dry_run = slice_equal(dry_run, slice_of_text("true"));
+    if (dry_run.bytes != NULL && !work->is_dry_run &&
+        !slice_equal(dry_run, slice_of_text("false"))) {
+        exchange_fail(exchange, 400, "invalid", "the argument \"dry_run\" must be true or false");
+        return false;
+    }
     struct slice as = exchange_argument(exchange, "as");
     work->import.as_own = as.bytes != NULL;
     const struct cluster_map *map = host_map(exchange->front->host);

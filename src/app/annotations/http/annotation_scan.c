@@ -3,6 +3,7 @@
 #include "base/check.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 // Some milliseconds, for which leases and other requests wait.
 enum { KEYS_PER_TURN = 64 };
@@ -65,12 +66,21 @@ static void step(struct exchange *exchange)
     exchange_ask(exchange, &request, respond);
 }
 
+static int compare_channels(const void *a, const void *b)
+{
+    return strcmp(((const struct annotation_channel *)a)->name,
+                  ((const struct annotation_channel *)b)->name);
+}
+
 void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct slice channel)
 {
     struct annotation_scan *scan = exchange->work;
     scan->family = family;
     if (channel.length == 0) {
         annotation_channels_gather(exchange, family, &scan->channels);
+        if (scan->channels.count > 0)
+            qsort(scan->channels.items, scan->channels.count, sizeof *scan->channels.items,
+                  compare_channels);
     } else {
         scan->channels.items = memory_zeroed(1, sizeof *scan->channels.items);
         scan->channels.count = 1;
@@ -78,6 +88,14 @@ void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct sl
                  (int)channel.length, (const char *)channel.bytes);
     }
     exchange_later(exchange, step);
+}
+
+void annotation_scan_seek(struct annotation_scan *scan, struct slice channel, struct slice key)
+{
+    while (scan->at < scan->channels.count && slice_compare(channel_of(scan), channel) < 0)
+        scan->at++;
+    if (scan->at < scan->channels.count && slice_equal(channel_of(scan), channel))
+        go_on_at(scan, &(struct list_cursor){.slot = slot_of_key(key), .key = key});
 }
 
 void annotation_scan_again(struct exchange *exchange, uint64_t label)

@@ -32,6 +32,9 @@ struct annotation_scan {
 // Begins at the channel that is named, or (no bytes) goes through all, in an exchange whose work
 // is `scan`, with prefix, cursor (of the first channel), visit and end set.
 void annotation_scan_begin(struct exchange *exchange, uint32_t family, struct slice channel);
+// Call right after annotation_scan_begin to resume after `key` in `channel`. Channels are visited
+// in the order of their names.
+void annotation_scan_seek(struct annotation_scan *scan, struct slice channel, struct slice key);
 // Goes through the same channels again, after the end, under another label.
 void annotation_scan_again(struct exchange *exchange, uint64_t label);
 void annotation_scan_release(struct annotation_scan *scan);

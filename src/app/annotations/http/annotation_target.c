@@ -140,6 +140,7 @@ bool annotation_arguments_only(struct exchange *exchange, const char *const *nam
 
 struct setting {
     struct annotation_query *query;
+    const char *skipped;
     struct errmsg problem;
     enum err error;
 };
@@ -149,6 +150,8 @@ static bool set_argument(void *context, struct slice name, struct slice value)
     struct setting *setting = context;
     uint8_t bytes[LINK_BYTES_MAX + 1];
     size_t length = 0;
+    if (setting->skipped != NULL && slice_equal(name, slice_of_text(setting->skipped)))
+        return true;
     setting->error = percent_decode(value, bytes, sizeof bytes, &length);
     if (setting->error == ERR_OK)
         setting->error =
@@ -162,7 +165,13 @@ static bool set_argument(void *context, struct slice name, struct slice value)
 
 bool annotation_take_query(struct exchange *exchange, struct annotation_query *query)
 {
-    struct setting setting = {.query = query, .error = ERR_OK};
+    return annotation_take_query_except(exchange, NULL, query);
+}
+
+bool annotation_take_query_except(struct exchange *exchange, const char *skipped,
+                                  struct annotation_query *query)
+{
+    struct setting setting = {.query = query, .skipped = skipped, .error = ERR_OK};
     exchange_arguments(exchange, set_argument, &setting);
     if (setting.error == ERR_OK)
         setting.error = annotation_query_check(query, &setting.problem);

@@ -45,6 +45,9 @@ bool annotation_arguments_only(struct exchange *exchange, const char *const *nam
 
 // Sets the query from the arguments.
 bool annotation_take_query(struct exchange *exchange, struct annotation_query *query);
+// Like annotation_take_query, but leaves the argument named `skipped` to the caller.
+bool annotation_take_query_except(struct exchange *exchange, const char *skipped,
+                                  struct annotation_query *query);
 
 // Parses the body, and mends the line ends of its "text". Gives an object to be ended by
 // json_decref, NULL when it has answered.

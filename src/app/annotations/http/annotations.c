@@ -257,6 +257,8 @@ void handle_annotation_get(struct exchange *exchange)
 {
     if (rest_is(exchange, "export"))
         handle_annotation_export(exchange);
+    else if (rest_is(exchange, "scan"))
+        handle_annotations_unsorted(exchange);
     else if (rest_is(exchange, "feed"))
         handle_annotation_feed(exchange);
     else
