@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import socket
 import tempfile
 import unittest
 
 import cluster
 import doc_pages
+import ports
 
 END = "--- end of command"
 
@@ -40,12 +40,10 @@ class Examples(cluster.ClusterTest):
         """A cluster on free ports stands in for `make run`, which tools/smoke tests."""
         examples = doc_pages.shell_examples(doc_pages.read("README.md"))
         self.assertEqual([command.split()[:2] for command, _ in examples[:2]], [["make", "run"], ["make", "test"]])
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            first_port = probe.getsockname()[1]
-        made = self.new_cluster(3, "--redis-port", str(first_port))
+        made = self.new_cluster(3, "--redis-port", str(ports.free(3)[0]))
         os.symlink(made.directory, os.path.join(made.scratch, "run"))
-        ports = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
-        commands = [(re.sub("5000|6379", lambda found: str(ports[str(found[0])]), command), output)
+        actual = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
+        commands = [(re.sub("5000|6379", lambda found: str(actual[str(found[0])]), command), output)
                     for command, output in examples[2:]]
         self.assertGreater(len(commands), 2)
         self.check(commands, made.scratch)
