@@ -64,6 +64,7 @@ static const struct route own[] = {
                   [METHOD_HEAD] = handle_kv_get,
                   [METHOD_PUT] = handle_kv_put,
                   [METHOD_DELETE] = handle_kv_delete}},
+    {.path = "/v1/values/", .allow = "GET", .handlers = {[METHOD_GET] = handle_values}},
     {.path = "/v1/nodes",
      .allow = "GET, HEAD",
      .handlers = {[METHOD_GET] = handle_v1_nodes, [METHOD_HEAD] = handle_v1_nodes}},

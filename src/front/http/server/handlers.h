@@ -75,6 +75,9 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request);
 // listing.c: the keys of a keyspace.
 void handle_kv_list(struct exchange *exchange);
 
+// values.c: the values of many keys in one request.
+void handle_values(struct exchange *exchange);
+
 // keyspaces.c
 void handle_keyspaces(struct exchange *exchange);
 void handle_keyspace(struct exchange *exchange);

@@ -1,0 +1,119 @@
+// GET /v1/values/<keyspace>?key=a&key=b reads many keys in one request, for exports.
+//
+// Each key is a separate read, so the result is not a snapshot. The reads run one at a time,
+// because a reply from the host does not identify its key.
+#include "base/check.h"
+#include "base/percent.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/target.h"
+#include "model/snapshot_entry.h"
+
+#include <stdlib.h>
+
+// No further key is read once the response has reached FULL_BYTES, or after BUDGET_US. The time
+// budget keeps reads from distant replicas within the request timeout.
+enum { KEYS_MAX = 128, FULL_BYTES = 256 << 10, BUDGET_US = 500 * 1000 };
+
+struct work {
+    struct request request; // for the current key
+    struct buf keys;        // as buf_append_counted writes them
+    size_t key_count;
+    bool has_bad_key;
+    struct cursor unread; // of `keys`
+    struct buf response;  // the number of keys read, in one byte, and then the entries
+    uint64_t deadline_us;
+    bool in_loop; // read_more is running, so a reply must not call it again
+};
+
+static void end_work(void *context)
+{
+    struct work *work = context;
+    buf_release(&work->keys);
+    buf_release(&work->response);
+    free(work);
+}
+
+static void read_more(struct exchange *exchange);
+
+static void respond_read(struct exchange *exchange, const struct reply *reply)
+{
+    struct work *work = exchange->work;
+    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    if (reply->error == ERR_OK) {
+        const struct snapshot_entry entry = {
+            .key = work->request.key, .value = reply->value, .expiry_ms = reply->expiry_ms};
+        snapshot_entry_append(&work->response, &entry);
+    }
+    work->response.bytes[0]++;
+    if (!work->in_loop)
+        read_more(exchange);
+}
+
+static bool is_complete(const struct exchange *exchange, const struct work *work)
+{
+    bool is_late = work->response.bytes[0] > 0 && front_now_us(exchange->front) > work->deadline_us;
+    return is_late || cursor_left(&work->unread) == 0 || work->response.length >= FULL_BYTES;
+}
+
+static void read_more(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    work->in_loop = true;
+    while (exchange->asked == 0 && !exchange_is_answered(exchange)) {
+        if (is_complete(exchange, work)) {
+            exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&work->response));
+        } else {
+            work->request.key = cursor_counted(&work->unread);
+            exchange_ask(exchange, &work->request, respond_read);
+        }
+    }
+    work->in_loop = false;
+}
+
+static bool add_key(void *context, struct slice name, struct slice value)
+{
+    struct work *work = context;
+    uint8_t key[KEY_BYTES_MAX];
+    size_t length = 0;
+    if (!slice_equal(name, slice_of_text("key")))
+        return true;
+    work->has_bad_key = ++work->key_count > KEYS_MAX || value.length == 0 ||
+                        percent_decode(value, key, sizeof key, &length) != ERR_OK;
+    if (!work->has_bad_key)
+        buf_append_counted(&work->keys, slice_of(key, length));
+    return !work->has_bad_key;
+}
+
+void handle_values(struct exchange *exchange)
+{
+    struct named named;
+    if (!target_holder(exchange, exchange->rest, &named) ||
+        (named.strong == NULL && target_replica(exchange, &named) == NULL))
+        return;
+    struct clock clock = exchange->front->clock;
+    struct work *work = memory_zeroed(1, sizeof *work);
+    exchange->work = work;
+    exchange->end_work = end_work;
+    work->request = (struct request){.kind = REQUEST_READ,
+                                     .keyspace = named.strong != NULL ? named.strong->keyspace.id
+                                                                      : named.optimistic->id,
+                                     .channel = named.channel,
+                                     .now_ms = clock.ops->wall_ms(clock.self)};
+    buf_init(&work->keys, SIZE_MAX);
+    buf_init(&work->response, SIZE_MAX);
+    exchange_arguments(exchange, add_key, work);
+    if (work->has_bad_key || work->key_count == 0) {
+        exchange_fail(
+            exchange, 400, "invalid",
+            "pass 1 to %d \"key\" parameters, each a percent-encoded key of 1 to %d bytes",
+            KEYS_MAX, KEY_BYTES_MAX);
+        return;
+    }
+    work->deadline_us = front_now_us(exchange->front) + BUDGET_US;
+    work->unread = cursor_of(buf_slice(&work->keys));
+    buf_append_u8(&work->response, 0);
+    read_more(exchange);
+}
