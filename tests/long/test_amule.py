@@ -164,7 +164,7 @@ class Steps:
 
     def test_a_wrong_password_is_said(self) -> None:
         ran = self.run_brusio("amule", "sync", "--channel", self.channel, *self.options, BRUSIO_AMULE_PASSWORD="wrong")
-        assert ran.status == 1 and "does not take the password" in ran.errors, ran
+        assert ran.status == 1 and "rejected the password" in ran.errors, ran
 
     def test_watching_goes_on_until_it_is_interrupted(self) -> None:
         kept = {name: value for name, value in os.environ.items() if not name.startswith("BRUSIO_")}
@@ -179,7 +179,7 @@ class Steps:
                 self.await_line(process, b"two.bin: taken from aMule")
                 assert ("and there", None, []) in self.notes()
                 second = self.run_brusio("amule", "sync", "--channel", self.channel, *self.options)
-                assert second.status == 1 and "another 'brusio amule sync' is at work" in second.errors, second
+                assert second.status == 1 and "another 'brusio amule sync' is running" in second.errors, second
                 self.restart()
                 self.mule.say(self.hashes["three.bin"], "and later", 0)
                 self.await_line(process, b"three.bin: taken from aMule")
@@ -258,9 +258,9 @@ class ExternalConnections(Steps, unittest.TestCase):
         port, = ports.free(1)
         ran = self.run_brusio("amule", "sync", "--channel", self.channel, "--amule", f"127.0.0.1:{port}",
                               BRUSIO_AMULE_PASSWORD=amule.PASSWORD)
-        assert ran.status == 5 and "does it run?" in ran.errors, ran
+        assert ran.status == 5 and "check that it is running" in ran.errors, ran
         ran = self.run_brusio("amule", "sync", "--channel", self.channel)
-        assert ran.status == 1 and "there is no aMule here" in ran.errors, ran
+        assert ran.status == 1 and "cannot find aMule" in ran.errors, ran
 
 
 class Rest(Steps, unittest.TestCase):
@@ -311,7 +311,7 @@ class Rest(Steps, unittest.TestCase):
             ran = self.run_brusio("amule", "sync", "--channel", self.channel, *self.options)
         finally:
             self.rest.role = "admin"
-        assert ran.status == 1 and "only read" in ran.errors, ran
+        assert ran.status == 1 and "read-only" in ran.errors, ran
 
     def test_a_damaged_memory_is_said(self) -> None:
         """What was compared last is in the user's state directory."""

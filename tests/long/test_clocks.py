@@ -63,14 +63,14 @@ class WrongTimeOfDay(unittest.TestCase):
         self.assertEqual(asked.ask("PUT", f"{path}old?ttl={2 * HOUR_S}", b"text").status, 201)
         cluster.wait_for("the others tell their time", lambda: len(self.clocks_known()) == len(OTHERS))
         self.set_clock(3 * HOUR_S)
-        cluster.wait_for("the log names the clock", lambda: "ahead of those of most others" in self.cluster.log(WRONG))
+        cluster.wait_for("the log names the clock", lambda: "ahead of most other nodes" in self.cluster.log(WRONG))
         self.assertEqual(self.status(WRONG, "old"), 200)
         self.assertEqual(asked.ask("PUT", f"{path}new?ttl=1", b"text").status, 201)
         for node in (WRONG, *OTHERS):
             cluster.wait_for(f"what is to live for a second is gone at node {node}",
                              lambda node=node: self.status(node, "new") == 404)
         self.set_clock(0)
-        cluster.wait_for("the log says that it is over", lambda: "agrees with most others" in self.cluster.log(WRONG))
+        cluster.wait_for("the log says that it is over", lambda: "agrees with most other" in self.cluster.log(WRONG))
         for node in (WRONG, *OTHERS):
             self.assertEqual(self.status(node, "old"), 200)
 

@@ -108,7 +108,7 @@ class AddressesTest(cluster.ClusterTest):
         movers.tells = False
         movers.spawn(3)
         for node in (2, 3):
-            cluster.wait_for(f"node {node} names the copy", lambda node=node: "a copy of this node runs at 127.0.0.1" in
+            cluster.wait_for(f"node {node} names the copy", lambda node=node: "this node is running at 127.0.0.1" in
                              movers.log(node))
             self.assertLess(len(movers.log(node).splitlines()), LINES_MAX, movers.log(node))
         self.assertEqual(movers.processes[3].wait(cluster.DEADLINE_SECONDS), 1)
@@ -154,7 +154,7 @@ class AddressesTest(cluster.ClusterTest):
         equals.await_serving(1, 2, 3)
         self.assertEqual(len(self.one_cluster(equals)), 1)
         self.expect_values({"before": "the loss"}, equals)
-        self.assertIn("if the disk is only not mounted, stop this node and mount it", equals.log(1))
+        self.assertIn("if the data disk is just not mounted, stop this node now", equals.log(1))
 
     def test_a_node_that_moved_and_meets_itself_goes_on(self) -> None:
         """It is no copy of itself, though the map still has it elsewhere."""
@@ -165,7 +165,7 @@ class AddressesTest(cluster.ClusterTest):
         setattr(movers, "every_address", lambda: f"{itself},{other}")
         movers.kill(1)
         movers.spawn(2)
-        cluster.wait_for("node 2 has met itself", lambda: "that is this node itself" in movers.log(2))
+        cluster.wait_for("node 2 has met itself", lambda: "is this node itself" in movers.log(2))
         movers.spawn(1)
         movers.await_serving(1, 2)
         movers.settle()

@@ -36,7 +36,7 @@ class Clones(unittest.TestCase):
         """The clone ends by itself, and both are told of the other one."""
         self.fleet.launch(clone)
         self.assertEqual(self.fleet.ended(clone), 1, self.fleet.log(clone))
-        self.assertIn("this node runs already", self.fleet.log(clone))
+        self.assertIn("this node is already running", self.fleet.log(clone))
         cluster.wait_for("the original is told", lambda: "a copy of this node" in self.fleet.log(original))
 
     def test_the_original_goes_on(self) -> None:

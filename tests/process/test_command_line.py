@@ -143,7 +143,7 @@ class CommandLine(cluster.ClusterTest):
             self.run_command(OK, "fail", str(node))
         ran = self.run_command(UNAVAILABLE, "get", "awaiting")
         self.assertIn("awaited: node 1, 2, 3", ran.errors)
-        self.assertIn("failed by a drill: `brusio recover 1` ends it", ran.errors)
+        self.assertIn("failed by a drill: run `brusio recover 1`", ran.errors)
         self.assertEqual(self.fail_json(UNAVAILABLE, "put", "awaiting", "other")["error"], "unavailable")
         self.assertEqual(self.run_command(OK, "get", "awaiting", "--local").output, "value")
         self.run_command(OK, "recover", "--all")

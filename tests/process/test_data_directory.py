@@ -110,7 +110,7 @@ class DataDirectory(cluster.ClusterTest):
             arguments = self.arguments(os.path.join(place, "data"))
             ran = cluster.run_program(*inside, mount, cluster.BRUSIOD, *arguments)
             self.assertEqual(ran.status, 1, ran)
-            self.assertIn(f"the disk of {place} (/etc/fstab) is not mounted" if refused else "start it with --init",
+            self.assertIn(f"{place} from /etc/fstab is not mounted" if refused else "start it with --init",
                           ran.errors)
             shutil.rmtree(os.path.join(place, "data"), ignore_errors=True)
 

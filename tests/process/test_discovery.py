@@ -181,7 +181,7 @@ class DiscoveryTest(cluster.ClusterTest):
         self.begin(peers)
         network.set_cable(3, "down")
         peers.spawn(3)
-        cluster.wait_for("node 3 has no network", lambda: "nothing can be broadcast now" in peers.log(3))
+        cluster.wait_for("node 3 has no network", lambda: "cannot broadcast" in peers.log(3))
         network.set_cable(3, "up")
         peers.roam(2)
         peers.await_serving(3)

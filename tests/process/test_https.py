@@ -182,10 +182,10 @@ class Https(unittest.TestCase):
     def test_the_log_says_when_it_ends_soon(self) -> None:
         self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256", days=20)
         self.start()
-        cluster.wait_for("it says so", lambda: "the certificate ends in " in self.nodes.log(1))
+        cluster.wait_for("it says so", lambda: "certificate expires in " in self.nodes.log(1))
 
     def test_files_that_cannot_be_used_are_named(self) -> None:
-        for spoil, said in ((self.key, "key.pem contains no PEM private key"), (self.certificate, "contains no PEM certificate")):
+        for spoil, said in ((self.key, "key.pem contains no PEM"), (self.certificate, "no PEM certificate")):
             self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256")
             with open(spoil, "w", encoding="utf-8") as stream:
                 stream.write("")

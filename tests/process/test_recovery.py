@@ -201,7 +201,7 @@ class LostVoters(FleetTest):
         shutil.copytree(fleet.home(1), fleet.home("copy"))
         self.refused(fleet.recover([2, 3], [1, "copy"], "--yes"), "copy of another directory")
         self.refused(fleet.recover([2, 3], [1]), "--yes")
-        self.refused(fleet.recover([2, 3], ["absent"], "--yes"), "no node's data directory")
+        self.refused(fleet.recover([2, 3], ["absent"], "--yes"), "not a node's data directory")
         self.assertFalse(os.path.exists(fleet.home("absent")))
         self.refused(cluster.run_program(cluster.BRUSIO, "recover-voters", fleet.home(1)), "--destroyed", status=2)
         for nodes in ("", "x", "2,", "0", "65", "2,,3"):
@@ -311,7 +311,7 @@ class DamagedStores(FleetTest):
         # Asked for again, it leaves the healthy stores alone.
         fleet.stop_node(2)
         fleet.start_node(2, "--rebuild", join=1)
-        self.assertIn("rebuilt already", fleet.log(2))
+        self.assertIn("already rebuilt", fleet.log(2))
         self.assertFalse(os.path.exists(fleet.home(2, "data.damaged-2")))
         fleet.settle()
         self.assertEqual(sorted(fleet.members(1)), [1, 3, 4])

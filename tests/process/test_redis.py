@@ -189,7 +189,7 @@ class CommandsTest(RedisTest):
         self.assertIn("cluster_state:ok", self.cli("cluster", "info"))
         self.assertEqual(len(client.execute_command("CLUSTER MYID")), 40)
         self.assertEqual(client.command_count(), len(client.command()))
-        self.assertIn(" Give a value\n", self.cli("help", "get"))
+        self.assertIn(" Return a value\n", self.cli("help", "get"))
 
     def test_all_keys_go(self) -> None:
         self.expect(self.cluster.client(1).post("/v1/keyspaces", {"name": "emptied"}), 201)
@@ -499,7 +499,7 @@ class ConnectionTest(RedisTest):
         # The same wrong word again and again is no guess.
         self.assertTrue(self.say(b"AUTH old\r\n" * 30 + right, node=3).endswith(b"+OK\r\n"))
         guesses = b"".join(b"AUTH %d\r\n" % number for number in range(30))
-        self.assertRegex(self.say(guesses, node=3), b"-WRONGPASS too many wrong passwords came from this address: ")
+        self.assertRegex(self.say(guesses, node=3), b"-WRONGPASS too many failed logins from this address: ")
         self.assertTrue(client.ping())
         self.assertEqual(self.say(right), b"+OK\r\n")
         cluster.wait_for("the right one is taken again", lambda: self.say(right, node=3) == b"+OK\r\n")

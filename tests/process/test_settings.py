@@ -111,7 +111,7 @@ class Settings(unittest.TestCase):
 
     def test_a_mistake_is_named_with_its_place(self) -> None:
         self.assertRegex(self.complaint("durabilty = commit\n"),
-                         r"brusiod.conf, line 6: there is no setting 'durabilty'\n.*did you mean 'durability'")
+                         r"brusiod.conf, line 6: unknown setting 'durabilty'\n.*did you mean 'durability'")
         self.assertRegex(self.complaint("durability = comit\n"), r"commit\|interval, not 'comit'.*\n.*line 6")
         self.assertRegex(self.complaint("durability\n"), "line 6: expected NAME = VALUE")
         self.assertRegex(self.complaint("durability =\n"), "line 6: missing value")
@@ -123,7 +123,7 @@ class Settings(unittest.TestCase):
 
     def test_a_file_that_is_no_text_or_too_long_is_refused(self) -> None:
         self.assertRegex(self.complaint("", "--config", self.directory), "cannot use")
-        self.assertRegex(self.complaint("", "--config", self.write("long", b"#" * (2 << 20))), "more than 1048576")
+        self.assertRegex(self.complaint("", "--config", self.write("long", b"#" * (2 << 20))), "larger than 1048576")
         self.assertRegex(self.complaint("", "--config", self.write("empty", "".encode("utf-16"))), "--data, --http")
         self.assertRegex(self.complaint("", "--config", self.write("latin", b"data = /\xe9t\xe9\n")), "cannot use")
 
@@ -174,10 +174,10 @@ class Reload(unittest.TestCase):
 
     def test_what_is_wrong_changes_nothing_and_the_rest_waits(self) -> None:
         self.write("log-levl = debug\n")
-        self.reload("the settings stay as they were")
+        self.reload("cannot reload the settings")
         self.write("durability = interval\nsync-rate = 5\n")
-        self.reload("the new setting of durability counts after the next start")
-        self.assertNotIn("the new setting of sync-rate", self.cluster.log(1))
+        self.reload("the new value of durability takes effect after a restart")
+        self.assertNotIn("the new value of sync-rate", self.cluster.log(1))
         self.expect_status(200)
 
 

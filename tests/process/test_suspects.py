@@ -39,7 +39,7 @@ class Suspects(unittest.TestCase):
         self.begin()
         self.lose_power(2)
         self.fleet.start_node(2, "--durability", "interval")
-        self.assertIn("may lack acknowledged writes", self.fleet.log(2))
+        self.assertIn("may be missing acknowledged writes", self.fleet.log(2))
         self.fleet.settle()
         self.expect_all(2)
         cluster.wait_for("the suspicion ends", lambda: not os.path.exists(self.note(2)))
@@ -51,7 +51,7 @@ class Suspects(unittest.TestCase):
         for node in (1, 2, 3):
             self.fleet.launch(node, "--durability", "interval")
         cluster.wait_for("all serve", lambda: all(self.serves(node) for node in (1, 2, 3)))
-        self.assertTrue(any("the loss of power may be lost" in self.fleet.log(node) for node in (1, 2, 3)))
+        self.assertTrue(any("the power loss may be lost" in self.fleet.log(node) for node in (1, 2, 3)))
         self.fleet.settle()
         for node in (1, 2, 3):
             self.expect_all(node)
@@ -74,7 +74,7 @@ class Suspects(unittest.TestCase):
 
     def serves(self, node):
         """Since its last start."""
-        begun, served = (self.fleet.log(node).rfind(text) for text in ("may lack acknowledged", "serves, in epoch"))
+        begun, served = (self.fleet.log(node).rfind(text) for text in ("may be missing", "serves, in epoch"))
         return served > begun >= 0
 
 

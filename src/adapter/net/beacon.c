@@ -44,10 +44,9 @@ static void report(struct beacon *beacon, int status)
 {
     bool failing = status < 0;
     if (failing && !beacon->failing)
-        log_line(LOG_WARNING, "beacon: nothing can be broadcast now (%s); it is tried again",
-                 uv_strerror(status));
+        log_line(LOG_WARNING, "beacon: cannot broadcast (%s); retrying", uv_strerror(status));
     else if (!failing && beacon->failing)
-        log_line(LOG_INFO, "beacon: broadcasts again");
+        log_line(LOG_INFO, "beacon: broadcasting has resumed");
     beacon->failing = failing;
 }
 
@@ -216,17 +215,16 @@ static enum err prepare(struct beacon *beacon, const struct beacon_config *confi
     uint64_t seed;
     beacon->everywhere = config->broadcast == NULL;
     if (uv_ip4_addr(broadcast, config->port, &beacon->broadcast) != 0)
-        return errmsg_set(detail, ERR_INVALID, "'%s' is no IPv4 address to broadcast to",
-                          broadcast);
+        return errmsg_set(detail, ERR_INVALID, "'%s' is not an IPv4 broadcast address", broadcast);
     if (strlen(config->address) > BEACON_ADDRESS_BYTES_MAX)
-        return errmsg_set(detail, ERR_INVALID, "the address that a beacon names is too long");
+        return errmsg_set(detail, ERR_INVALID, "the advertised address is too long for a beacon");
     strncpy(datagram.address, config->address, BEACON_ADDRESS_BYTES_MAX);
     enum err error = beacon_datagram_encode(&beacon->said, config->key, &datagram);
     if (error != ERR_OK)
-        return errmsg_set(detail, error, "'%s' is no address that a beacon can name: host:port",
+        return errmsg_set(detail, error, "cannot advertise '%s' in a beacon: expected HOST:PORT",
                           config->address);
     if (gnutls_rnd(GNUTLS_RND_NONCE, &seed, sizeof seed) != 0)
-        return errmsg_set(detail, ERR_IO, "the system gives no random bytes");
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system");
     rng_init(&beacon->rng, seed);
     return ERR_OK;
 }

@@ -56,13 +56,14 @@ enum err net_address_check(const char *text, struct net_address *out, struct err
     if (net_address_parse(text, out) == ERR_OK)
         return ERR_OK;
     if (strstr(text, "://") != NULL)
-        return errmsg_set(detail, ERR_INVALID, "'%.*s' is a URL: write HOST:PORT alone",
+        return errmsg_set(detail, ERR_INVALID, "'%.*s' is a URL: write only HOST:PORT",
                           NET_HOST_BYTES_MAX, text);
     if (uv_inet_pton(AF_INET6, text, &v6) == 0 ||
         (colon != NULL && text[0] != '[' && strchr(colon + 1, ':') != NULL))
-        return errmsg_set(detail, ERR_INVALID,
-                          "'%.*s': write an IPv6 address in brackets, and its port: [::1]:5100",
-                          NET_HOST_BYTES_MAX, text);
+        return errmsg_set(
+            detail, ERR_INVALID,
+            "'%.*s': write an IPv6 address in brackets, followed by the port: [::1]:5100",
+            NET_HOST_BYTES_MAX, text);
     if (text[0] != '\0' && colon == NULL)
         return errmsg_set(detail, ERR_INVALID, "'%.*s' has no port: write HOST:PORT",
                           NET_HOST_BYTES_MAX, text);

@@ -70,7 +70,8 @@ static void on_deadline(uv_timer_t *timer)
     if (connection->dial_status != 0)
         net_connection_lose_by_status(connection, connection->dial_status);
     else
-        net_connection_lose(connection, ERR_TIMEOUT, "no connection, or no handshake, within %u ms",
+        net_connection_lose(connection, ERR_TIMEOUT,
+                            "the connection or handshake timed out after %u ms",
                             connection->deadline_ms);
 }
 
@@ -199,7 +200,7 @@ static void shake(struct net_connection *connection)
     bool written = write_at_once(connection, &answer);
     buf_release(&answer);
     if (e != ERR_OK && e != ERR_RETRY)
-        net_connection_lose(connection, e, "TLS could not begin");
+        net_connection_lose(connection, e, "cannot start TLS");
     else if (!written)
         net_connection_lose(connection, ERR_NETWORK, "the connection broke during the handshake");
     else if (e == ERR_OK)
@@ -211,7 +212,7 @@ static void end_proofs(struct net_connection *connection)
     if (!net_handshake_seals(&connection->handshake))
         become_ready(connection);
     else if (net_tls_new(&connection->handshake, &connection->tls) != ERR_OK)
-        net_connection_lose(connection, ERR_IO, "TLS could not begin");
+        net_connection_lose(connection, ERR_IO, "cannot start TLS");
     else if (connection->handshake.role == NET_INITIATOR)
         shake(connection);
 }
@@ -252,7 +253,8 @@ static void take_frames(struct net_connection *connection, size_t length)
         if (e == ERR_RETRY)
             return;
         if (e != ERR_OK) {
-            net_connection_lose(connection, ERR_INVALID, "it sent a message of impossible length");
+            net_connection_lose(connection, ERR_INVALID,
+                                "the peer sent a message with an invalid length");
             return;
         }
         counters->messages_in++;
@@ -272,7 +274,7 @@ static void take_sealed(struct net_connection *connection)
         if (e == ERR_RETRY)
             return;
         if (e != ERR_OK) {
-            net_connection_lose(connection, e, "it sent what it had not sealed");
+            net_connection_lose(connection, e, "the peer sent data that failed TLS decryption");
             return;
         }
         take_frames(connection, length);
@@ -284,11 +286,11 @@ static void on_end(struct net_connection *connection, int status)
     const struct net_handshake *handshake = &connection->handshake;
     if (handshake->state == NET_HANDSHAKE_PROOF && handshake->role == NET_INITIATOR) {
         connection->context->counters.refused++;
-        net_connection_lose(
-            connection, ERR_DENIED,
-            "it closed the connection at the proof: is the cluster key the same there?");
+        net_connection_lose(connection, ERR_DENIED,
+                            "the peer closed the connection during authentication: check that both "
+                            "nodes have the same cluster key");
     } else if (status == UV_EOF) {
-        net_connection_lose(connection, ERR_NETWORK, "the other side closed the connection");
+        net_connection_lose(connection, ERR_NETWORK, "the peer closed the connection");
     } else {
         net_connection_lose_by_status(connection, status);
     }
@@ -372,7 +374,7 @@ static void on_connected(uv_connect_t *request, int status)
     if (status != 0)
         net_connection_lose_by_status(connection, status);
     else if (begin(connection, NET_INITIATOR, connection->handshake.expected) != ERR_OK)
-        net_connection_lose(connection, ERR_NETWORK, "the handshake could not begin");
+        net_connection_lose(connection, ERR_NETWORK, "cannot start the handshake");
 }
 
 static void connect_to(struct net_connection *connection, const struct sockaddr *address)

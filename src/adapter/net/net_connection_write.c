@@ -58,7 +58,7 @@ static void on_progress_due(uv_timer_t *timer)
 {
     struct net_connection *connection = timer->data;
     if (connection->queued_bytes - still_queued(connection) < NET_PROGRESS_BYTES_MIN)
-        net_connection_lose(connection, ERR_TIMEOUT, "it has read next to nothing for %u ms",
+        net_connection_lose(connection, ERR_TIMEOUT, "the peer has read almost nothing for %u ms",
                             connection->deadline_ms);
     else
         demand_progress(connection);
@@ -119,7 +119,7 @@ static void write_filled(struct net_connection *connection)
     if (connection->tls != NULL &&
         net_tls_seal(connection->tls, buf_slice(&connection->sending.bytes), &connection->sealed) !=
             ERR_OK) {
-        net_connection_lose(connection, ERR_IO, "TLS could not seal what was to be sent");
+        net_connection_lose(connection, ERR_IO, "TLS encryption failed");
         return;
     }
     const struct buf *bytes = outgoing(connection);

@@ -78,7 +78,8 @@ void net_context_log(struct net_context *context, enum log_level level, const ch
         return;
     }
     if (context->log_left_out > 0)
-        log_line(LOG_WARNING, "net: %" PRIu64 " more lines were left out", context->log_left_out);
+        log_line(LOG_WARNING, "net: %" PRIu64 " more log lines were suppressed",
+                 context->log_left_out);
     context->log_left_out = 0;
     log_line(level, "net: %s", text);
 }

@@ -161,15 +161,15 @@ static enum err check_release(const struct net_hello *own, const struct net_hell
 {
     if (other->version < NET_VERSION_OLDEST)
         return errmsg_set(detail, ERR_VERSION,
-                          "it runs a release that cannot work beside this one: stop all nodes, "
+                          "the peer runs an incompatible release: stop all nodes, "
                           "then start them all with the new release");
     if (other->version_oldest > own->version || other->level_spoken > own->level_known)
         return errmsg_set(detail, ERR_VERSION,
-                          "this release is too old for it: install the newer one here");
+                          "this release is too old for the peer: upgrade this node");
     if (other->level_known < own->level_spoken)
-        return errmsg_set(detail, ERR_VERSION,
-                          "it runs a release that is too old for this cluster by now: install the "
-                          "newer one there");
+        return errmsg_set(
+            detail, ERR_VERSION,
+            "the peer runs a release that is too old for this cluster: upgrade the peer");
     return ERR_OK;
 }
 
@@ -180,12 +180,14 @@ static enum err check_hello(const struct net_handshake *handshake, struct errmsg
     if (release != ERR_OK)
         return release;
     if (other->store_id == 0)
-        return errmsg_set(detail, ERR_INVALID, "it named no store id");
+        return errmsg_set(detail, ERR_INVALID, "the peer sent no store id");
     if (other->lane != handshake->own.lane || other->lane >= NET_LANE_COUNT)
-        return errmsg_set(detail, ERR_INVALID, "it named a lane that is none, or another one");
+        return errmsg_set(detail, ERR_INVALID,
+                          "the peer sent an invalid or unexpected priority class");
     bool is_own = other->store_id == handshake->own.store_id;
     if (handshake->expected != 0 && handshake->expected != other->store_id && !is_own)
-        return errmsg_set(detail, ERR_FOREIGN, "store %016" PRIx64 " answers there instead",
+        return errmsg_set(detail, ERR_FOREIGN,
+                          "store %016" PRIx64 " answered instead of the expected node",
                           other->store_id);
     return ERR_OK;
 }
@@ -195,7 +197,7 @@ static enum err take_first(struct net_handshake *handshake, struct slice input, 
                            struct errmsg *detail)
 {
     if (decode_first(input, &handshake->other) != ERR_OK)
-        return errmsg_set(detail, ERR_INVALID, "it does not speak this protocol");
+        return errmsg_set(detail, ERR_INVALID, "the peer does not use brusio's peer protocol");
     if (handshake->role == NET_ACCEPTOR)
         handshake->own.lane = handshake->other.lane;
     if (handshake->other.version < NET_VERSION_OLDEST) {
@@ -218,7 +220,7 @@ static enum err take_more(struct net_handshake *handshake, struct slice input, s
     if (e != ERR_OK)
         return e;
     if (handshake->role == NET_INITIATOR && append_own_proof(handshake, out) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "no proof could be computed");
+        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
     handshake->state = NET_HANDSHAKE_PROOF;
     return ERR_OK;
 }
@@ -229,15 +231,16 @@ static enum err take_proof(struct net_handshake *handshake, struct slice input, 
     uint8_t wanted[NET_PROOF_BYTES];
     enum net_role other = handshake->role == NET_INITIATOR ? NET_ACCEPTOR : NET_INITIATOR;
     if (proof_of(handshake, other, wanted) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "no proof could be computed");
+        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
     if (gnutls_memcmp(wanted, input.bytes, NET_PROOF_BYTES) != 0)
-        return errmsg_set(detail, ERR_DENIED, "it did not prove that it knows the cluster key");
+        return errmsg_set(detail, ERR_DENIED,
+                          "the peer did not prove that it knows the cluster key");
     if (handshake->role == NET_ACCEPTOR && append_own_proof(handshake, out) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "no proof could be computed");
+        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
     // Only now: a node ends when it meets a copy of itself, so no stranger may say to be one.
     if (handshake->other.store_id == handshake->own.store_id)
         return errmsg_set(detail, ERR_EXISTS,
-                          "that is this node itself, or one with a copy of its store");
+                          "the peer is this node itself, or runs on a copy of its data directory");
     handshake->state = NET_HANDSHAKE_DONE;
     return ERR_OK;
 }

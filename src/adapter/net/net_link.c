@@ -44,8 +44,8 @@ static void report(struct net_link *link, enum err state, const char *text)
 void net_link_report_copy(struct net_context *context, const char *place)
 {
     net_context_log(context, LOG_WARNING,
-                    "a copy of this node runs at %s: stop one of the two; to have one node more, "
-                    "start it on an empty directory with --join",
+                    "a copy of this node is running at %s: stop one of the two; to add a node, use "
+                    "--join with an empty data directory",
                     place);
 }
 
@@ -154,7 +154,7 @@ static void on_lost(void *owner, enum err error, const char *detail)
     if (is_copy)
         net_link_report_copy(link->context, text);
     else
-        report(link, error, error == ERR_EXISTS ? "that is this node itself" : detail);
+        report(link, error, error == ERR_EXISTS ? "the peer is this node itself" : detail);
     link->at_found = link->has_found && !link->at_found;
     link->state = NET_LINK_WAITING;
     CHECK(uv_timer_start(&link->retry, on_retry, retry_delay_ms(link), 0) == 0);

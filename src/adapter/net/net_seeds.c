@@ -21,9 +21,9 @@ static void add(struct net_seeds *seeds, const char *text)
     struct errmsg why;
     enum err error = net_address_check(text, &seed->address, &why);
     if (error == ERR_OK && seed->address.port == 0)
-        error = errmsg_set(&why, ERR_INVALID, "'%s': nobody listens at port 0", text);
+        error = errmsg_set(&why, ERR_INVALID, "'%s': cannot connect to port 0", text);
     if (error != ERR_OK) {
-        net_context_log(seeds->context, LOG_WARNING, "cannot look for others: %s", why.text);
+        net_context_log(seeds->context, LOG_WARNING, "ignoring a join address: %s", why.text);
         return;
     }
     if (has(seeds, &seed->address))

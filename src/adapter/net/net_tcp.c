@@ -67,7 +67,7 @@ static void set_route(struct net_tcp *net, uint64_t peer, const struct net_addre
         net_route_move(route, address);
     } else if (net->routes.count >= NET_ROUTES_MAX) {
         net_context_log(&net->context, LOG_WARNING,
-                        "no route to peer %016" PRIx64 ": there are %u others", peer,
+                        "no route to peer %016" PRIx64 ": the limit is %u routes", peer,
                         NET_ROUTES_MAX);
     } else {
         route = net_route_new(&net->context, peer, address);
@@ -301,7 +301,7 @@ static enum err open_listener(const struct net_tcp_config *config, int *out, uin
     if (e == ERR_OK)
         e = resolve_now(config->loop, &address, &resolved, detail);
     if (e == ERR_OK && listen_at(&resolved, out, port) != ERR_OK)
-        e = errmsg_set(detail, ERR_NETWORK, "cannot listen at %.*s: %s", NET_HOST_BYTES_MAX,
+        e = errmsg_set(detail, ERR_NETWORK, "cannot listen on %.*s: %s", NET_HOST_BYTES_MAX,
                        config->listen_address, strerror(errno));
     return e;
 }

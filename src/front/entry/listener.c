@@ -96,7 +96,7 @@ enum err listener_open(const char *address, int *fd, uint16_t *port, struct errm
     struct addrinfo *places = NULL;
     int problem = getaddrinfo(host[0] == 0 ? NULL : host, service, &hints, &places);
     if (problem != 0)
-        return errmsg_set(detail, ERR_NETWORK, "cannot find \"%s\": %s", address,
+        return errmsg_set(detail, ERR_NETWORK, "cannot resolve \"%s\": %s", address,
                           gai_strerror(problem));
     for (const struct addrinfo *place = places; place != NULL && *fd < 0; place = place->ai_next)
         *fd = open_at(place);

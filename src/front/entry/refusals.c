@@ -26,11 +26,11 @@ void refusals_tell(struct refusals *refusals, uint64_t now_us, const struct sock
         return;
     }
     if (refusals->unsaid > 0)
-        snprintf(others, sizeof others, "; since the last such line %" PRIu64 " more",
+        snprintf(others, sizeof others, "; %" PRIu64 " more refusals were not logged",
                  refusals->unsaid);
     write_address(address, host);
     if (who != NULL)
-        log_line(LOG_WARNING, "refused %s the token \"%s\": %s%s", host, who, what, others);
+        log_line(LOG_WARNING, "refused %s with the token \"%s\": %s%s", host, who, what, others);
     else
         log_line(LOG_WARNING, "refused %s: %s%s", host, what, others);
     *refusals = (struct refusals){.next_us = now_us + REFUSAL_US};

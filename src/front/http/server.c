@@ -95,7 +95,8 @@ static size_t body_bytes_max(const struct exchange *exchange)
 static void refuse_body(struct exchange *exchange)
 {
     if (!exchange_is_answered(exchange))
-        exchange_fail(exchange, 413, "too_large", "the body is too large: at most %zu bytes here",
+        exchange_fail(exchange, 413, "too_large",
+                      "the body is too large: the limit for this request is %zu bytes",
                       body_bytes_max(exchange));
     exchange->answer.close = true;
 }
@@ -271,7 +272,7 @@ static enum err watch(struct http_server *server, int library_fd, struct errmsg 
     if (server->fd >= 0 && epoll_ctl(server->fd, EPOLL_CTL_ADD, library_fd, &readable) == 0 &&
         epoll_ctl(server->fd, EPOLL_CTL_ADD, worker_fd(server->front.worker), &readable) == 0)
         return ERR_OK;
-    return errmsg_set(detail, ERR_IO, "cannot watch for requests: %s", strerror(errno));
+    return errmsg_set(detail, ERR_IO, "cannot poll for HTTP requests: %s", strerror(errno));
 }
 
 static enum err start(struct http_server *server, int listener,
@@ -298,7 +299,7 @@ static enum err start(struct http_server *server, int listener,
     server->daemon = MHD_start_daemon(flags, 0, NULL, NULL, on_request, server, MHD_OPTION_ARRAY,
                                       options, MHD_OPTION_END);
     if (server->daemon == NULL)
-        return errmsg_set(detail, ERR_NETWORK, "the HTTP library did not start");
+        return errmsg_set(detail, ERR_NETWORK, "cannot start the HTTP server");
     const union MHD_DaemonInfo *info =
         MHD_get_daemon_info(server->daemon, MHD_DAEMON_INFO_EPOLL_FD);
     CHECK(info != NULL);
@@ -324,9 +325,11 @@ enum err http_server_set_token(struct http_server *server, const char *token, st
 static enum err check_config(const struct http_server_config *config, struct errmsg *detail)
 {
     if (config->connections_max > HTTP_CONNECTIONS_MAX)
-        return errmsg_set(detail, ERR_INVALID, "at most %d connections", HTTP_CONNECTIONS_MAX);
+        return errmsg_set(detail, ERR_INVALID, "the connection limit cannot exceed %d",
+                          HTTP_CONNECTIONS_MAX);
     if (config->value_bytes_max > VALUE_BYTES_MAX)
-        return errmsg_set(detail, ERR_INVALID, "values of at most %u bytes", VALUE_BYTES_MAX);
+        return errmsg_set(detail, ERR_INVALID, "the value size limit cannot exceed %u bytes",
+                          VALUE_BYTES_MAX);
     return ERR_OK;
 }
 

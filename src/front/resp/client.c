@@ -180,7 +180,7 @@ bool client_keyspace(struct client *client, struct request *request)
     struct database database;
     request->keyspace = client->database;
     if (host_map(resp->host) == NULL) {
-        writer_error(&client->out, "LOADING this node knows no cluster yet");
+        writer_error(&client->out, "LOADING this node has not joined a cluster yet");
         return false;
     }
     // Before all members know what expires, nothing does: there is nothing to keep.
@@ -194,10 +194,10 @@ bool client_keyspace(struct client *client, struct request *request)
     request->ttl_ms = 0;
     bool looks = request_looks_at_value(request) || request->keeps_expiry;
     if (looks)
-        writer_error(&client->out,
-                     "ERR '%s' is optimistic: a value there is replaced, not changed "
-                     "in place or compared",
-                     database.name);
+        writer_error(
+            &client->out,
+            "ERR '%s' is optimistic: it does not support conditional or read-modify-write commands",
+            database.name);
     return !looks;
 }
 
@@ -206,10 +206,10 @@ bool client_may_group(struct client *client)
     struct database database;
     if (!database_find(client->resp->host, client->database, &database) || !database.is_optimistic)
         return true;
-    writer_error(&client->out,
-                 "ERR '%s' is optimistic: there are no transactions, nor changes of several keys "
-                 "at once",
-                 database.name);
+    writer_error(
+        &client->out,
+        "ERR '%s' is optimistic: it does not support transactions or atomic multi-key commands",
+        database.name);
     return false;
 }
 
@@ -218,7 +218,7 @@ bool client_key(struct client *client, size_t i, struct request *request)
     request->key = client_argument(client, i);
     if (key_is_valid(request->key))
         return client_keyspace(client, request);
-    writer_error(&client->out, "ERR a key has 1 to %d bytes", KEY_BYTES_MAX);
+    writer_error(&client->out, "ERR a key must have 1 to %d bytes", KEY_BYTES_MAX);
     return false;
 }
 
@@ -238,12 +238,13 @@ void client_fail(struct client *client, enum err error)
         writer_error(out, "CLUSTERDOWN too few replicas of this key are up");
         break;
     case ERR_CUT_OFF:
-        writer_error(out, "CLUSTERDOWN this node is cut off from most others: ask another one");
+        writer_error(
+            out, "CLUSTERDOWN this node cannot reach a majority of the cluster: try another node");
         break;
     case ERR_BUSY:
     case ERR_RETRY:
     case ERR_TIMEOUT:
-        writer_error(out, "TRYAGAIN nothing was done: %s", err_sentence(error));
+        writer_error(out, "TRYAGAIN the command was not executed: %s", err_sentence(error));
         break;
     case ERR_ILLEGAL:
         writer_error(out, "CROSSSLOT Keys in request don't hash to the same slot");
@@ -261,12 +262,12 @@ void client_fail(struct client *client, enum err error)
         writer_error(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
         break;
     case ERR_FULL:
-        writer_error(out, "OOM command not allowed: a replica has no room for more");
+        writer_error(out, "OOM command not allowed: a replica is out of space");
         break;
     case ERR_UNKNOWN:
         // None of the words on which clients repeat a command.
-        writer_error(out, "ERR outcome unknown: it may or may not have taken effect; read before "
-                          "you repeat it");
+        writer_error(out, "ERR outcome unknown: the command may or may not have taken effect; read "
+                          "the key before you repeat it");
         break;
     default:
         writer_error(out, "ERR %s", err_sentence(error));

@@ -19,7 +19,7 @@ static bool finds_nodes(struct client *client, struct routes *routes)
     if (!client->finds_nodes)
         refuse(client);
     else if (!routes_find(client, routes))
-        writer_error(&client->out, "LOADING this node knows no cluster yet");
+        writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     else
         return true;
     return false;

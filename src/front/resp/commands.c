@@ -115,9 +115,9 @@ struct refusal {
 };
 
 static const struct refusal refusals[] = {
-    {" move swapdb ", "whole databases are not changed at once"},
+    {" move swapdb ", "commands cannot span databases"},
     {" waitaof ",
-     "where every node has `durability = commit`, a write is on disk before its answer"},
+     "with `durability = commit` on every node, a write is on disk before it is acknowledged"},
 };
 
 static int compare(const void *name, const void *entry)
@@ -175,8 +175,8 @@ bool commands_allow(struct client *client, const char *name, enum role needed)
     char what[REFUSAL_BYTES];
     if (role_includes(client->access.permit.role, needed))
         return true;
-    snprintf(what, sizeof what, "the Redis command %s needs the role %s, and it has %s", name,
-             role_name(needed), role);
+    snprintf(what, sizeof what, "the Redis command %s requires the role %s, but the token has %s",
+             name, role_name(needed), role);
     resp_tell_refusal(client->resp, client->socket, access_name(&client->access), what);
     writer_error(&client->out,
                  "NOPERM User %s has no permissions to run the '%s' command: it needs a token with "

@@ -28,11 +28,11 @@ static bool take_token(struct client *client, size_t user, size_t password)
         error = ERR_DENIED;
     uint64_t wait_us = resp_guess_wait_us(resp, client->socket);
     if (error == ERR_UNAVAILABLE) {
-        writer_error(&client->out, "LOADING this node knows no cluster yet");
+        writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     } else if (wait_us > 0 && (error != ERR_OK || is_own)) {
         error = ERR_BUSY;
         writer_error(&client->out,
-                     "WRONGPASS too many wrong passwords came from this address: try again in "
+                     "WRONGPASS too many failed logins from this address: try again in "
                      "%" PRIu64 " s",
                      wait_us / 1000000 + 1);
     } else if (error != ERR_OK) {
@@ -67,7 +67,7 @@ static bool take_name(struct client *client, size_t i, const char *what,
     if (!is_good) {
         writer_error(&client->out,
                      text.length > CLIENT_NAME_BYTES_MAX
-                         ? "ERR %s cannot have so many bytes"
+                         ? "ERR %s cannot be longer than 64 bytes"
                          : "ERR %s cannot contain spaces, newlines or special characters.",
                      what);
         return false;
@@ -200,12 +200,13 @@ void handle_select(struct client *client)
     } else if (number != 0 && client->finds_nodes) {
         writer_error(&client->out, "ERR SELECT is not allowed in cluster mode");
     } else if (number != 0 && host_map(host) == NULL) {
-        writer_error(&client->out, "LOADING this node knows no cluster yet");
+        writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     } else if (number < 0 || number > UINT32_MAX ||
                (number != 0 && !database_find(host, (uint32_t)number, &database))) {
         writer_error(&client->out, "ERR DB index is out of range");
     } else if (!database.is_here) {
-        writer_error(&client->out, "ERR this node keeps no copy of '%s': ask a member",
+        writer_error(&client->out,
+                     "ERR this node has no replica of '%s': connect to a cluster member",
                      database.name);
     } else {
         client->database = (uint32_t)number;

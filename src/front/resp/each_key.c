@@ -64,7 +64,8 @@ static void answer(struct client *client)
 {
     struct each *each = client->work;
     if (each->error == ERR_TOO_LARGE) {
-        writer_error(&client->out, "ERR the values are more than %d bytes: ask for fewer keys",
+        writer_error(&client->out,
+                     "ERR the values exceed the reply limit of %d bytes: request fewer keys",
                      ANSWER_BYTES_MAX);
     } else if (each->error != ERR_OK) {
         client_fail(client, each->error);

@@ -110,10 +110,10 @@ static void answer(struct client *client)
     if (lcs->has_failed)
         return;
     if (cells > CELLS_MAX) {
-        writer_error(out,
-                     "ERR the values are too long for LCS: their lengths multiplied are to be "
-                     "at most %d",
-                     CELLS_MAX);
+        writer_error(
+            out,
+            "ERR the values are too long for LCS: the product of their lengths must not exceed %d",
+            CELLS_MAX);
         return;
     }
     lcs->lengths = memory_zeroed(cells, sizeof *lcs->lengths);

@@ -79,7 +79,7 @@ void resp_add_guess(struct resp *resp, int socket, struct slice given)
 {
     struct sockaddr_storage address = address_of(socket);
     guesses_add_new(&resp->guesses, (const struct sockaddr *)&address, given, resp_now_us(resp));
-    resp_tell_refusal(resp, socket, NULL, "a wrong token came from a Redis client");
+    resp_tell_refusal(resp, socket, NULL, "invalid token from a Redis client");
 }
 
 void resp_tell_refusal(struct resp *resp, int socket, const char *who, const char *what)

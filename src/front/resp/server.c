@@ -247,7 +247,7 @@ static enum err open_door(struct resp_server *server, enum door_kind kind, const
         return ERR_OK;
     enum err error = listener_open(address, &door->listener, &door->port, detail);
     if (error == ERR_OK && epoll_ctl(server->fd, EPOLL_CTL_ADD, door->listener, &event) != 0)
-        error = errmsg_set(detail, ERR_IO, "cannot watch for clients: %s", strerror(errno));
+        error = errmsg_set(detail, ERR_IO, "cannot poll for Redis clients: %s", strerror(errno));
     return error;
 }
 

@@ -136,8 +136,9 @@ static void config_set(struct client *client)
     if (!commands_allow(client, "config|set", ROLE_ADMIN))
         return;
     if (!client_argument_is(client, 2, "notify-keyspace-events"))
-        writer_error(&client->out, "ERR only notify-keyspace-events can be set: the others are "
-                                   "options of brusiod");
+        writer_error(
+            &client->out,
+            "ERR only notify-keyspace-events can be set: other settings are brusiod options");
     else if (topics_set_notices(&client->resp->topics, value))
         writer_status(&client->out, "OK");
     else

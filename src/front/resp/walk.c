@@ -101,7 +101,8 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     walk->cursor.key = slice_copy_to(&at, reply->cursor.key);
     bool is_over = reply->cursor.slot == SLOTS;
     if (walk->found.bytes.length > FOUND_BYTES_MAX)
-        writer_error(&client->out, "ERR there are too many such keys for one answer: use SCAN");
+        writer_error(&client->out,
+                     "ERR the matching keys exceed the reply limit of 64 MiB: use SCAN");
     else if (walk->is_scan && (is_over || reply->cursor.slot != walk->from))
         answer_scan(client);
     else if (is_over)

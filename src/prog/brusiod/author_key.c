@@ -22,8 +22,8 @@ static enum err read_key(int fd, const char *path, struct signing_secret *out,
         return io_error("read", path, detail);
     if (length != SIGNING_SECRET_BYTES)
         return errmsg_set(detail, ERR_CORRUPT,
-                          "%s is no key of %u bytes: restore it, or move it away to become "
-                          "another author",
+                          "%s is not a %u-byte signing key: restore it from a backup, or remove it "
+                          "to create a new author identity",
                           path, SIGNING_SECRET_BYTES);
     memcpy(out->bytes, bytes, SIGNING_SECRET_BYTES);
     return ERR_OK;
@@ -37,15 +37,16 @@ static enum err make_key(const char *directory, const char *path, struct signing
     enum err error = ERR_OK;
     snprintf(draft, sizeof draft, "%s.new", path);
     if (getrandom(out->bytes, sizeof out->bytes, 0) != (ssize_t)sizeof out->bytes)
-        return errmsg_set(detail, ERR_IO, "the system gives no random bytes: %s", strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
+                          strerror(errno));
     int fd = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0)
-        return io_error("make", draft, detail);
+        return io_error("create", draft, detail);
     if (write(fd, out->bytes, sizeof out->bytes) != (ssize_t)sizeof out->bytes || fsync(fd) != 0)
         error = io_error("write", draft, detail);
     close(fd);
     if (error == ERR_OK && rename(draft, path) != 0)
-        error = io_error("make", path, detail);
+        error = io_error("create", path, detail);
     int parent = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (error == ERR_OK && (parent < 0 || fsync(parent) != 0))
         error = io_error("sync", directory, detail);

@@ -178,7 +178,7 @@ static void leave(struct daemon *daemon)
     if (daemon->leaving)
         return;
     daemon->leaving = true;
-    service_tell("STOPPING=1\nSTATUS=others take over");
+    service_tell("STOPPING=1\nSTATUS=handing over to other nodes");
     host_stop(daemon->host);
     uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS_MAX, 0);
 }
@@ -187,7 +187,8 @@ static void leave(struct daemon *daemon)
 static void on_signal(uv_signal_t *handle, int number)
 {
     struct daemon *daemon = handle->data;
-    log_line(LOG_INFO, "signal %d: %s", number, daemon->leaving ? "stopping at once" : "stopping");
+    log_line(LOG_INFO, "signal %d: %s", number,
+             daemon->leaving ? "stopping immediately" : "stopping");
     if (daemon->leaving || daemon->host == NULL)
         stop(daemon);
     else
@@ -207,7 +208,7 @@ static void on_reload(uv_signal_t *handle, int number)
 static const char *failure_sentence(enum err failure)
 {
     return failure == ERR_MISMATCH
-               ? "this process was set back to an earlier state, as by a snapshot of its machine"
+               ? "this process was rolled back to an earlier state, for example from a VM snapshot"
                : err_sentence(failure);
 }
 
@@ -231,13 +232,13 @@ static void end_suspicion(struct daemon *daemon)
     unsigned alone = count_slots_alone(daemon);
     if (alone > 0)
         log_line(LOG_WARNING,
-                 "no replica surely had everything in %u slots, where what this node has counts: "
-                 "writes that were acknowledged in the last second before the loss of power may be "
-                 "lost",
+                 "no replica is known to be complete for %u slots, so this node's data is used: "
+                 "writes acknowledged in the last second before the power loss may be lost",
                  alone);
     enum err error = store_logged_trust(daemon->data);
     if (error != ERR_OK)
-        log_line(LOG_WARNING, "the store stays under suspicion: %s", err_sentence(error));
+        log_line(LOG_WARNING, "cannot clear the store's unclean-shutdown flag: %s",
+                 err_sentence(error));
 }
 
 static void report_old_copy(struct daemon *daemon)
@@ -246,13 +247,13 @@ static void report_old_copy(struct daemon *daemon)
         return;
     daemon->old_copy_told = true;
     log_line(LOG_WARNING,
-             "%s is an older copy of this node's directory: the other nodes have heard of newer "
-             "data or votes. %s",
+             "%s is an older copy of this node's data directory: other nodes have seen newer data "
+             "or votes from it. %s",
              daemon->options->data_directory,
              daemon->options->trust_store
-                 ? "What it has counts (--trust-store)"
-                 : "It fetches what it lacks, and serves once other replicas have everything that "
-                   "it should have; if they never come back, start it with --trust-store");
+                 ? "Its data is used anyway (--trust-store)"
+                 : "The node will catch up from other replicas before it serves requests. If those "
+                   "replicas are permanently lost, restart it with --trust-store");
 }
 
 static const char *scheme(const struct daemon *daemon)
@@ -323,8 +324,8 @@ static void follow_level(struct daemon *daemon)
     if (map == NULL || map->level == daemon->level_spoken)
         return;
     if (daemon->serving_told)
-        log_line(LOG_INFO, "all members run the new release: no older one can take part from now "
-                           "on");
+        log_line(LOG_INFO,
+                 "all members run the new release: older releases can no longer join the cluster");
     daemon->level_spoken = map->level;
     net_tcp_speak(daemon->net, map->level);
 }
@@ -424,7 +425,7 @@ static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
     const char *directory = daemon->options->data_directory;
     char path[PATH_BYTES_MAX];
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return errmsg_set(detail, ERR_IO, "cannot make %s: %s", directory, strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot create %s: %s", directory, strerror(errno));
     enum err error = store_path(daemon, "voter", path, detail);
     if (error != ERR_OK)
         return error;
@@ -484,17 +485,18 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     if (getrandom(&config.seed, sizeof config.seed, 0) != (ssize_t)sizeof config.seed ||
         getrandom(&config.fresh_secret, sizeof config.fresh_secret, 0) !=
             (ssize_t)sizeof config.fresh_secret)
-        return errmsg_set(detail, ERR_IO, "the system gives no random bytes: %s", strerror(errno));
+        return errmsg_set(detail, ERR_IO, "cannot get random bytes from the system: %s",
+                          strerror(errno));
     if (store_logged_suspect(daemon->data)) {
         config.claim = options->trust_store ? CLAIM_TRUSTED : CLAIM_SUSPECT;
         log_line(LOG_WARNING,
-                 "after a loss of power this node's store may lack acknowledged writes; %s",
+                 "after a power loss, this node's store may be missing acknowledged writes; %s",
                  options->trust_store
-                     ? "it counts as it is (--trust-store)"
-                     : "it serves again once other replicas have everything that it had, or all "
-                       "that lost power are back: then the newest of what they have counts. If "
-                       "some never come back, start the node with the newest data with "
-                       "--trust-store");
+                     ? "its data is used anyway (--trust-store)"
+                     : "the node will serve requests once complete replicas are available, or once "
+                       "all nodes that lost power are back, in which case the newest data is used. "
+                       "If some are permanently lost, restart the node that has the newest data "
+                       "with --trust-store");
     }
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
@@ -656,7 +658,7 @@ static void raise_open_files(rlim_t enough)
         return;
     limit.rlim_cur = limit.rlim_max < enough ? limit.rlim_max : enough;
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0)
-        log_line(LOG_WARNING, "cannot raise the limit of open files: %s", strerror(errno));
+        log_line(LOG_WARNING, "cannot raise the open file limit: %s", strerror(errno));
 }
 
 static int run(const struct daemon_options *options)

@@ -15,8 +15,11 @@ void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms)
         return;
     watch->look_s = now_s + DAY_S;
     if (left_s <= 0)
-        log_line(LOG_ERROR, "the certificate has ended: no client trusts it; renew it and reload");
+        log_line(
+            LOG_ERROR,
+            "the TLS certificate has expired and clients will reject it: renew it and send SIGHUP");
     else if (left_s < CERTIFICATE_SOON_DAYS * DAY_S)
-        log_line(LOG_WARNING, "the certificate ends in %" PRId64 " days: renew it and reload",
+        log_line(LOG_WARNING,
+                 "the TLS certificate expires in %" PRId64 " days: renew it and send SIGHUP",
                  left_s / DAY_S);
 }

@@ -7,7 +7,7 @@
 
 enum { LOOK_INTERVAL_MS = 1000, LINE_BYTES = 384 };
 
-#define ADVICE "look at its time synchronization (timedatectl, chronyc tracking)"
+#define ADVICE "check time synchronization (timedatectl, chronyc tracking)"
 
 static const char *put_apart(const struct clocks_view *view, char text[LINE_BYTES])
 {
@@ -15,14 +15,14 @@ static const char *put_apart(const struct clocks_view *view, char text[LINE_BYTE
     const char *way = view->ahead_ms < 0 ? "behind" : "ahead of";
     if (view->is_outvoted)
         snprintf(text, LINE_BYTES,
-                 "the clock of this machine is %" PRIu64
-                 " s %s those of most others (%u were asked), so lifetimes go by theirs: " ADVICE,
+                 "the system clock is %" PRIu64
+                 " s %s most other nodes (%u compared), so TTLs follow their time: " ADVICE,
                  apart_s, way, view->others);
     else
         snprintf(text, LINE_BYTES,
-                 "the clock of this machine is %" PRIu64
-                 " s %s others, and as many say this as that: what has expired is kept until all "
-                 "agree; " ADVICE ", and at that of the others ('brusio peers')",
+                 "the system clock is %" PRIu64
+                 " s %s other nodes, and no majority agrees on the time: expired keys are kept "
+                 "until the clocks agree; " ADVICE " on this node and the others ('brusio peers')",
                  apart_s, way);
     return text;
 }
@@ -30,9 +30,9 @@ static const char *put_apart(const struct clocks_view *view, char text[LINE_BYTE
 static const char *put_jump(int64_t jump_ms, char text[LINE_BYTES])
 {
     snprintf(text, LINE_BYTES,
-             "the clock of this machine jumped by %+" PRId64
-             " s, and there is no other to compare it with: what has expired is removed only once "
-             "it has run on for an hour; if it is wrong, " ADVICE,
+             "the system clock jumped by %+" PRId64
+             " s, and there is no other node to compare it with: removal of expired keys is paused "
+             "for an hour; if the time is wrong, " ADVICE,
              jump_ms / 1000);
     return text;
 }
@@ -50,7 +50,7 @@ static const char *judge(struct clock_watch *watch, const struct clocks *clocks,
         return was_wrong ? NULL : put_apart(&view, text);
     if (jumped && view.others == 0)
         return put_jump(clocks->jump_ms, text);
-    return was_wrong ? "the clock of this machine agrees with most others again" : NULL;
+    return was_wrong ? "the system clock agrees with most other nodes again" : NULL;
 }
 
 void clock_watch_look(struct clock_watch *watch, const struct host *host, uint64_t now_ms)

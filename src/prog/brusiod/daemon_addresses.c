@@ -34,7 +34,7 @@ bool address_is_good(enum address_use use, const char *option, const char *text)
     struct net_address address;
     struct errmsg why;
     if (strlen(text) > ADDRESS_BYTES_MAX)
-        return option_refuse(option, "an address has 255 bytes at most");
+        return option_refuse(option, "the address is longer than 255 bytes");
     complete(use, text, whole);
     return net_address_parse(whole, &address) == ERR_OK ||
            net_address_check(text, &address, &why) == ERR_OK || option_refuse(option, why.text);
@@ -65,11 +65,11 @@ static bool add_one(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
     if (!address_is_good(ADDRESS_OF_NODE, "--join", text))
         return false;
     if (strcmp(strrchr(text, ':'), ":0") == 0)
-        return option_refuse("--join", "nobody listens at port 0");
+        return option_refuse("--join", "cannot connect to port 0");
     for (const char *at = seeds; *at != '\0'; at++)
         count += *at == ',';
     if (count == JOIN_ADDRESSES_MAX)
-        return option_refuse("--join", "too many addresses");
+        return option_refuse("--join", "too many addresses (the limit is 15)");
     snprintf(seeds + length, NET_SEEDS_BYTES_MAX - length, "%s%s", length > 0 ? "," : "", text);
     return true;
 }
@@ -88,6 +88,6 @@ bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
         if (*text == '\0')
             return true;
         if (*text != ',')
-            return option_refuse("--join", "addresses are separated by commas");
+            return option_refuse("--join", "addresses must be separated by commas");
     }
 }

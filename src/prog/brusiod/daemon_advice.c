@@ -41,18 +41,18 @@ void daemon_advise(struct daemon_advice *advice, const struct daemon_options *op
     advice->is_alone_told = true;
     if (map == NULL && options->init)
         log_line(LOG_WARNING,
-                 "no cluster yet: --init with --join begins one once the nodes at all addresses of "
-                 "--join, %s, have said that they are in none",
+                 "no cluster yet: --init with --join bootstraps one only after every listed node "
+                 "(%s) has confirmed that it is not in a cluster",
                  options->join);
     else if (map == NULL)
         log_line(LOG_WARNING,
-                 "no cluster yet: nobody at %s has let this node join; one node has to begin the "
-                 "cluster, with --init",
+                 "no cluster yet: no node at %s has admitted this node; start one node with --init "
+                 "to bootstrap the cluster",
                  options->join[0] != '\0' ? options->join : "any address");
     else if (!met && list_others(map, host_store_id(host), others) > 0)
         log_line(LOG_WARNING,
-                 "no other node was reached, at %s: if they have other addresses now, start this "
-                 "node with --join and the address of any of them",
+                 "cannot reach any other node at %s: if their addresses have changed, restart this "
+                 "node with --join and a current address",
                  others);
 }
 
@@ -67,9 +67,10 @@ void daemon_advise_on_room(struct daemon_advice *advice, const struct host *host
     if (is_full)
         lack_text(lack, reason);
     if (is_full)
-        log_line(LOG_WARNING, "%s; until then puts are refused, reads and deletes go on", reason);
+        log_line(LOG_WARNING,
+                 "%s; until then, writes are refused, but reads and deletes still work", reason);
     else
-        log_line(LOG_INFO, "the store has room again, and takes puts");
+        log_line(LOG_INFO, "the store has free space again and accepts writes");
 }
 
 void daemon_advise_on_twin(const struct daemon_advice *advice, const struct host *host)
@@ -81,9 +82,9 @@ void daemon_advise_on_twin(const struct daemon_advice *advice, const struct host
         if (node->id != self->id && node->state == NODE_DOWN &&
             strcmp(node->peer_address, self->peer_address) == 0)
             log_line(LOG_WARNING,
-                     "this is node %u, new at the address of node %u, which was down and leaves by "
-                     "itself once others hold all that it held; if the disk is only not mounted, "
-                     "stop this node and mount it before that",
+                     "this node joined as the new node %u at the address of node %u, which is down "
+                     "and will be removed once its data has been re-replicated; if the data disk "
+                     "is just not mounted, stop this node now and mount it",
                      self->id, node->id);
     }
 }
@@ -92,19 +93,19 @@ const char *daemon_advise_after(enum err failure)
 {
     switch (failure) {
     case ERR_FOREIGN:
-        return "start this node on its own cluster, or join on an empty directory";
+        return "point this node at the cluster that its data belongs to, or join with an empty "
+               "data directory";
     case ERR_EXISTS:
-        return "this node runs already, where the cluster knows it, and goes on there: to move it, "
-               "stop it there first; to have one node more, start it on an empty directory with "
-               "--join";
+        return "this node is already running at its registered address: to move it, stop that "
+               "process first; to add a node, use --join with an empty data directory";
     case ERR_MISMATCH:
-        return "start it again: it fetches what it lacks";
+        return "restart the node, and it will catch up from other replicas";
     case ERR_REMOVED:
-        return "to join again, start it on an empty directory";
+        return "to join again, start it with an empty data directory";
     case ERR_FULL:
-        return "nothing more is acknowledged by this node; make room, then start it again";
+        return "this node no longer acknowledges writes; free some disk space, then restart it";
     default:
-        return "nothing more is acknowledged by this node; look at the disk, then start it again, "
-               "or with --rebuild if its data is damaged";
+        return "this node no longer acknowledges writes; check the disk, then restart it, with "
+               "--rebuild if its data is damaged";
     }
 }

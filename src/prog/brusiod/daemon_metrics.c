@@ -33,14 +33,14 @@ static void append_process(struct buf *out)
     struct rlimit files;
     if (getrusage(RUSAGE_SELF, &usage) == 0)
         exposition_add(out, "process_cpu_seconds_total", EXPOSITION_COUNTER,
-                       "Processor time of this process.",
+                       "Total user and system CPU time of the process.",
                        seconds(usage.ru_utime) + seconds(usage.ru_stime));
     exposition_add(out, "process_resident_memory_bytes", EXPOSITION_GAUGE,
-                   "Memory of this process, with what it has mapped of its store.",
+                   "Resident memory of the process, including mapped store pages.",
                    resident_bytes());
     if (getrlimit(RLIMIT_NOFILE, &files) == 0)
         exposition_add(out, "process_max_fds", EXPOSITION_GAUGE,
-                       "Files and connections that it may have open.", (double)files.rlim_cur);
+                       "Maximum number of open file descriptors.", (double)files.rlim_cur);
 }
 
 static void append_store(struct buf *out, const struct daemon_metrics *metrics)
@@ -48,37 +48,39 @@ static void append_store(struct buf *out, const struct daemon_metrics *metrics)
     struct statvfs disk;
     struct log_syncer_counters log = store_logged_syncs(metrics->data);
     exposition_add(out, "brusio_log_syncs_total", EXPOSITION_COUNTER,
-                   "How often the log was synced to the disk.", (double)log.syncs);
-    exposition_add(out, "brusio_log_sync_seconds_total", EXPOSITION_COUNTER, "How long that took.",
-                   (double)log.sync_ns / 1e9);
+                   "Total number of WAL fsync calls.", (double)log.syncs);
+    exposition_add(out, "brusio_log_sync_seconds_total", EXPOSITION_COUNTER,
+                   "Total time spent in WAL fsync.", (double)log.sync_ns / 1e9);
     exposition_add(out, "brusio_store_backlog_bytes", EXPOSITION_GAUGE,
-                   "What the log holds and the store behind it does not hold yet.",
+                   "Bytes in the WAL that have not been applied to the store yet.",
                    (double)store_logged_backlog_bytes(metrics->data));
     exposition_add(out, "brusio_store_room_bytes", EXPOSITION_GAUGE,
-                   "What users may still add before their writes are refused.",
+                   "Bytes that can still be stored before writes are refused.",
                    (double)store_logged_spare_bytes(metrics->data));
     if (statvfs(metrics->directory, &disk) == 0)
         exposition_add(out, "brusio_disk_free_bytes", EXPOSITION_GAUGE,
-                       "What is free on the disk of the data directory.",
+                       "Free space on the file system of the data directory.",
                        (double)disk.f_bavail * (double)disk.f_frsize);
 }
 
 static void append_net(struct buf *out, const struct net_tcp_counters *counters)
 {
     exposition_add(out, "brusio_peer_connections_total", EXPOSITION_COUNTER,
-                   "Connections to and from other nodes that came to be.",
+                   "Total inbound and outbound peer connections established.",
                    (double)(counters->connected + counters->accepted));
-    exposition_add(out, "brusio_peer_refusals_total", EXPOSITION_COUNTER,
-                   "Connections that did not prove to know the cluster key, either way.",
-                   (double)counters->refused);
+    exposition_add(
+        out, "brusio_peer_refusals_total", EXPOSITION_COUNTER,
+        "Total inbound and outbound peer connections that failed cluster key authentication.",
+        (double)counters->refused);
     exposition_add(out, "brusio_peer_received_bytes_total", EXPOSITION_COUNTER,
-                   "Bytes from other nodes.", (double)counters->bytes_in);
-    exposition_add(out, "brusio_peer_sent_bytes_total", EXPOSITION_COUNTER, "Bytes to other nodes.",
-                   (double)counters->bytes_out);
+                   "Total bytes received from peers.", (double)counters->bytes_in);
+    exposition_add(out, "brusio_peer_sent_bytes_total", EXPOSITION_COUNTER,
+                   "Total bytes sent to peers.", (double)counters->bytes_out);
     exposition_add(out, "brusio_peer_queued_bytes", EXPOSITION_GAUGE,
-                   "Bytes that wait to be sent to other nodes.", (double)counters->bytes_queued);
+                   "Bytes queued for sending to peers.", (double)counters->bytes_queued);
     exposition_add(out, "brusio_peer_dropped_messages_total", EXPOSITION_COUNTER,
-                   "Messages that found no way to a node.", (double)counters->messages_dropped);
+                   "Total messages dropped because they could not be sent to the peer.",
+                   (double)counters->messages_dropped);
 }
 
 void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out)
@@ -89,6 +91,6 @@ void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out
     append_net(out, &counters);
     if (certificate_expiry_s() > 0)
         exposition_add(out, "brusio_certificate_expiry_seconds", EXPOSITION_GAUGE,
-                       "When the certificate for HTTPS ends, in seconds since 1970.",
+                       "Expiry time of the TLS certificate, as a Unix timestamp.",
                        (double)certificate_expiry_s());
 }

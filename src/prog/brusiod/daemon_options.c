@@ -62,112 +62,114 @@ enum {
 
 // The choices are in the order of their enums.
 static const struct option_spec specs[OPTION_COUNT] = {
-    [OPTION_DATA] = SPEC_TEXT("data", "DIR", "where the node keeps its records, and its votes"),
-    [OPTION_HTTP] =
-        SPEC_TEXT("http", "HOST:PORT", "where it listens for clients; :PORT for every\naddress"),
+    [OPTION_DATA] = SPEC_TEXT("data", "DIR", "directory for the node's data and voter state"),
+    [OPTION_HTTP] = SPEC_TEXT("http", "HOST:PORT",
+                              "listen address for HTTP clients; :PORT listens on all\n"
+                              "interfaces"),
     [OPTION_REDIS] = SPEC_TEXT("redis", "HOST:PORT",
-                               "where it listens for Redis clients, whose password is the\n"
-                               "token; without it, nowhere"),
+                               "listen address for Redis clients, which use a token\n"
+                               "as their password (default: disabled)"),
     [OPTION_REDIS_CLUSTER] = SPEC_TEXT("redis-cluster", "HOST:PORT",
-                                       "the same for clients that speak to a Redis Cluster, and\n"
-                                       "so find each key's node themselves"),
-    [OPTION_LISTEN] = SPEC_TEXT("listen", "HOST:PORT", "where it listens for other nodes"),
-    [OPTION_TOKEN_FILE] = SPEC_TEXT("token-file", "FILE", "the token that clients must show"),
-    [OPTION_KEY_FILE] = SPEC_TEXT(
-        "key-file", "FILE", "the cluster key that nodes must prove to know (16\nbytes or more)"),
-    [OPTION_HTTPS_CERTIFICATE] =
-        SPEC_TEXT("https-certificate", "FILE",
-                  "speak HTTPS at --http, with this certificate (PEM, and\n"
-                  "those that vouch for it behind)"),
-    [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "the private key of that certificate"),
+                                       "listen address for Redis Cluster clients, which route\n"
+                                       "each key to its node (default: disabled)"),
+    [OPTION_LISTEN] =
+        SPEC_TEXT("listen", "HOST:PORT", "listen address for connections from other nodes"),
+    [OPTION_TOKEN_FILE] =
+        SPEC_TEXT("token-file", "FILE", "file whose first line is the root token for clients"),
+    [OPTION_KEY_FILE] = SPEC_TEXT("key-file", "FILE",
+                                  "file whose first line is the cluster key, which\n"
+                                  "authenticates nodes (at least 16 bytes)"),
+    [OPTION_HTTPS_CERTIFICATE] = SPEC_TEXT("https-certificate", "FILE",
+                                           "serve HTTPS on --http with this PEM certificate chain"),
+    [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "PEM private key of that certificate"),
     [OPTION_REDIS_TLS] =
-        SPEC_FLAG("redis-tls", "speak TLS at --redis and --redis-cluster, with the\n"
-                               "certificate of HTTPS"),
-    [OPTION_INIT] = SPEC_FLAG("init", "begin a new cluster, on an empty directory; with\n"
-                                      "--join only once all who are there have said that\n"
-                                      "they are in none, so that both may stand there at\n"
-                                      "every start, and for every node"),
+        SPEC_FLAG("redis-tls", "require TLS on --redis and --redis-cluster, using the\n"
+                               "HTTPS certificate"),
+    [OPTION_INIT] = SPEC_FLAG("init", "bootstrap a new cluster in an empty data directory.\n"
+                                      "With --join, bootstrap only if no listed node is in a\n"
+                                      "cluster; that combination is safe to leave set on\n"
+                                      "every node"),
     [OPTION_JOIN] = SPEC_TEXT("join", "HOST:PORT[,...]",
-                              "look for others there: to join their cluster, and at\n"
-                              "later starts to find them again; up to 15 addresses,\n"
-                              "this node's own may be among them; may be repeated"),
+                              "addresses of other nodes, used to join their cluster\n"
+                              "and to find them after a restart. Up to 15, which may\n"
+                              "include this node's own; may be repeated"),
     [OPTION_TRUST_STORE] =
-        SPEC_FLAG("trust-store", "after a loss of power, or on an older copy of the\n"
-                                 "directory: what this node has is to count, though it\n"
-                                 "may lack acknowledged writes; only when no other\n"
-                                 "replica has them, and others that might have them\n"
-                                 "will not come back"),
-    [OPTION_REBUILD] = SPEC_FLAG("rebuild", "with --join: set the node's damaged stores aside,\n"
-                                            "join anew, and fetch its data from the others, which\n"
-                                            "must be most of the voters; the old node leaves"),
-    [OPTION_PEER] = SPEC_FLAG("peer", "be a roaming peer: in no map, keeping optimistic\n"
-                                      "keyspaces only, also while it reaches nobody; --join\n"
-                                      "names any nodes or peers. Nobody need be able to\n"
-                                      "connect to it: what it asks is answered over the\n"
-                                      "connections that it makes"),
+        SPEC_FLAG("trust-store", "after a power loss, or on an older copy of the data\n"
+                                 "directory, use this node's data even though it may be\n"
+                                 "missing acknowledged writes. Use only if every\n"
+                                 "replica that might have them is permanently lost"),
+    [OPTION_REBUILD] = SPEC_FLAG("rebuild", "with --join: move the node's damaged stores aside,\n"
+                                            "rejoin as a new node and copy the data from other\n"
+                                            "replicas. Requires a quorum of the other voters. The\n"
+                                            "old node id is removed"),
+    [OPTION_PEER] = SPEC_FLAG("peer", "run as a non-member (roaming) peer, which stores only\n"
+                                      "optimistic keyspaces and works offline. --join may\n"
+                                      "list members or other peers. It needs no inbound\n"
+                                      "connections"),
     [OPTION_KEYSPACE] = SPEC_TEXT("keyspace", "NAME",
-                                  "with --peer: keep this keyspace, or channel of one\n"
-                                  "(family/channel); may be repeated; without it, all\n"
-                                  "keyspaces, and the channels that are subscribed to"),
+                                  "with --peer: replicate only this keyspace or channel\n"
+                                  "(family/channel); may be repeated (default: all\n"
+                                  "keyspaces and subscribed channels)"),
     [OPTION_BEACON] = SPEC_NUMBER("beacon", "[PORT]", 1, UINT16_MAX,
-                                  "every 5 seconds, say by a broadcast on this UDP port\n"
-                                  "(default 5099) where this node is, and listen for\n"
-                                  "others: roaming peers of one network find each other,\n"
-                                  "and a new one needs no --join. Whoever hears it can\n"
-                                  "try guesses of the key: use a random one"),
+                                  "discover peers on the local network by UDP broadcasts\n"
+                                  "on this port (default 5099) every 5 seconds, so that\n"
+                                  "--join is not needed. Beacons allow offline guessing\n"
+                                  "of the cluster key: use a random key"),
     [OPTION_BEACON_ADDRESS] = SPEC_TEXT("beacon-address", "IP",
-                                        "where to broadcast to (default: in every network that\n"
-                                        "the machine is in)"),
+                                        "broadcast address for beacons (default: every network\n"
+                                        "that the machine is on)"),
     [OPTION_GOSSIP_RATE] = SPEC_NUMBER("gossip-rate", "N", 1, GOSSIP_KIB_PER_S_MAX,
-                                       "KiB that it sends each second of optimistic\n"
-                                       "keyspaces, at most (default: no bound)"),
+                                       "limit for sending optimistic keyspace data, in KiB\n"
+                                       "per second (default: unlimited)"),
     [OPTION_ADVERTISE_HTTP] = SPEC_TEXT("advertise-http", "HOST[:PORT]",
-                                        "where clients reach this node, if not where it listens;\n"
-                                        "one that listens on every address is reached at the\n"
-                                        "host of --advertise-peer"),
+                                        "address that clients use to reach this node (default:\n"
+                                        "--http, or the host of --advertise-peer if --http\n"
+                                        "listens on all interfaces)"),
     [OPTION_ADVERTISE_PEER] = SPEC_TEXT("advertise-peer", "HOST:PORT",
-                                        "where nodes reach this node, if not where it listens;\n"
-                                        "needed by a member that listens on every address\n"
-                                        "(0.0.0.0 or [::])"),
+                                        "address that other nodes use to reach this node\n"
+                                        "(default: --listen). Required for a member that\n"
+                                        "listens on 0.0.0.0 or [::]"),
     [OPTION_ADVERTISE_REDIS] = SPEC_TEXT("advertise-redis", "HOST:PORT",
-                                         "where clients reach --redis-cluster, if not where it\n"
-                                         "listens, or at this port of the host of the other two"),
+                                         "address that clients use to reach --redis-cluster\n"
+                                         "(default: its listen address, or the advertised HTTP\n"
+                                         "or peer host if it listens on all interfaces)"),
     [OPTION_PLAIN_PEERS] =
-        SPEC_FLAG("plain-peers", "encrypt nothing between this node and others: takes less\n"
-                                 "processor time, in a network that nobody else reads"),
+        SPEC_FLAG("plain-peers", "do not encrypt traffic between this node and its\n"
+                                 "peers. Saves CPU; use only on a trusted network"),
     [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",
-                                    "placement of keyspace `default` (full), with --init"),
+                                    "with --init: replication strategy of the keyspace\n"
+                                    "`default` (default: full)"),
     [OPTION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, NODES_MAX,
-                                  "copies of each key under `consistent`, once there are\n"
-                                  "so many nodes (default 3), with --init"),
+                                  "with --init: replicas per key under `consistent`,\n"
+                                  "capped by the cluster size (default 3)"),
     [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
-                                      "commit (default): synced before a write is\n"
-                                      "acknowledged; interval: synced every second"),
+                                      "commit (default): fsync before acknowledging a write;\n"
+                                      "interval: fsync once per second"),
     [OPTION_SYNC_RATE] = SPEC_NUMBER("sync-rate", "N", 1, SYNC_MIB_PER_S_MAX,
-                                     "MiB that the node fetches each second, at most, to\n"
-                                     "come in sync (default 64)"),
+                                     "limit for copying data while catching up, in MiB per\n"
+                                     "second (default 64)"),
     [OPTION_REPAIR_DELAY] = SPEC_NUMBER("repair-delay", "S", 1, REPAIR_DELAY_S_MAX,
-                                        "seconds that a node is down before others take its\n"
-                                        "place (default 60)"),
+                                        "seconds that a node must be down before its data is\n"
+                                        "re-replicated (default 60)"),
     [OPTION_LEASE] = SPEC_NUMBER("lease-ms", "L", LEASE_MS_LEAST, LEASE_MS_MOST,
-                                 "milliseconds after which a silent node is taken for\n"
-                                 "dead, 200 to 60000, with --init (default 1000): more\n"
-                                 "than twice the longest round trip between nodes"),
+                                 "with --init: failure-detection timeout in\n"
+                                 "milliseconds, 200 to 60000 (default 1000). Must\n"
+                                 "exceed twice the longest round trip between nodes"),
     [OPTION_STORE_BYTES] = SPEC_NUMBER("store-bytes-max", "N", UINT64_C(1) << 20, UINT64_C(1) << 46,
                                        "size limit of the store (default 64 GiB; the file\n"
                                        "grows as needed)"),
-    [OPTION_LOG_LEVEL] =
-        SPEC_CHOICE("log-level", "debug|info|warning|error", "how much it says (info)"),
+    [OPTION_LOG_LEVEL] = SPEC_CHOICE("log-level", "debug|info|warning|error",
+                                     "minimum severity to log (default: info)"),
     [OPTION_LOG_FORMAT] =
-        SPEC_CHOICE("log-format", "text|logfmt|json", "how it writes that (text)"),
+        SPEC_CHOICE("log-format", "text|logfmt|json", "format of log lines (default: text)"),
     [OPTION_CONFIG] = SPEC_TEXT("config", "FILE",
-                                "more settings: lines such as `http = :5000`, named as\n"
-                                "these options"),
+                                "read settings from FILE, which has lines such as\n"
+                                "`http = :5000` named after these options"),
     [OPTION_CHECK_CONFIG] =
-        SPEC_FLAG("check-config", "show the settings that count, as such a file, and\n"
-                                  "where each was made; start nothing"),
-    [OPTION_HELP] = SPEC_FLAG("help", "show this"),
-    [OPTION_MANUAL] = SPEC_FLAG("manual", "show this as a manual page, for `man -l -`"),
+        SPEC_FLAG("check-config", "print the effective settings and the source of each,\n"
+                                  "in the format of --config, and exit"),
+    [OPTION_HELP] = SPEC_FLAG("help", "show this help"),
+    [OPTION_MANUAL] = SPEC_FLAG("manual", "print this help as a manual page, for `man -l -`"),
     [OPTION_VERSION] = SPEC_FLAG("version", "show the version"),
 };
 
@@ -187,16 +189,16 @@ static const char usage[] =
     "               [--init] [--join ADDRESSES [--rebuild]] [--peer] [--beacon] [options]\n";
 
 static const char purpose[] =
-    "Runs one node of a brusio cluster. An IPv6 address stands in brackets: [::1]:5100.\n";
+    "Runs one node of a brusio cluster. Write IPv6 addresses in brackets: [::1]:5100.\n";
 
 static const char notes[] =
-    "Each setting may also be a variable, as BRUSIOD_HTTP=:5000. What the command line says\n"
-    "counts before that, and both before the file.\n"
+    "Every setting can also be an environment variable, such as BRUSIOD_HTTP=:5000. Flags\n"
+    "override environment variables, which override the file.\n"
     "\n"
-    "SIGTERM or SIGINT stops it, once others have taken over (a second one: at once).\n"
-    "SIGHUP: the settings are read again. The token, rates, the repair delay and the log's\n"
-    "level and format count at once, others after the next start.\n"
-    "Exit status: 0 stopped; 1 it could not start or had to stop; 2 usage.\n";
+    "SIGTERM or SIGINT stops the node after a handover. A second signal stops it immediately.\n"
+    "SIGHUP reloads the settings. The token, TLS certificate, rate limits, repair delay, log\n"
+    "level and log format apply immediately. Other settings apply after a restart.\n"
+    "Exit status: 0 clean stop; 1 startup failure or fatal error; 2 usage error.\n";
 
 static void print_help(void)
 {
@@ -269,9 +271,9 @@ static bool read_secret(const char *path, char out[SECRET_BYTES_MAX + 1])
 static bool take_keyspace(const char *name, struct daemon_options *out)
 {
     if (!keyspace_name_is_valid(slice_of_text(name)))
-        return option_refuse("no name of a keyspace", name);
+        return option_refuse("invalid keyspace name", name);
     if (out->keyspace_count == DAEMON_KEYSPACES_MAX)
-        return option_refuse("too many keyspaces", name);
+        return option_refuse("too many keyspaces (the limit is 256)", name);
     out->keyspaces[out->keyspace_count++] = name;
     return true;
 }
@@ -406,8 +408,8 @@ static bool is_found(const struct daemon_options *options)
     if (options->roams || !is_wildcard(options->peer_advertised))
         return true;
     fprintf(stderr,
-            "brusiod: no other node can reach this one at %s: add --advertise-peer HOST:PORT, with "
-            "an address of this machine; see brusiod --help\n",
+            "brusiod: other nodes cannot connect to the wildcard address %s: add --advertise-peer "
+            "HOST:PORT, with an address of this machine; see brusiod --help\n",
             options->peer_advertised);
     return false;
 }
@@ -416,33 +418,39 @@ static bool is_whole(const struct daemon_options *options)
 {
     if (options->data_directory == NULL || options->http_listen == NULL ||
         options->peer_listen == NULL || options->token[0] == '\0' || options->key[0] == '\0')
-        return option_refuse("missing",
-                             "--data, --http, --listen, --token-file and --key-file are needed");
+        return option_refuse("missing option",
+                             "--data, --http, --listen, --token-file and --key-file are required");
     if ((options->https_certificate != NULL) != (options->https_key != NULL))
-        return option_refuse("missing", "--https-certificate and --https-key belong together");
+        return option_refuse("missing option",
+                             "--https-certificate and --https-key must be used together");
     bool has_redis = options->redis_listen != NULL || options->redis_cluster_listen != NULL;
     if (options->redis_tls && (options->https_certificate == NULL || !has_redis))
-        return option_refuse("missing", "--redis-tls needs --redis and --https-certificate");
+        return option_refuse("missing option",
+                             "--redis-tls requires --redis and --https-certificate");
     if (options->init && options->rebuild)
-        return option_refuse("not both", "--init and --rebuild");
+        return option_refuse("conflicting options", "--init and --rebuild");
     if (options->roams && (options->init || options->rebuild || options->trust_store))
-        return option_refuse("not with --peer",
-                             "--init, --rebuild and --trust-store are of members");
+        return option_refuse("conflicting options",
+                             "--peer cannot be used with --init, --rebuild or --trust-store");
     if (options->redis_advertised != NULL && strlen(options->redis_advertised) > ADDRESS_BYTES_MAX)
-        return option_refuse("too long", options->redis_advertised);
+        return option_refuse("--advertise-redis is longer than 255 bytes",
+                             options->redis_advertised);
     if (options->redis_advertised != NULL && options->redis_cluster_listen == NULL)
-        return option_refuse("only with --redis-cluster", "--advertise-redis");
+        return option_refuse("missing option", "--advertise-redis requires --redis-cluster");
     if (options->roams && has_redis)
-        return option_refuse("not with --peer", "--redis: a roaming peer keeps no strong keyspace");
+        return option_refuse("conflicting options", "--peer cannot be used with --redis, because a "
+                                                    "non-member peer stores no strong keyspaces");
     if (!options->roams && options->keyspace_count > 0)
-        return option_refuse("only with --peer", "--keyspace: a member keeps every keyspace");
+        return option_refuse("missing option",
+                             "--keyspace requires --peer, because a member stores every keyspace");
     if (options->beacon_address != NULL && options->beacon_port == 0)
-        return option_refuse("only with --beacon", "--beacon-address");
+        return option_refuse("missing option", "--beacon-address requires --beacon");
     if (options->rebuild && options->join[0] == '\0')
-        return option_refuse("missing",
-                             "--rebuild needs --join HOST:PORT, of a node of the same cluster");
+        return option_refuse(
+            "missing option",
+            "--rebuild requires --join with the address of a node in the same cluster");
     if (strlen(options->key) < 16)
-        return option_refuse("the cluster key is too short", "16 bytes at least");
+        return option_refuse("the cluster key is too short", "the minimum is 16 bytes");
     return is_found(options);
 }
 
@@ -514,11 +522,11 @@ void daemon_options_tell_waiting(const struct daemon_options *running,
 {
     for (size_t i = 0; i < OPTION_CONFIG; i++) {
         if (!counts_at_once(i) && !settings_agree(&running->settings, &fresh->settings, i))
-            log_line(LOG_WARNING, "the new setting of %s counts after the next start",
+            log_line(LOG_WARNING, "the new value of %s takes effect after a restart",
                      specs[i].name);
     }
     if (strcmp(running->key, fresh->key) != 0)
-        log_line(LOG_WARNING, "the new cluster key counts after the next start");
+        log_line(LOG_WARNING, "the new cluster key takes effect after a restart");
 }
 
 void daemon_options_release(struct daemon_options *options)

@@ -91,8 +91,8 @@ static enum err read_note(struct rebuild *rebuild, struct errmsg *detail)
         error = ERR_OK;
     else if (error == ERR_TOO_LARGE || (error == ERR_OK && !parse_note(rebuild, &text)))
         error = errmsg_set(detail, ERR_CORRUPT,
-                           "%s/" NOTE " is damaged: see whether the old stores are set aside "
-                           "(*.damaged-N), then remove it",
+                           "%s/" NOTE " is damaged: check that the old stores were renamed to "
+                           "*.damaged-N, then remove this file",
                            rebuild->directory);
     else if (error != ERR_OK)
         error = note_failure(rebuild, "read", error, detail);
@@ -134,7 +134,8 @@ static enum err choose_number(struct rebuild *rebuild, struct errmsg *detail)
         if (!taken)
             return ERR_OK;
     }
-    return errmsg_set(detail, ERR_EXISTS, "%s holds too many stores that were set aside",
+    return errmsg_set(detail, ERR_EXISTS,
+                      "%s contains too many *.damaged-N stores: remove the old ones",
                       rebuild->directory);
 }
 
@@ -186,10 +187,9 @@ static enum err check_votes(const struct recovery_survivor *old, struct errmsg *
     if (self == NULL || !node_set_has(old->map.voters, self->id) || voters > 2)
         return ERR_OK;
     return errmsg_set(detail, ERR_ILLEGAL,
-                      "node %u alone can admit a node to the cluster, so it cannot join anew. Stop "
-                      "the other nodes, let them go on without it (`brusio recover-voters "
-                      "--destroyed %u DATA_DIRECTORY...`), and start this one with --join on an "
-                      "empty directory",
+                      "node %u cannot rejoin, because the other nodes have no quorum without it. "
+                      "Stop them, run `brusio recover-voters --destroyed %u DATA_DIRECTORY...`, "
+                      "and start this node with --join on an empty data directory",
                       self->id, self->id);
 }
 
@@ -208,9 +208,9 @@ static enum err read_old_node(struct rebuild *rebuild, struct errmsg *detail)
     rebuild->old_store_id = error == ERR_OK ? old.identity.store_id : 0;
     if (error != ERR_OK)
         log_line(LOG_WARNING,
-                 "rebuild: which node this was cannot be read (%s): once it has joined anew, the "
-                 "old one at the same address leaves; had it another one, remove it with `brusio "
-                 "nodes remove NODE`",
+                 "rebuild: cannot read this node's previous id (%s): after it rejoins, the old "
+                 "node at the same address is removed automatically; if the address has changed, "
+                 "remove the old node with `brusio nodes remove NODE`",
                  reason.text);
     else if (offline_voter_read(voter, &old, &reason) == ERR_OK)
         error = check_votes(&old, detail);
@@ -236,7 +236,7 @@ enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool aske
         return error;
     if (asked && rebuild->phase >= REBUILD_REPLACING)
         log_line(LOG_WARNING,
-                 "rebuild: %s was rebuilt already, and stays as it is; to rebuild it once more, "
+                 "rebuild: %s was already rebuilt and is left unchanged; to rebuild it again, "
                  "remove %s/" NOTE " first",
                  directory, directory);
     if (asked && rebuild->phase == REBUILD_NONE)
@@ -245,8 +245,8 @@ enum err rebuild_begin(struct rebuild *rebuild, const char *directory, bool aske
         error = set_aside(rebuild, detail);
         if (error == ERR_OK)
             log_line(LOG_WARNING,
-                     "rebuild: what was there is kept, as data.damaged-%u and voter.damaged-%u in "
-                     "%s; this node joins anew and fetches its data",
+                     "rebuild: the old stores are kept as data.damaged-%u and voter.damaged-%u in "
+                     "%s; this node rejoins and copies its data from other replicas",
                      rebuild->number, rebuild->number, directory);
     }
     return error;
@@ -270,7 +270,8 @@ static void on_removal(void *context, const struct reply *reply)
     struct rebuild *rebuild = context;
     rebuild->asking = false;
     if (reply->error != ERR_OK)
-        log_line(LOG_WARNING, "rebuild: node %u, which this was, is not to be removed yet: %s",
+        log_line(LOG_WARNING,
+                 "rebuild: cannot remove node %u, this node's previous identity, yet: %s",
                  rebuild->old_node, err_sentence(reply->error));
 }
 
@@ -290,12 +291,13 @@ static void tell_leaving(struct rebuild *rebuild, const struct cluster_map *map)
     if (rebuild->leaving_told)
         return;
     rebuild->leaving_told = true;
-    log_line(LOG_INFO, "rebuild: node %u, which this was, leaves the cluster", rebuild->old_node);
+    log_line(LOG_INFO, "rebuild: removing node %u, this node's previous identity",
+             rebuild->old_node);
     unsigned sole = sole_slots(map, rebuild->old_node);
     if (sole > 0)
         log_line(LOG_ERROR,
-                 "rebuild: nobody but node %u had %u slots in sync: their data is only in "
-                 "%s/data.damaged-%u, and node %u stays until they are given up",
+                 "rebuild: node %u was the only in-sync replica of %u slots: their data is only in "
+                 "%s/data.damaged-%u, and node %u remains a member until their loss is accepted",
                  rebuild->old_node, sole, rebuild->directory, rebuild->number, rebuild->old_node);
 }
 
@@ -309,13 +311,13 @@ static void advise(const struct cluster_map *map, const struct map_node *self)
             continue;
         if (node->leaving)
             log_line(LOG_INFO,
-                     "rebuild: joined as node %u; node %u, which had the same address, leaves the "
-                     "cluster once others hold all that it held",
+                     "rebuild: joined as node %u; node %u, which had the same address, will be "
+                     "removed once its data has been re-replicated",
                      self->id, node->id);
         else
             log_line(LOG_WARNING,
-                     "rebuild: joined as node %u; node %u has the same address: if that is what "
-                     "this node was, remove it with `brusio nodes remove %u`",
+                     "rebuild: joined as node %u; node %u has the same address: if it is this "
+                     "node's previous identity, remove it with `brusio nodes remove %u`",
                      self->id, node->id, node->id);
     }
 }
@@ -332,8 +334,7 @@ static void finish(struct rebuild *rebuild, const struct cluster_map *map,
         advise(map, self);
     else
         log_line(LOG_INFO,
-                 "rebuild: done: node %u is here, and the cluster has no trace left of "
-                 "what it was",
+                 "rebuild: done: this is now node %u, and its previous identity has been removed",
                  self->id);
 }
 

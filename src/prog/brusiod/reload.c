@@ -25,7 +25,8 @@ void reload(const struct daemon_options *running, struct host *host, struct http
         log_set_level(fresh.log_level);
         log_set_format(fresh.log_format);
     } else {
-        log_line(LOG_WARNING, "the settings stay as they were%s%s",
+        log_line(LOG_WARNING,
+                 "cannot reload the settings, so the previous ones remain in effect%s%s",
                  detail.text[0] != '\0' ? ": " : "", detail.text);
     }
     daemon_options_release(&fresh);

@@ -27,7 +27,7 @@ void service_tell(const char *state)
     socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
     if (file < 0 || sendto(file, state, strlen(state), MSG_NOSIGNAL | MSG_DONTWAIT,
                            (const struct sockaddr *)&address, size) < 0)
-        log_line(LOG_WARNING, "cannot tell %s: %s", path, strerror(errno));
+        log_line(LOG_WARNING, "cannot notify the service manager at %s: %s", path, strerror(errno));
     if (file >= 0)
         close(file);
 }

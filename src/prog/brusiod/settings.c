@@ -19,7 +19,8 @@ extern char **environ;
 static bool add(struct settings *settings, struct setting setting)
 {
     if (settings->count == SETTINGS_MAX) {
-        fprintf(stderr, "%s: more than %d settings\n", settings->table->program, SETTINGS_MAX);
+        fprintf(stderr, "%s: too many settings (the limit is %d)\n", settings->table->program,
+                SETTINGS_MAX);
         return false;
     }
     settings->items[settings->count++] = setting;
@@ -104,8 +105,8 @@ static bool read_arguments(struct settings *settings, int count, char **argument
             return false;
     }
     if (optind < count) {
-        fprintf(stderr, "%s: unexpected: %s; see %s --help\n", table->program, arguments[optind],
-                table->program);
+        fprintf(stderr, "%s: unexpected argument: %s; see %s --help\n", table->program,
+                arguments[optind], table->program);
         return false;
     }
     return true;
@@ -138,7 +139,7 @@ static void tell_misspelt(const struct settings_table *table, const char *variab
         nearest_offer(&nearest, names[i]);
     }
     if (nearest.name != NULL && nearest.slips > 0)
-        fprintf(stderr, "%s: the variable %.*s is no setting: did you mean %s?\n", table->program,
+        fprintf(stderr, "%s: unknown variable %.*s: did you mean %s?\n", table->program,
                 (int)nearest.word.length, (const char *)nearest.word.bytes, nearest.name);
 }
 
@@ -156,7 +157,8 @@ static bool read_environment(struct settings *settings)
         if (setting.value == NULL || setting.value[0] == '\0')
             continue;
         if (!take_yes(&table->specs[i], &setting.value)) {
-            fprintf(stderr, "%s: %s is yes or no, not '%s'\n", table->program, name, setting.value);
+            fprintf(stderr, "%s: %s must be yes or no, not '%s'\n", table->program, name,
+                    setting.value);
             return false;
         }
         if (!add(settings, setting))
@@ -190,7 +192,8 @@ static enum err read_bytes(const char *path, struct buf *out, struct errmsg *why
     enum err error = ferror(file) != 0 ? errmsg_set(why, ERR_IO, "%s", strerror(errno)) : ERR_OK;
     fclose(file);
     if (error == ERR_OK && out->length > SETTINGS_FILE_BYTES_MAX)
-        return errmsg_set(why, ERR_TOO_LARGE, "it has more than %d bytes", SETTINGS_FILE_BYTES_MAX);
+        return errmsg_set(why, ERR_TOO_LARGE, "it is larger than %d bytes",
+                          SETTINGS_FILE_BYTES_MAX);
     return error;
 }
 
@@ -335,7 +338,7 @@ static bool find(const struct settings *settings, unsigned line, const char *nam
             return true;
         nearest_offer(&nearest, table->specs[*option].name);
     }
-    bad_line(settings, line, "there is no setting", name);
+    bad_line(settings, line, "unknown setting", name);
     if (nearest.name != NULL)
         fprintf(stderr, "%s: did you mean '%s'?\n", table->program, nearest.name);
     return false;
@@ -496,7 +499,7 @@ void settings_tell_place(const struct settings *settings, const struct setting *
 {
     if (setting->source == SETTINGS_OF_COMMAND_LINE)
         return;
-    fprintf(stderr, "%s: it stands in ", settings->table->program);
+    fprintf(stderr, "%s: this setting comes from ", settings->table->program);
     print_place(stderr, settings, setting);
     fputc('\n', stderr);
 }

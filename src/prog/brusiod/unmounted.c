@@ -36,10 +36,11 @@ enum err unmounted_check(const char *directory, struct errmsg *detail)
            getmntent_r(table, &entry, text, sizeof text) != NULL)
         if (is_below(path, entry.mnt_dir) && hasmntopt(&entry, "noauto") == NULL &&
             !is_mounted(entry.mnt_dir))
-            error = errmsg_set(detail, ERR_UNAVAILABLE,
-                               "there is no node in %.300s, and the disk of %.300s (/etc/fstab) is "
-                               "not mounted: mount it, or choose another directory",
-                               directory, entry.mnt_dir);
+            error = errmsg_set(
+                detail, ERR_UNAVAILABLE,
+                "%.300s contains no node data, and the file system %.300s from /etc/fstab is "
+                "not mounted: mount it, or choose another directory",
+                directory, entry.mnt_dir);
     if (table != NULL)
         endmntent(table);
     free(path);

@@ -45,8 +45,8 @@ static enum err find_store(struct offline_voter *voter, const char *data_directo
     snprintf(file, sizeof file, "%s/data.mdb", voter->path);
     if (access(file, F_OK) == 0)
         return ERR_OK;
-    return errmsg_set(detail, ERR_NOT_FOUND, "%.300s is no node's data directory: %s", voter->path,
-                      errno == ENOENT ? "there is no voter store" : strerror(errno));
+    return errmsg_set(detail, ERR_NOT_FOUND, "%.300s is not a node's data directory: %s",
+                      voter->path, errno == ENOENT ? "there is no voter store" : strerror(errno));
 }
 
 enum err offline_voter_open(const char *data_directory, struct offline_voter **out,
@@ -76,7 +76,7 @@ enum err offline_voter_open(const char *data_directory, struct offline_voter **o
 static enum err unreadable(const struct offline_voter *voter, const char *what, enum err error,
                            struct errmsg *detail)
 {
-    return errmsg_set(detail, error, "%s in %.300s cannot be read: %s", what, voter->path,
+    return errmsg_set(detail, error, "cannot read %s in %.300s: %s", what, voter->path,
                       err_sentence(error));
 }
 
@@ -102,7 +102,7 @@ enum err offline_voter_read(struct offline_voter *voter, struct recovery_survivo
         return ERR_OK;
     }
     if (error != ERR_OK)
-        return unreadable(voter, "what the node has accepted", error, detail);
+        return unreadable(voter, "the node's accepted proposal", error, detail);
     buf_clear(&voter->accepted);
     buf_append_slice(&voter->accepted, out->acceptor.accepted_map);
     out->acceptor.accepted_map = buf_slice(&voter->accepted);
@@ -135,7 +135,7 @@ enum err offline_voter_write(struct offline_voter *voter, const struct cluster_m
     wait_for_sync(voter, voter->store.ops->commit(voter->store.self));
     if (voter->outcome == ERR_OK)
         return ERR_OK;
-    return errmsg_set(detail, voter->outcome, "the map cannot be written to %.300s: %s",
+    return errmsg_set(detail, voter->outcome, "cannot write the cluster map to %.300s: %s",
                       voter->path, err_sentence(voter->outcome));
 }
 

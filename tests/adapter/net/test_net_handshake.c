@@ -244,16 +244,16 @@ TEST(test_net_handshake__says_where_to_install_the_newer_release)
     struct errmsg detail;
     struct net_hello later = {.version = NET_VERSION + 3, .version_oldest = NET_VERSION + 1};
     assert_int_equal(answer_to(&later, 0, &detail), ERR_VERSION);
-    assert_non_null(strstr(detail.text, "install the newer one here"));
+    assert_non_null(strstr(detail.text, "upgrade this node"));
     struct net_hello ahead = {.version = NET_VERSION,
                               .version_oldest = NET_VERSION,
                               .level_known = LEVEL_KNOWN + 1,
                               .level_spoken = LEVEL_KNOWN + 1};
     assert_int_equal(answer_to(&ahead, 0, &detail), ERR_VERSION);
-    assert_non_null(strstr(detail.text, "install the newer one here"));
+    assert_non_null(strstr(detail.text, "upgrade this node"));
     struct net_hello behind = {.version = NET_VERSION, .version_oldest = NET_VERSION};
     assert_int_equal(answer_to(&behind, 1, &detail), ERR_VERSION);
-    assert_non_null(strstr(detail.text, "install the newer one there"));
+    assert_non_null(strstr(detail.text, "upgrade the peer"));
     struct net_hello before_levels = {.version = 2};
     assert_int_equal(answer_to(&before_levels, 0, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "stop all nodes"));

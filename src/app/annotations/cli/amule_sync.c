@@ -63,7 +63,7 @@ static enum err check_refused(const struct mule_sync *sync, struct errmsg *detai
         refused += strcmp(json_string_value(done), "refused") == 0;
     }
     return refused == 0 ? ERR_OK
-                        : errmsg_set(detail, ERR_INVALID, "%zu file%s could not be brought in step",
+                        : errmsg_set(detail, ERR_INVALID, "%zu file%s could not be synchronized",
                                      refused, refused == 1 ? "" : "s");
 }
 
@@ -75,7 +75,7 @@ enum exit_code amule_sync_command(struct session *session)
     const char *channel = session->options.text[OPTION_CHANNEL];
     bool news = false;
     if (channel == NULL)
-        return session_usage(session, "name the channel: --channel NAME");
+        return session_usage(session, "--channel NAME is required");
     interrupt_init();
     mule_report_init(&report, &session->output);
     struct mule_place *place = memory_zeroed(1, sizeof *place);

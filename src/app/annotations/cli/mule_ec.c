@@ -20,11 +20,10 @@ static enum err explain_loss(const struct mule *mule, enum err e, const struct e
     if (e == ERR_RETRY)
         return errmsg_set(detail, e, "%s", reason->text);
     if (e == ERR_CORRUPT)
-        return errmsg_set(detail, e, "what answers at %.200s %s", mule->place.address,
-                          reason->text);
+        return errmsg_set(detail, e, "the server at %.200s %s", mule->place.address, reason->text);
     return errmsg_set(detail, e,
-                      "no answer from aMule at %.200s: %.120s (does it run? In its preferences, "
-                      "under Remote Controls, external connections must be allowed)",
+                      "no answer from aMule at %.200s: %.120s (check that it is running, and that "
+                      "external connections are allowed in its preferences under Remote Controls)",
                       mule->place.address, reason->text);
 }
 
@@ -36,13 +35,14 @@ static enum err receive(struct mule *mule, struct packet *answer, struct errmsg 
     if (e != ERR_OK)
         return e;
     if (ec_head_read(head, &length) != ERR_OK)
-        return errmsg_set(detail, ERR_CORRUPT, "is no aMule, or speaks otherwise");
+        return errmsg_set(detail, ERR_CORRUPT,
+                          "does not use aMule's External Connections protocol");
     buf_clear(&answer->body);
     uint8_t *room = buf_extend(&answer->body, length);
     e = connection_receive(&mule->connection, room, length, detail);
     if (e == ERR_OK &&
         ec_body_read(buf_slice(&answer->body), &answer->operation, &answer->tags) != ERR_OK)
-        e = errmsg_set(detail, ERR_CORRUPT, "is damaged");
+        e = errmsg_set(detail, ERR_CORRUPT, "sent a malformed packet");
     return e;
 }
 
@@ -75,11 +75,10 @@ static enum err explain_refusal(const struct mule *mule, const struct packet *an
 {
     struct slice reason = ec_refusal(answer->tags);
     int shown = (int)(reason.length < REASON_SHOWN ? reason.length : REASON_SHOWN);
-    return errmsg_set(
-        detail, ERR_VERSION,
-        "aMule at %.200s takes no such login: \"%.*s\" (a newer one is reached by its "
-        "REST interface: --amule http://HOST:4713)",
-        mule->place.address, shown, shown > 0 ? (const char *)reason.bytes : "");
+    return errmsg_set(detail, ERR_VERSION,
+                      "aMule at %.200s rejected the login: \"%.*s\" (for a newer aMule, use its "
+                      "REST API: --amule http://HOST:4713)",
+                      mule->place.address, shown, shown > 0 ? (const char *)reason.bytes : "");
 }
 
 static enum err log_in(struct mule *mule, struct errmsg *detail)
@@ -97,7 +96,7 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     }
     if (e == ERR_OK && answer.operation != EC_LOGGED_IN)
         e = errmsg_set(detail, ERR_DENIED,
-                       "aMule at %.200s does not take the password (it is the one for external "
+                       "aMule at %.200s rejected the password (use the one for external "
                        "connections: see 'brusio amule sync --help')",
                        mule->place.address);
     end(&question, &answer);
@@ -113,7 +112,8 @@ static enum err open_ec(struct mule *mule, struct errmsg *detail)
         connection_close(&mule->connection);
         e = connection_open(&mule->connection, mule->place.address, mule->timeout_ms, &reason);
         if (e == ERR_INVALID)
-            return errmsg_set(detail, e, "'%.200s' is no address of an aMule", mule->place.address);
+            return errmsg_set(detail, e, "'%.200s' is not a valid aMule address",
+                              mule->place.address);
         if (e != ERR_OK)
             return explain_loss(mule, e, &reason, detail);
         e = log_in(mule, detail);
@@ -132,7 +132,7 @@ static enum err list_files(struct mule *mule, json_t *files, struct errmsg *deta
         questions[i](&question);
         e = exchange(mule, &question, &answer, detail);
         if (e == ERR_OK && ec_read_files(answer.operation, answer.tags, files) != ERR_OK)
-            e = errmsg_set(detail, ERR_CORRUPT, "the list of files of aMule at %.200s is damaged",
+            e = errmsg_set(detail, ERR_CORRUPT, "aMule at %.200s sent a malformed file list",
                            mule->place.address);
     }
     end(&question, &answer);

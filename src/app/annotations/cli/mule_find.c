@@ -79,12 +79,12 @@ static enum err use_config(struct mule_place *place, const struct mule_config *c
     bool by_rest = config->has_rest && place->password[0] != '\0';
     if (!by_rest && config->needs_rest)
         return errmsg_set(detail, ERR_DENIED,
-                          "this aMule is reached by its REST interface: let it run amuleapi, and "
-                          "give the password of that one's admin (--amule-password-file)");
+                          "this aMule requires its REST API: enable amuleapi, and pass its admin "
+                          "password with --amule-password-file");
     if (!by_rest && (!config->takes_connections || config->password.length == 0))
         return errmsg_set(detail, ERR_UNAVAILABLE,
-                          "aMule lets no program in: in its preferences, under Remote Controls, "
-                          "allow external connections and set a password (%.200s)",
+                          "aMule does not accept external connections: in its preferences, under "
+                          "Remote Controls, allow external connections and set a password (%.200s)",
                           path);
     if (by_rest)
         write_address(http, config->rest_address, config->rest_port, address);
@@ -117,8 +117,8 @@ static enum err read_config(const struct session *session, struct mule_place *pl
         e = file_read(&bytes, path, detail);
     if (e == ERR_NOT_FOUND)
         e = errmsg_set(detail, e,
-                       "there is no aMule here: %.200s does not exist (--amule-dir names another "
-                       "directory, --amule the address of one elsewhere)",
+                       "cannot find aMule: %.200s does not exist (use --amule-dir for another "
+                       "directory, or --amule for a remote aMule)",
                        path);
     if (e == ERR_OK) {
         mule_config_read(buf_slice(&bytes), &config);
@@ -147,8 +147,8 @@ enum err mule_find(const struct session *session, struct mule_place *place, stru
         ec_hash_password(slice_of_text(place->password), place->password_hash);
     if (place->password[0] == '\0' && (is_rest(place->address) || place->password_hash[0] == '\0'))
         return errmsg_set(detail, ERR_DENIED,
-                          "no password is known for aMule at %.200s: --amule-password-file names a "
-                          "file that holds it, or BRUSIO_AMULE_PASSWORD is it",
+                          "no password for aMule at %.200s: use --amule-password-file or set "
+                          "BRUSIO_AMULE_PASSWORD",
                           place->address);
     return ERR_OK;
 }

@@ -24,7 +24,7 @@ static enum err make_way(const char *path, struct errmsg *detail)
         memcpy(part, path, length);
         part[length] = '\0';
         if (mkdir(part, 0700) != 0 && errno != EEXIST)
-            return errmsg_set(detail, ERR_IO, "cannot make %.300s: %s", part, strerror(errno));
+            return errmsg_set(detail, ERR_IO, "cannot create %.300s: %s", part, strerror(errno));
     }
     return ERR_OK;
 }
@@ -38,8 +38,9 @@ static enum err find_path(struct mule_memory *memory, const char *const names[3]
     struct slice pieces[6];
     struct buf name;
     if (!has_state && (home == NULL || home[0] != '/'))
-        return errmsg_set(detail, ERR_INVALID,
-                          "HOME is not set: what was compared last is kept below it");
+        return errmsg_set(
+            detail, ERR_INVALID,
+            "HOME is not set: set it or XDG_STATE_HOME, so that the sync state can be saved");
     for (size_t i = 0; i < 3; i++) {
         pieces[2 * i] = slice_of_text(names[i]);
         pieces[2 * i + 1] = slice_of("\n", 1);
@@ -65,7 +66,7 @@ static enum err lock(struct mule_memory *memory, struct errmsg *detail)
         return errmsg_set(detail, ERR_IO, "cannot open %.300s: %s", path, strerror(errno));
     if (flock(memory->lock, LOCK_EX | LOCK_NB) != 0)
         return errmsg_set(detail, ERR_LOCKED,
-                          "another 'brusio amule sync' is at work for this aMule and channel");
+                          "another 'brusio amule sync' is running for this aMule and channel");
     return ERR_OK;
 }
 
@@ -83,7 +84,7 @@ static enum err load(struct mule_memory *memory, struct errmsg *detail)
     buf_release(&bytes);
     if (e == ERR_OK && !json_is_object(memory->files))
         e = errmsg_set(detail, ERR_CORRUPT,
-                       "%.300s is damaged: remove it, and the next run compares anew",
+                       "%.300s is damaged: remove it, and the next run will rebuild the sync state",
                        memory->path);
     return e;
 }

@@ -113,14 +113,14 @@ static void print_event(const struct mule_sync *sync, const json_t *event)
     const char *identity = json_string_value(json_object_get(event, "file"));
     annotation_view_print_text(json_object_get(json_object_get(sync->files, identity), "name"));
     if (strcmp(done, "refused") == 0) {
-        printf(": left as it is: ");
+        printf(": not changed: ");
         annotation_view_print_text(json_object_get(event, "reason"));
     } else {
         printf(strcmp(done, "from_amule") == 0 ? ": taken from aMule: " : ": written to aMule: ");
         print_opinion(json_object_get(event, "note"));
     }
     if (strcmp(done, "both_changed") == 0) {
-        printf("; there it was changed too, to: ");
+        printf("; this replaced a conflicting change in aMule: ");
         print_opinion(json_object_get(event, "amule"));
     }
     putchar('\n');

@@ -20,12 +20,13 @@ static enum err explain_silence(const struct mule *mule, const struct transfer *
     if (interrupt_seen())
         return errmsg_set(detail, ERR_RETRY, "interrupted");
     if (end == TRANSFER_NO_ADDRESS)
-        return errmsg_set(detail, ERR_INVALID, "'%.200s' is no address of an aMule", address);
+        return errmsg_set(detail, ERR_INVALID, "'%.200s' is not a valid aMule address", address);
     if (end == TRANSFER_TOO_LARGE)
-        return errmsg_set(detail, ERR_TOO_LARGE, "the answer of %.200s is too large", address);
-    return errmsg_set(detail, transfer->timed_out ? ERR_TIMEOUT : ERR_NETWORK,
-                      "no answer from aMule at %.200s: %s (does it run, and amuleapi with it?)",
-                      address, transfer->reason);
+        return errmsg_set(detail, ERR_TOO_LARGE, "the response from %.200s is too large", address);
+    return errmsg_set(
+        detail, transfer->timed_out ? ERR_TIMEOUT : ERR_NETWORK,
+        "no answer from aMule at %.200s: %s (check that aMule and amuleapi are running)", address,
+        transfer->reason);
 }
 
 static enum err explain_refusal(const struct mule *mule, long status, const json_t *answer,
@@ -37,29 +38,30 @@ static enum err explain_refusal(const struct mule *mule, long status, const json
     switch (status) {
     case 401:
         return errmsg_set(detail, ERR_DENIED,
-                          "aMule at %.200s does not take the password (it is the one of amuleapi's "
-                          "admin: see 'brusio amule sync --help')",
+                          "aMule at %.200s rejected the password (use amuleapi's admin password: "
+                          "see 'brusio amule sync --help')",
                           address);
     case 403:
-        return errmsg_set(detail, ERR_DENIED,
-                          "aMule at %.200s lets this password only read: it is not the admin's",
-                          address);
-    case 404:
         return errmsg_set(
-            detail, ERR_NOT_FOUND,
-            "%.200s has no /api/v1 of aMule, which is there from 3.1 on (an older one "
-            "is reached without http://: --amule HOST:4712)",
+            detail, ERR_DENIED,
+            "aMule at %.200s grants this password read-only access: use the admin password",
             address);
+    case 404:
+        return errmsg_set(detail, ERR_NOT_FOUND,
+                          "%.200s does not serve aMule's REST API, which requires aMule 3.1 (for "
+                          "an older aMule, omit http://: --amule HOST:4712)",
+                          address);
     case 409:
         return errmsg_set(detail, ERR_MISMATCH, "aMule does not share the file");
     case 429:
-        return errmsg_set(detail, ERR_BUSY,
-                          "aMule at %.200s lets nobody in for some minutes, after wrong passwords",
-                          address);
+        return errmsg_set(
+            detail, ERR_BUSY,
+            "aMule at %.200s is blocking logins for a few minutes after too many wrong passwords",
+            address);
     default:
         return errmsg_set(detail, status >= 500 ? ERR_UNAVAILABLE : ERR_INVALID,
-                          "aMule at %.200s refuses: %.200s (HTTP status %ld)", address,
-                          message != NULL ? message : "it does not say why", status);
+                          "aMule at %.200s refused the request: %.200s (HTTP status %ld)", address,
+                          message != NULL ? message : "no reason given", status);
     }
 }
 
@@ -84,7 +86,7 @@ static enum err ask_once(struct mule *mule, enum method method, const char *path
     else if (answer.status < 200 || answer.status >= 300)
         e = explain_refusal(mule, answer.status, *reply, detail);
     else if (!json_is_object(*reply))
-        e = errmsg_set(detail, ERR_CORRUPT, "what answers at %.200s is not aMule",
+        e = errmsg_set(detail, ERR_CORRUPT, "the server at %.200s is not aMule",
                        mule->place.address);
     if (e != ERR_OK) {
         json_decref(*reply);
@@ -108,7 +110,7 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     if (e == ERR_OK && role != NULL && strcmp(role, "admin") != 0)
         e = explain_refusal(mule, 403, NULL, detail);
     else if (e == ERR_OK && token == NULL)
-        e = errmsg_set(detail, ERR_CORRUPT, "what answers at %.200s is not aMule",
+        e = errmsg_set(detail, ERR_CORRUPT, "the server at %.200s is not aMule",
                        mule->place.address);
     if (e == ERR_OK)
         e = target_set_token(&mule->client.target, token, detail);

@@ -267,7 +267,7 @@ static void check_taken(struct mule_sync *sync, const char *identity, const json
     bool both = json_is_true(json_object_get(asked, "both"));
     if (now == NULL ||
         (opinion_is_same(now, then) && !opinion_is_same(now, json_object_get(asked, "opinion")))) {
-        tell(sync, identity, "refused", then, note, "aMule did not take it");
+        tell(sync, identity, "refused", then, note, "aMule did not accept the change");
         return;
     }
     mule_memory_set(&sync->memory, identity, now, note);
@@ -303,7 +303,7 @@ static enum err run_all(struct mule_sync *sync, struct errmsg *detail)
     json_object_foreach(sync->files, identity, file)
     {
         if (e == ERR_OK && interrupt_seen())
-            e = errmsg_set(detail, ERR_RETRY, "interrupted: what was done is kept");
+            e = errmsg_set(detail, ERR_RETRY, "interrupted: completed changes were kept");
         if (e == ERR_OK && json_is_true(json_object_get(file, "shared")))
             e = step(sync, identity, file, json_object_get(owns, identity), asked, detail);
     }
@@ -352,7 +352,7 @@ static enum err ask_author(struct mule_sync *sync, struct errmsg *detail)
     enum err e = client_ask_json(sync->client, METHOD_GET, "/v1/channels", NULL, &answer, detail);
     const char *author = json_string_value(json_object_get(answer, "author"));
     if (e == ERR_OK && author == NULL)
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's answer names no author");
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's response contains no author");
     if (e == ERR_OK)
         sync->author = memory_copy(author, strlen(author) + 1);
     json_decref(answer);

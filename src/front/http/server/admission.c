@@ -24,7 +24,7 @@ static void log_refusal(struct exchange *exchange, const char *who, const char *
 static void refuse_stranger(struct exchange *exchange, bool has_token)
 {
     if (has_token)
-        log_refusal(exchange, NULL, "a wrong token came over HTTP");
+        log_refusal(exchange, NULL, "invalid token in an HTTP request");
     exchange_fail(exchange, 401, "unauthorized",
                   "send the header Authorization: Bearer <token> with this cluster's token");
     exchange->answer.authenticate = true;
@@ -44,10 +44,10 @@ static bool find_caller(struct exchange *exchange)
         return true;
     if (has_session)
         exchange_fail(exchange, 403, "not_from_page",
-                      "a change that comes with a browser's session needs the header "
-                      "X-Brusio-Page: 1, which only the page of this cluster can send");
+                      "a write that is authenticated by a session cookie requires the header "
+                      "X-Brusio-Page: 1, which only this cluster's web page can send");
     else if (error == ERR_UNAVAILABLE || browser_session_is_early(exchange))
-        exchange_fail(exchange, 503, "unavailable", "this node begins: ask again in a moment");
+        exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     else
         refuse_stranger(exchange, token.length > 0);
     return false;
@@ -71,12 +71,12 @@ static bool has_role(struct exchange *exchange)
     if (role_includes(role, needed))
         return true;
     // The path's own part, without any key.
-    snprintf(what, sizeof what, "%s%s needs the role %s, and it has %s", exchange->route->path,
-             exchange->route->suffix != NULL ? exchange->route->suffix : "", role_name(needed),
-             role_name(role));
+    snprintf(what, sizeof what, "%s%s requires the role %s, but the token has %s",
+             exchange->route->path, exchange->route->suffix != NULL ? exchange->route->suffix : "",
+             role_name(needed), role_name(role));
     log_refusal(exchange, access_name(&exchange->access), what);
     exchange_fail(exchange, 403, "forbidden",
-                  "this needs a token with the role %s, and \"%s\" has the role %s",
+                  "this request requires a token with the role %s, but \"%s\" has the role %s",
                   role_name(needed), access_name(&exchange->access), role_name(role));
     return false;
 }
@@ -97,7 +97,7 @@ static bool has_reach(struct exchange *exchange)
         return true;
     log_refusal(exchange, access_name(access), REFUSAL_OUT_OF_SCOPE);
     exchange_fail(exchange, 403, "forbidden",
-                  "this needs a token for %s%s, and \"%s\" counts for some keys only",
+                  "this request requires a token for %s%s, but \"%s\" has a narrower scope",
                   route->tells_all ? "all keyspaces" : "all of the keyspace ",
                   route->tells_all ? "" : route->keyspace, access_name(access));
     return false;
@@ -118,11 +118,11 @@ static void check_change(struct exchange *exchange)
     if (exchange->route->untagged &&
         (has_header(exchange, "If-Match") || has_header(exchange, "If-None-Match")))
         exchange_fail(exchange, 412, "mismatch",
-                      "nothing at this path has an entity tag: leave out If-Match and "
+                      "this resource has no ETag: omit If-Match and "
                       "If-None-Match");
     else if (is_json && coding.length > 0 && !slice_equal(coding, slice_of_text("identity")))
         exchange_fail(exchange, 415, "unsupported",
-                      "the body is taken as it is: send JSON without a Content-Encoding");
+                      "compressed bodies are not supported: send JSON without a Content-Encoding");
 }
 
 void admission_check(struct exchange *exchange)
@@ -138,7 +138,8 @@ void admission_check(struct exchange *exchange)
     } else if (route == NULL) {
         exchange_fail(exchange, 404, "not_found", "there is no such path: see /openapi.json");
     } else if (exchange->method == METHOD_COUNT || route->handlers[exchange->method] == NULL) {
-        exchange_fail(exchange, 405, "method_not_allowed", "this path takes %s", route->allow);
+        exchange_fail(exchange, 405, "method_not_allowed", "this path allows only %s",
+                      route->allow);
         exchange->answer.allow = route->allow;
     } else if ((is_open || (has_role(exchange) && has_reach(exchange))) && !reads(exchange)) {
         check_change(exchange);

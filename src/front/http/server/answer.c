@@ -92,35 +92,37 @@ struct outcome {
 
 static const struct outcome OUTCOMES[ERR_COUNT] = {
     [ERR_INVALID] = {400, 0, "correct the request"},
-    [ERR_TOO_LARGE] = {413, 0, "send less"},
+    [ERR_TOO_LARGE] = {413, 0, "send less data"},
     [ERR_NOT_FOUND] = {404, 0, "check the name"},
-    [ERR_EXISTS] = {409, 0, "choose another name, or change what is there"},
-    [ERR_MISMATCH] = {412, 0, "read the present version and decide again"},
-    [ERR_ILLEGAL] = {409, 0, "look at /v1/nodes, then ask for another step"},
-    [ERR_UNAVAILABLE] = {503, RETRY_AFTER_S, "ask again later; /v1/nodes shows who is missing"},
+    [ERR_EXISTS] = {409, 0, "choose another name, or update the existing one"},
+    [ERR_MISMATCH] = {412, 0, "read the current version before you retry"},
+    [ERR_ILLEGAL] = {409, 0, "check the cluster's state at /v1/nodes"},
+    [ERR_UNAVAILABLE] = {503, RETRY_AFTER_S, "retry later; /v1/nodes shows which nodes are down"},
     [ERR_CUT_OFF] = {503, RETRY_AFTER_S,
-                     "ask another node, or read with consistency=local; it heals by itself once "
-                     "the nodes can talk; if most voters are destroyed for ever, `brusio "
-                     "recover-voters` goes on with the rest"},
-    [ERR_ROAMING] = {503, 0, "its /v1/nodes names the members; optimistic keyspaces are here"},
+                     "try another node, or read with consistency=local; the node recovers when it "
+                     "can reach the others again; if a majority of voters is permanently lost, run "
+                     "`brusio recover-voters`"},
+    [ERR_ROAMING] = {503, 0,
+                     "/v1/nodes lists the members; this node serves only optimistic keyspaces"},
     [ERR_RETRY] = {503, RETRY_AFTER_S, "send the same request again"},
     [ERR_UNDECIDED] = {504, 0,
-                       "read before you repeat it, or repeat it with the same Idempotency-Key"},
+                       "read the key before you retry, or retry with the same Idempotency-Key"},
     [ERR_UNKNOWN] = {504, 0,
-                     "read before you repeat it, or repeat it with the same Idempotency-Key"},
-    [ERR_TIMEOUT] = {504, 0, "ask again, or ask another node"},
+                     "read the key before you retry, or retry with the same Idempotency-Key"},
+    [ERR_TIMEOUT] = {504, 0, "retry, or try another node"},
     [ERR_BUSY] = {503, RETRY_AFTER_S, "send fewer requests at once"},
     [ERR_NOT_YET] = {503, 0, "install the new release on every member first"},
-    [ERR_FORBIDDEN] = {403, 0, "take another one; `brusio tokens list` shows what each may do"},
-    [ERR_TYPE] = {409, 0, "read it as what it is, or write another value"},
+    [ERR_FORBIDDEN] = {403, 0,
+                       "use another token; `brusio tokens list` shows each token's role and scope"},
+    [ERR_TYPE] = {409, 0, "read it with a command for its type, or overwrite it"},
     [ERR_FULL] = {507, 0,
-                  "delete something, or give the node more room: a larger disk, or a larger "
-                  "--store-bytes-max; reads and deletes go on"},
+                  "delete data, or give the node a larger disk or a larger --store-bytes-max; "
+                  "reads and deletes still work"},
 };
 
 static struct outcome outcome_of(enum err error)
 {
-    struct outcome none = {500, 0, "look at this node's log"};
+    struct outcome none = {500, 0, "check this node's log"};
     return OUTCOMES[error].status == 0 ? none : OUTCOMES[error];
 }
 
@@ -162,7 +164,7 @@ void exchange_fail_busy(struct exchange *exchange)
     buf_release(&exchange->answer.body);
     exchange->answer = (struct answer){.body = exchange->answer.body};
     exchange_fail(exchange, 503, err_name(ERR_BUSY),
-                  "too much is under way at this node: ask again later, or ask another node");
+                  "this node is overloaded: retry later, or try another node");
 }
 
 // "2", "2 or 3", "2, 3 or 4", with `last` for " or ".
@@ -182,8 +184,8 @@ static void append_way_out(struct buf *out, node_set awaited)
     buf_append_format(out, "; if node%s ", one ? "" : "s");
     append_nodes_text(out, awaited, " and ");
     buf_append_format(out,
-                      " %s destroyed for ever, `brusio recover-voters --accept-loss` goes on "
-                      "without what only %s had",
+                      " %s permanently lost, `brusio recover-voters --accept-loss` continues "
+                      "without the data that only %s had",
                       one ? "is" : "are", one ? "it" : "they");
 }
 
@@ -204,7 +206,7 @@ static void append_drill(struct buf *out, node_set drilled)
     node_id first = node_set_first(drilled);
     buf_append_format(out, "node ");
     append_nodes_text(out, drilled, " and ");
-    buf_append_format(out, " %s failed by a drill: `brusio recover %u` ends it",
+    buf_append_format(out, " %s failed by a drill: run `brusio recover %u` to end it",
                       node_set_count(drilled) == 1 ? "is" : "are", first);
 }
 
@@ -238,7 +240,7 @@ static void fail_awaiting(struct exchange *exchange, node_set awaited,
 // Says what is full, unless that is at another node.
 static void fail_full(struct exchange *exchange, const struct outcome *outcome)
 {
-    char reason[LACK_TEXT_BYTES_MAX] = "a node that keeps this key has no room";
+    char reason[LACK_TEXT_BYTES_MAX] = "a replica of this key is out of space";
     struct store_lack lack = host_lack(exchange->front->host);
     if (lack.of != STORE_LACK_NOTHING)
         lack_text(lack, reason);
@@ -264,10 +266,9 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
 void exchange_fail_put(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_EXISTS && exchange_header(exchange, "Idempotency-Key").bytes != NULL)
-        exchange_fail(
-            exchange, 422, "reused",
-            "this Idempotency-Key came with another value before, which was written: take "
-            "a new key for each write");
+        exchange_fail(exchange, 422, "reused",
+                      "this Idempotency-Key was already used to write a different value: use a new "
+                      "key for each write");
     else
         exchange_fail_reply(exchange, reply);
 }

@@ -24,9 +24,8 @@ enum {
 };
 
 #define REFUSAL                                                                                    \
-    "{\"error\":\"busy\",\"message\":\"too many connections to this node: ask again later, or "    \
-    "ask "                                                                                         \
-    "another node\"}"
+    "{\"error\":\"busy\",\"message\":\"too many connections to this node: retry later, "           \
+    "or try a different node\"}"
 #define TEXT_OF_NUMBER(number) #number
 #define TEXT_OF(number) TEXT_OF_NUMBER(number)
 #define REFUSAL_BYTES 100

@@ -74,10 +74,10 @@ bool conditions_take(struct exchange *exchange)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (!find(exchange, names[i], NULL, false).malformed)
             continue;
-        exchange_fail(exchange, 400, "invalid",
-                      "the header %s must be * or entity tags as in an ETag, such as \"5-1\", with "
-                      "commas between them",
-                      names[i]);
+        exchange_fail(
+            exchange, 400, "invalid",
+            "the header %s must be * or a comma-separated list of entity tags, such as \"5-1\"",
+            names[i]);
         return false;
     }
     return true;

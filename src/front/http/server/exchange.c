@@ -387,10 +387,11 @@ void exchange_give_up(struct exchange *exchange, const char *why)
         return;
     }
     if (exchange->method == METHOD_GET || exchange->method == METHOD_HEAD)
-        exchange_fail(exchange, 504, "timeout", "%s: ask again, or ask another node", why);
+        exchange_fail(exchange, 504, "timeout", "%s: retry, or try another node", why);
     else
-        exchange_fail(exchange, 504, "outcome_unknown",
-                      "%s: it may or may not have taken effect; read before you repeat it", why);
+        exchange_fail(
+            exchange, 504, "outcome_unknown",
+            "%s: the request may or may not have taken effect; read the key before you retry", why);
     wake(exchange);
 }
 

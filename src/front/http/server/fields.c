@@ -26,7 +26,8 @@ static enum err check_shape(struct slice body, struct errmsg *problem)
         } else if ((byte == '}' || byte == ']') && depth > 0) {
             depth--;
         } else if (byte == ',' && ++values >= FIELDS_VALUES_MAX) {
-            return errmsg_set(problem, ERR_INVALID, "the JSON holds more than %d values: send less",
+            return errmsg_set(problem, ERR_INVALID,
+                              "the JSON contains more than the limit of %d values",
                               FIELDS_VALUES_MAX);
         }
     }

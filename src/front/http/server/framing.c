@@ -43,10 +43,10 @@ bool framing_check(struct exchange *exchange)
     if (found.codings > 1 ||
         (found.codings == 1 && !is_chunked(exchange_header(exchange, "Transfer-Encoding"))))
         exchange_fail(exchange, 501, "not_implemented",
-                      "the only Transfer-Encoding that is taken is chunked");
+                      "the only supported Transfer-Encoding is chunked");
     else if (found.lengths > 1 || (found.lengths == 1 && found.codings == 1))
         exchange_fail(exchange, 400, "invalid",
-                      "the length of the body is said twice: send one Content-Length, or "
+                      "the body length is specified more than once: send one Content-Length, or "
                       "Transfer-Encoding: chunked without one");
     else
         return true;

@@ -79,7 +79,7 @@ void front_expire(struct front *front)
             continue;
         uint64_t now = front_now_us(front);
         for (; first != NULL && first->deadline_us <= now; first = first_in(&front->lines[i]))
-            exchange_give_up(first, "no answer in time");
+            exchange_give_up(first, "the request timed out");
     }
 }
 

@@ -24,15 +24,14 @@ bool lifetime_take(struct exchange *exchange, const struct request *request, uin
     if (text.bytes == NULL)
         return true;
     if (request->kind != REQUEST_PUT) {
-        exchange_fail(exchange, 400, "invalid",
-                      "ttl is for a put, and this is a delete: leave it out");
+        exchange_fail(exchange, 400, "invalid", "ttl is not allowed in a delete: omit it");
         return false;
     }
     *ttl_ms = read_ttl(text) * 1000;
     if (*ttl_ms == 0)
         exchange_fail(exchange, 400, "invalid",
-                      "the ttl must be an integer from 1 to %u, in seconds; leave it out for what "
-                      "is to stay",
+                      "the ttl must be an integer from 1 to %u, in seconds; omit it for a key that "
+                      "never expires",
                       REQUEST_TTL_S_MAX);
     return *ttl_ms != 0;
 }

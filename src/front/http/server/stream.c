@@ -111,7 +111,7 @@ bool stream_begin(struct exchange *exchange, const struct stream_source *source)
         end_closed(front);
     if (front->streams.count >= most) {
         exchange_fail(exchange, 503, "busy",
-                      "too many follow this node: ask again later, or ask another node");
+                      "this node has too many open streams: retry later, or try another node");
         return false;
     }
     struct stream *stream = memory_zeroed(1, sizeof *stream);

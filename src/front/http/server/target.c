@@ -14,7 +14,7 @@ const struct cluster_map *target_map(struct exchange *exchange)
     const struct cluster_map *map = host_map(exchange->front->host);
     if (map == NULL) {
         exchange_fail(exchange, 503, "unavailable",
-                      "this node knows no cluster yet: ask again once it has joined one");
+                      "this node has not joined a cluster yet: retry later");
     }
     return map;
 }
@@ -23,7 +23,7 @@ const struct gossip *target_epidemic(struct exchange *exchange)
 {
     const struct gossip *gossip = host_gossip(exchange->front->host);
     if (gossip == NULL)
-        exchange_fail(exchange, 503, "unavailable", "this node begins: ask again in a moment");
+        exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     return gossip;
 }
 
@@ -70,8 +70,8 @@ static bool find_named(struct exchange *exchange, const struct cluster_map *map,
     else
         exchange_fail(
             exchange, 400, "invalid",
-            "that is no name of a keyspace: use 1 to %d of a-z 0-9 - _ . /, with a letter or digit "
-            "at both ends, and / written as %%2F; a channel has such a name behind its family's",
+            "invalid keyspace name: use 1 to %d characters from a-z 0-9 - _ . /, with a letter or "
+            "digit at both ends, and / written as %%2F; a channel is named <family>%%2F<channel>",
             KEYSPACE_NAME_BYTES_MAX);
     return false;
 }
@@ -94,9 +94,10 @@ bool target_holder(struct exchange *exchange, struct slice text, struct named *o
         return false;
     if (out->optimistic == NULL || !out->optimistic->is_family || out->channel.length > 0)
         return true;
-    exchange_fail(exchange, 400, "invalid",
-                  "\"%s\" is a family, which holds channels and no keys: write %s%%2F<channel>",
-                  exchange->keyspace_path, exchange->keyspace_path);
+    exchange_fail(
+        exchange, 400, "invalid",
+        "\"%s\" is a family, which contains channels instead of keys: use %s%%2F<channel>",
+        exchange->keyspace_path, exchange->keyspace_path);
     return false;
 }
 
@@ -106,7 +107,8 @@ bool target_space(struct exchange *exchange, struct slice text, struct named *ou
         return false;
     if (out->optimistic != NULL)
         return true;
-    exchange_fail(exchange, 400, "invalid", "\"%s\" is a strong keyspace: name an optimistic one",
+    exchange_fail(exchange, 400, "invalid",
+                  "\"%s\" is a strong keyspace: this request requires an optimistic one",
                   exchange->keyspace_path);
     return false;
 }
@@ -130,7 +132,7 @@ const struct replica *target_replica(struct exchange *exchange, const struct nam
     const struct replica *replica = named_replica(exchange, named);
     if (replica == NULL)
         exchange_fail(exchange, 404, "not_found",
-                      "this node keeps no copy of \"%s\": ask a node that does (/v1/peers), or "
+                      "this node has no replica of \"%s\": use a node that has one (/v1/peers), or "
                       "subscribe with POST /v1/keyspaces/<name>/subscription",
                       exchange->keyspace_path);
     return replica;
@@ -171,17 +173,16 @@ bool target_key(struct exchange *exchange, struct slice text, bool utf8)
     enum err error = percent_decode(text, exchange->key_bytes, KEY_BYTES_MAX, &length);
     exchange->key = slice_of(exchange->key_bytes, error == ERR_OK ? length : 0);
     if (error == ERR_TOO_LARGE)
-        exchange_fail(exchange, 400, "invalid", "the key is too long: at most %d bytes",
+        exchange_fail(exchange, 400, "invalid", "the key is too long: the limit is %d bytes",
                       KEY_BYTES_MAX);
     else if (error != ERR_OK)
         exchange_fail(exchange, 400, "invalid",
-                      "the key is not percent-encoded well: each %% needs two hexadecimal digits");
+                      "the key has invalid percent-encoding: each %% needs two hexadecimal digits");
     else if (length == 0)
-        exchange_fail(exchange, 400, "invalid", "the key is empty: give 1 to %d bytes",
+        exchange_fail(exchange, 400, "invalid", "the key is empty: it must have 1 to %d bytes",
                       KEY_BYTES_MAX);
     else if (utf8 && !utf8_is_valid(exchange->key))
-        exchange_fail(exchange, 400, "invalid",
-                      "the key is not UTF-8: use /v1/kv for keys of any bytes");
+        exchange_fail(exchange, 400, "invalid", "the key is not UTF-8: use /v1/kv for binary keys");
     else
         return true;
     return false;
@@ -191,7 +192,7 @@ bool target_key_set(struct exchange *exchange, struct slice key)
 {
     CHECK(key.length > 0);
     if (key.length > KEY_BYTES_MAX) {
-        exchange_fail(exchange, 400, "invalid", "the key is too long: at most %d bytes",
+        exchange_fail(exchange, 400, "invalid", "the key is too long: the limit is %d bytes",
                       KEY_BYTES_MAX);
         return false;
     }
@@ -229,7 +230,7 @@ const struct map_node *target_node(struct exchange *exchange, struct slice text)
         return NULL;
     const struct map_node *node = id == NODE_NONE ? NULL : cluster_map_node(map, id);
     if (node == NULL)
-        exchange_fail(exchange, 404, "not_found", "there is no node of this id: see /nodes");
+        exchange_fail(exchange, 404, "not_found", "there is no node with this id: see /nodes");
     return node;
 }
 

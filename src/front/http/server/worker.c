@@ -68,7 +68,7 @@ enum err worker_new(struct worker **out, struct errmsg *detail)
     if (worker->fd >= 0)
         close(worker->fd);
     free(worker);
-    return errmsg_set(detail, ERR_IO, "cannot begin a thread: %s", strerror(problem));
+    return errmsg_set(detail, ERR_IO, "cannot start a worker thread: %s", strerror(problem));
 }
 
 static void hand_back(struct worker *worker, struct list *jobs)

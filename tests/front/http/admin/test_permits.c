@@ -111,7 +111,7 @@ TEST_WITH(test_permits__a_role_is_not_enough_for_all, testbed_setup, testbed_tea
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         ask(t, token, cases[i].target, cases[i].body);
         testbed_expect_error(t, 403, "forbidden");
-        snprintf(message, sizeof message, "needs a token with the role %s", cases[i].needed);
+        snprintf(message, sizeof message, "requires a token with the role %s", cases[i].needed);
         assert_non_null(strstr(t->body, message));
     }
     assert_int_equal(t->host.request_count, asked);

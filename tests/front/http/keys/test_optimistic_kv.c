@@ -186,7 +186,7 @@ TEST_WITH(test_optimistic_kv__refuses_what_is_no_lifetime, testbed_setup, testbe
     testbed_expect_error(t, 400, "invalid");
     testbed_ask(t, "DELETE /v1/kv/diary/a?ttl=60", "", NULL);
     testbed_expect_error(t, 400, "invalid");
-    assert_non_null(strstr(t->body, "leave it out"));
+    assert_non_null(strstr(t->body, "omit it"));
     assert_int_equal(t->host.request_count, 0);
 }
 

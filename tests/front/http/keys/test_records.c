@@ -175,7 +175,7 @@ TEST_WITH(test_records__names_the_hosts_errors, testbed_setup, testbed_teardown)
     }
     t->host.error = ERR_FULL;
     testbed_ask(t, "POST /write", "", "{\"key\":\"a\",\"value\":\"b\"}");
-    assert_non_null(strstr(t->body, "a node that keeps this key has no room"));
+    assert_non_null(strstr(t->body, "a replica of this key is out of space"));
     t->host.lack = (struct store_lack){.of = STORE_LACK_DISK, .bytes = 5000};
     testbed_ask(t, "POST /write", "", "{\"key\":\"a\",\"value\":\"b\"}");
     assert_non_null(strstr(t->body, "the disk of this node is full: free 5 KiB"));
@@ -188,14 +188,15 @@ TEST_WITH(test_records__names_the_hosts_errors, testbed_setup, testbed_teardown)
     testbed_expect_error(t, 503, "unavailable");
     assert_non_null(strstr(t->body, "\"awaited\":[2,3,7]"));
     assert_non_null(strstr(t->body, "waiting for node 2, 3 or 7 to come back"));
-    assert_non_null(strstr(t->body, "if nodes 2, 3 and 7 are destroyed for ever, "
-                                    "`brusio recover-voters --accept-loss` goes on"));
+    assert_non_null(strstr(t->body, "if nodes 2, 3 and 7 are permanently lost, "
+                                    "`brusio recover-voters --accept-loss` continues"));
     t->host.awaited = node_bit(64);
     testbed_ask(t, "GET /read/a", "", NULL);
-    assert_non_null(strstr(t->body, "if node 64 is destroyed for ever"));
+    assert_non_null(strstr(t->body, "if node 64 is permanently lost"));
     t->host.awaited = ~UINT64_C(0);
     testbed_ask(t, "GET /read/a", "", NULL);
-    assert_non_null(strstr(t->body, "goes on without what only they had\",\"awaited\":[1,2,"));
+    assert_non_null(
+        strstr(t->body, "continues without the data that only they had\",\"awaited\":[1,2,"));
     t->host.awaited = 0;
     testbed_ask(t, "GET /read/a", "", NULL);
     assert_null(strstr(t->body, "destroyed"));

@@ -73,7 +73,7 @@ TEST(test_fields__refuses_too_many_values)
     for (size_t i = 0; i < FIELDS_VALUES_MAX; i++)
         memcpy(text + 7 + 2 * i, ",1", 2);
     assert_int_equal(fields_parse(slice_of(text, sizeof text - 1), &fields, &problem), ERR_INVALID);
-    assert_non_null(strstr(problem.text, "more than 100000 values"));
+    assert_non_null(strstr(problem.text, "limit of 100000 values"));
     memset(text + 7, ',', 2 * FIELDS_VALUES_MAX);
     memcpy(text + 5, "\"\"", 2);
     text[6] = ' ';
