@@ -184,6 +184,13 @@ class Https(unittest.TestCase):
         self.start()
         cluster.wait_for("it says so", lambda: "certificate expires in " in self.nodes.log(1))
 
+    def test_a_metric_reports_the_expiry_time(self) -> None:
+        self.start()
+        request = urllib.request.Request(self.address() + "/metrics",
+                                         headers={"Authorization": f"Bearer {self.nodes.token}"})
+        with urllib.request.urlopen(request, context=ssl.create_default_context(cafile=self.certificate)) as answer:
+            self.assertRegex(answer.read().decode(), r"(?m)^brusio_certificate_end_seconds [1-9]")
+
     def test_files_that_cannot_be_used_are_named(self) -> None:
         for spoil, said in ((self.key, "key.pem contains no PEM"), (self.certificate, "no PEM certificate")):
             self.make("ec", "-pkeyopt", "ec_paramgen_curve:P-256")

@@ -90,7 +90,7 @@ void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out
     append_store(out, metrics);
     append_net(out, &counters);
     if (certificate_expiry_s() > 0)
-        exposition_add(out, "brusio_certificate_expiry_seconds", EXPOSITION_GAUGE,
+        exposition_add(out, "brusio_certificate_end_seconds", EXPOSITION_GAUGE,
                        "Expiry time of the TLS certificate, as a Unix timestamp.",
                        (double)certificate_expiry_s());
 }
