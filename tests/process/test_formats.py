@@ -59,6 +59,14 @@ class OldDirectories(cluster.ClusterTest):
         self.write_all({"key-1": "new", "key-2": "new too"}, self.nodes)
         self.expect_values({"key-1": "new", "key-2": "new too"}, self.nodes)
 
+    def expect_bundle(self) -> None:
+        """Commit 27053bd exported the bundle from a copy of this cluster, after a put and a delete."""
+        client = self.nodes.client(1)
+        with open(os.path.join(FORMATS, "format-3.bundle"), "rb") as stream:
+            self.expect(client.ask("POST", "/v1/keyspaces/notes/bundle", stream.read()), 200)
+        self.assertEqual(client.get("carried", keyspace="notes").body, b"by hand")
+        self.expect(client.get("shopping", keyspace="notes"), 404)
+
     def test_format_2_with_durability_commit_opens_whole(self) -> None:
         self.expect_format("format-2.tar.xz", "commit")
 
@@ -67,6 +75,7 @@ class OldDirectories(cluster.ClusterTest):
 
     def test_format_3_with_durability_commit_opens_whole(self) -> None:
         self.expect_format("format-3.tar.xz", "commit", late="in the log", longest="y" * (3 << 20))
+        self.expect_bundle()
 
     def test_format_3_with_durability_interval_opens_whole(self) -> None:
         self.expect_format("format-3.tar.xz", "interval", late="in the log", longest="y" * (3 << 20))

@@ -230,11 +230,12 @@ enum err cluster_settings_restore(struct restore *restore, json_t *tokens, bool 
     const json_t *saved = restore->backup.cluster;
     json_t *current = json_object();
     enum err error = fetch_identity(&restore->session->client, current, detail);
-    // Every restore of a whole cluster leaves the epoch at EPOCH_MARGIN or above.
-    *is_new_cluster = restore->is_cluster_empty && !is_source(saved, current) &&
-                      members_number(current, "epoch") < EPOCH_MARGIN;
     if (error == ERR_OK)
         error = restore_epoch(restore, current, detail);
+    // Only the first restore takes the epoch past EPOCH_MARGIN, so only that one restores tokens.
+    *is_new_cluster = error == ERR_OK && restore->is_cluster_empty && !is_source(saved, current) &&
+                      members_number(current, "epoch") < EPOCH_MARGIN &&
+                      epoch_at(&restore->session->client) >= EPOCH_MARGIN;
     if (error == ERR_OK && restore_is_whole(restore) && saved != NULL) {
         restore_tokens(restore, current, *is_new_cluster, tokens);
         restore_lease(restore, current, *is_new_cluster);

@@ -180,7 +180,7 @@ static enum err plan_keyspace(struct plan *plan, const struct content *content,
                           "keyspace '%s' already exists with another mode; delete it first",
                           destination);
     bool has_family = existing == NULL && has_family_for(plan, destination);
-    enum err error = content->is_family || (existing == NULL && !has_family)
+    enum err error = content->is_family || content->is_omitted || (existing == NULL && !has_family)
                          ? ERR_OK
                          : holds_keys(plan, destination, &holds, detail);
     if (holds && !options_have(&plan->restore->session->options, OPTION_REPLACE))
