@@ -132,7 +132,7 @@ static bool optimistic_follow(const struct cluster_map *base, const struct clust
     return true;
 }
 
-// Rule 46: a step may skip epochs once every member accepts such a step.
+// Rule 48: a step may skip epochs once every member accepts such a step.
 static bool epoch_follows(const struct cluster_map *base, const struct cluster_map *next)
 {
     return next->epoch == base->epoch + 1 ||

@@ -8,7 +8,7 @@
 #include "model/cluster_map.h"
 
 // ERR_OK, or ERR_ILLEGAL when `next` is not one step from `base`:
-//  1. the same cluster, the next epoch (or a later one, rule 46), no node's incarnation lowered or
+//  1. the same cluster, the next epoch (or a later one, rule 48), no node's incarnation lowered or
 //     store replaced, leases as long as before or within LEASE_MS_LEAST and LEASE_MS_MOST;
 //  2. nobody in sync who was neither in sync nor joining with the same join id and incarnation;
 //  3. a join begins in this epoch or is the join that `base` had;

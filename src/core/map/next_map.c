@@ -191,7 +191,7 @@ static void delete_keyspaces(struct cluster_map *map, const struct wants *wants,
     }
 }
 
-// Rule 46. Runs first, because the rest of the step records the new epoch and assigns keyspace ids.
+// Rule 48. Runs first, because the rest of the step records the new epoch and assigns keyspace ids.
 static void raise_counters(struct cluster_map *map, const struct cluster_map *base,
                            const struct wants *wants, struct progress *progress)
 {

@@ -176,7 +176,9 @@ static const struct command files[] = {
      .summary = "write a point-in-time backup",
      .detail = "Saves the keys, values and settings of all keyspaces, or only of --keyspace,\n"
                "while writes continue. The backup of strong keyspaces is a consistent\n"
-               "snapshot. Optimistic keyspaces are saved as the answering node has them.",
+               "snapshot. Optimistic keyspaces are saved as the answering node has them.\n"
+               "A backup of all keyspaces also contains the token hashes and the lease.\n"
+               "FILE is replaced only by a complete backup, and only its owner can read it.",
      .examples = "brusio backup monday.backup",
      .options = OPTIONS_OF_CLIENT | BITS_KEY,
      .words_min = 1,
@@ -189,7 +191,9 @@ static const struct command files[] = {
      .detail = "Restores into keyspaces that are empty or do not exist; --replace also\n"
                "overwrites the others. With --keyspace, restores only that keyspace. If the\n"
                "backup holds a single keyspace, it is restored under that name. A damaged or\n"
-               "truncated file is rejected before anything is written.",
+               "truncated file is rejected before anything is written. Named tokens and the\n"
+               "lease are restored only into a new cluster. Anything that is not restored is\n"
+               "listed on standard error.",
      .examples = "brusio restore monday.backup\n"
                  "brusio restore monday.backup --keyspace orders --replace",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE),

@@ -1,4 +1,4 @@
-// Rule 46: a restore raises the epoch and the next keyspace id.
+// Rule 48: a restore raises the epoch and the next keyspace id.
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
 #include "map_fixture.h"

@@ -1,4 +1,4 @@
-// Reads and raises the cluster map's epoch and next keyspace id (rule 46).
+// Reads and raises the cluster map's epoch and next keyspace id (rule 48).
 #include "base/log.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"

@@ -241,7 +241,7 @@ void handle_token_make(struct exchange *exchange)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
     else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET}); // rule 46
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET}); // rule 48
     else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);
     json_decref(fields);
