@@ -26,7 +26,7 @@ class Backup(cluster.ClusterTest):
         return os.path.join(self.scratch, name)
 
     def digests(self, among: Any = None, *options: str) -> dict[str, tuple[int, str]]:
-        """Of each keyspace, how many keys it has, and their digest."""
+        """Returns the number of keys and the digest of each keyspace."""
         answer = (among or self.cluster).succeed("--json", "digest", *options).json()
         return {each["name"]: (each["keys"], each["digest"]) for each in answer["keyspaces"]}
 
@@ -65,7 +65,7 @@ class Backup(cluster.ClusterTest):
 
         self.assertEqual(settings(other), settings(self.cluster))
 
-    def test_what_was_written_a_moment_ago_at_any_node_is_in_a_backup(self) -> None:
+    def test_a_backup_includes_recent_optimistic_writes_at_any_node(self) -> None:
         self.make("fresh", "--mode", "optimistic")
         for node in (1, 2, 3):
             for number in range(KEYS):
@@ -76,9 +76,9 @@ class Backup(cluster.ClusterTest):
         other.succeed("restore", self.path("saved"))
         self.assertEqual(self.digests(other)["fresh"][0], 3 * KEYS)
 
-    def test_a_backup_is_of_one_moment(self) -> None:
-        """Whoever writes to one key, is told so, and then writes to another one, finds in no backup the second write
-        without the first, whichever nodes have them."""
+    def test_a_backup_is_a_consistent_snapshot(self) -> None:
+        """A client writes one key and then another. No backup contains the second write without the first, even if
+        the keys are on different nodes."""
         self.make("moments", "--strategy", "consistent", "--replication-factor", "1")
         ended = threading.Event()
         failures: list[str] = []
@@ -130,7 +130,7 @@ class Backup(cluster.ClusterTest):
         self.cluster.succeed("restore", "-", "--keyspace", "bad", standard_input=whole)
         self.assertEqual(self.digests()["bad"], self.digests()["good"])
 
-    def test_what_is_there_is_replaced_only_when_asked(self) -> None:
+    def test_existing_keys_are_replaced_only_with_the_option(self) -> None:
         self.make("kept")
         self.cluster.succeed("put", "--keyspace", "kept", "a", "1")
         self.cluster.succeed("put", "--keyspace", "kept", "b", "1")

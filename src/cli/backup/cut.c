@@ -15,13 +15,13 @@ struct slots {
     uint8_t bits[SLOT_BYTES];
 };
 
-// What one node gives.
+// The part of the snapshot that one node provides.
 struct share {
-    struct client client; // of that node alone
+    struct client client; // connects to that node only
     char snapshot[SNAPSHOT_ID_BYTES];
     uint64_t node;
-    uint32_t *ids;       // of the keyspaces, at that node
-    struct slots *slots; // of each keyspace, those that no share before has
+    uint32_t *ids;       // the id of each keyspace
+    struct slots *slots; // per keyspace: the slots that no earlier share covers
 };
 
 struct cut {
@@ -30,7 +30,7 @@ struct cut {
     size_t count;
     struct share shares[NODES_MAX];
     size_t share_count;
-    struct slots *covered; // of each keyspace, by any share
+    struct slots *covered; // per keyspace: the slots that some share covers
     bool one_moment;
 };
 
@@ -49,21 +49,21 @@ static uint64_t count_slots(const struct slots *slots)
 
 // --- one share
 
-static json_t *wish_of(const struct cut *cut)
+static json_t *snapshot_request(const struct cut *cut)
 {
-    json_t *wish = json_object();
+    json_t *body = json_object();
     json_t *names = json_array();
     json_t *without = json_array();
     for (size_t i = 0; i < cut->count; i++)
         json_array_append_new(names, json_string(cut->names[i]));
     for (size_t i = 0; i < cut->share_count; i++)
         json_array_append_new(without, json_integer((json_int_t)cut->shares[i].node));
-    json_object_set_new(wish, "keyspaces", names);
-    json_object_set_new(wish, "without", without);
-    return wish;
+    json_object_set_new(body, "keyspaces", names);
+    json_object_set_new(body, "without", without);
+    return body;
 }
 
-// Takes over which slots the node gives, but for those that another one has given before.
+// Records the slots that the node provides, except those that an earlier share covers.
 static enum err read_slots(struct cut *cut, struct share *share, const json_t *answer,
                            struct errmsg *detail)
 {
@@ -71,7 +71,7 @@ static enum err read_slots(struct cut *cut, struct share *share, const json_t *a
     const char *id = json_string_value(json_object_get(answer, "snapshot"));
     if (id == NULL || strlen(id) >= sizeof share->snapshot ||
         json_array_size(keyspaces) != cut->count)
-        return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no snapshot");
+        return errmsg_set(detail, ERR_CORRUPT, "the server's response contains no snapshot");
     memcpy(share->snapshot, id, strlen(id) + 1);
     share->node = (uint64_t)json_integer_value(json_object_get(answer, "node"));
     for (size_t i = 0; i < cut->count; i++) {
@@ -88,7 +88,7 @@ static enum err read_slots(struct cut *cut, struct share *share, const json_t *a
         }
         buf_release(&bits);
         if (!good)
-            return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no slots");
+            return errmsg_set(detail, ERR_CORRUPT, "the server's response contains no slot map");
     }
     return ERR_OK;
 }
@@ -98,7 +98,7 @@ static void end_share(struct share *share)
     char path[PATH_BYTES];
     struct errmsg ignored;
     snprintf(path, sizeof path, "/v1/snapshots/%s", share->snapshot);
-    // One that cannot be ended now ends by itself.
+    // If the request fails, the snapshot times out on the node.
     if (share->snapshot[0] != '\0' &&
         client_ask_json(&share->client, METHOD_DELETE, path, NULL, NULL, &ignored) != ERR_OK)
         share->snapshot[0] = '\0';
@@ -107,26 +107,26 @@ static void end_share(struct share *share)
     free(share->slots);
 }
 
-// Begins a snapshot at the node; takes the client in any case.
+// Starts a snapshot on a node. Takes ownership of `client`, also on error.
 static enum err add_share(struct cut *cut, struct client *client, struct errmsg *detail)
 {
     struct share *share = &cut->shares[cut->share_count];
-    json_t *wish = wish_of(cut);
+    json_t *body = snapshot_request(cut);
     json_t *answer = NULL;
     *share = (struct share){.client = *client,
                             .ids = memory_zeroed(cut->count + 1, sizeof *share->ids),
                             .slots = memory_zeroed(cut->count + 1, sizeof *share->slots)};
     enum err error =
-        client_ask_json(&share->client, METHOD_POST, "/v1/snapshots", wish, &answer, detail);
+        client_ask_json(&share->client, METHOD_POST, "/v1/snapshots", body, &answer, detail);
     cut->share_count++;
     if (error == ERR_OK)
         error = read_slots(cut, share, answer, detail);
-    json_decref(wish);
+    json_decref(body);
     json_decref(answer);
     return error;
 }
 
-static bool is_whole(const struct cut *cut)
+static bool is_complete(const struct cut *cut)
 {
     for (size_t i = 0; i < cut->count; i++)
         if (count_slots(&cut->covered[i]) < SLOTS)
@@ -144,24 +144,24 @@ static void drop_shares(struct cut *cut)
 
 // --- several shares at one moment
 
-static bool hold_all(struct node_clients *others)
+static bool pause_writes(struct node_clients *members)
 {
     struct errmsg ignored;
-    bool all = others->all;
-    for (size_t i = 0; i < others->count && all; i++)
-        all = client_ask_json(&others->clients[i], METHOD_POST, "/v1/hold", NULL, NULL, &ignored) ==
-              ERR_OK;
+    bool all = members->all;
+    for (size_t i = 0; i < members->count && all; i++)
+        all = client_ask_json(&members->clients[i], METHOD_POST, "/v1/hold", NULL, NULL,
+                              &ignored) == ERR_OK;
     return all;
 }
 
-// Whether all of them held all the time.
-static bool release_all(struct node_clients *others)
+// Resumes writes. Returns true if every node stayed paused until now.
+static bool resume_writes(struct node_clients *members)
 {
-    bool lasted = others->all;
-    for (size_t i = 0; i < others->count; i++) {
+    bool lasted = members->all;
+    for (size_t i = 0; i < members->count; i++) {
         struct errmsg ignored;
         json_t *answer = NULL;
-        lasted &= client_ask_json(&others->clients[i], METHOD_DELETE, "/v1/hold", NULL, &answer,
+        lasted &= client_ask_json(&members->clients[i], METHOD_DELETE, "/v1/hold", NULL, &answer,
                                   &ignored) == ERR_OK &&
                   json_is_true(json_object_get(answer, "lasted"));
         json_decref(answer);
@@ -169,42 +169,43 @@ static bool release_all(struct node_clients *others)
     return lasted;
 }
 
-static enum err add_shares(struct cut *cut, struct node_clients *others, struct errmsg *detail)
+static enum err add_shares(struct cut *cut, struct node_clients *members, struct errmsg *detail)
 {
     enum err last = ERR_OK;
-    for (size_t i = 0; i < others->count && !is_whole(cut); i++) {
+    for (size_t i = 0; i < members->count && !is_complete(cut); i++) {
         struct client client;
-        const struct target *target = &others->clients[i].target;
+        const struct target *target = &members->clients[i].target;
         enum err error = node_client_open(cut->session, target->endpoints[0], &client, detail);
         if (error == ERR_OK)
             error = add_share(cut, &client, detail);
         if (error != ERR_OK)
             last = error;
     }
-    if (is_whole(cut))
+    if (is_complete(cut))
         return ERR_OK;
-    return last != ERR_OK ? last
-                          : errmsg_set(detail, ERR_UNAVAILABLE,
-                                       "no node that answers holds all of some keys now: see "
-                                       "'brusio nodes'");
+    return last != ERR_OK
+               ? last
+               : errmsg_set(
+                     detail, ERR_UNAVAILABLE,
+                     "cannot take a snapshot: some slots have no reachable in-sync replica; see 'brusio nodes'");
 }
 
 static enum err try_all(struct cut *cut, struct errmsg *detail)
 {
-    struct node_clients *others;
-    enum err error = node_clients_open(cut->session, &others, detail);
+    struct node_clients *members;
+    enum err error = node_clients_open(cut->session, &members, detail);
     if (error != ERR_OK)
         return error;
-    bool held = hold_all(others);
-    error = add_shares(cut, others, detail);
-    cut->one_moment = release_all(others) && held;
-    node_clients_close(others);
+    bool paused = pause_writes(members);
+    error = add_shares(cut, members, detail);
+    cut->one_moment = resume_writes(members) && paused;
+    node_clients_close(members);
     return error;
 }
 
-// --- the whole
+// --- the whole snapshot
 
-// The node that answers may hold everything.
+// Tries the session's current node alone, because it may hold every slot.
 static enum err try_one(struct cut *cut, struct errmsg *detail)
 {
     const struct client *asked = &cut->session->client;
@@ -228,14 +229,14 @@ enum err cut_begin(struct session *session, const char *const *names, size_t cou
     cut->covered = memory_zeroed(count + 1, sizeof *cut->covered);
     enum err error = count == 0 ? ERR_OK : try_one(cut, detail);
     for (unsigned i = 0; i < TRIES && !interrupt_seen(); i++) {
-        if (error == ERR_OK && is_whole(cut) && (cut->one_moment || i + 1 == TRIES))
+        if (error == ERR_OK && is_complete(cut) && (cut->one_moment || i + 1 == TRIES))
             break;
         if (i > 1)
             interrupt_sleep(PAUSE_MS);
         drop_shares(cut);
         error = try_all(cut, detail);
     }
-    if (error == ERR_OK && !is_whole(cut))
+    if (error == ERR_OK && !is_complete(cut))
         error = errmsg_set(detail, ERR_TIMEOUT, "interrupted");
     if (error != ERR_OK) {
         cut_end(cut);
@@ -264,12 +265,12 @@ struct reading {
     const struct share *share;
     cut_visit *visit;
     void *context;
-    uint64_t left; // slots behind the share, and of it
+    uint64_t left; // unread slots of this share and the later ones
     size_t keyspace;
-    unsigned slot; // that was visited last
+    unsigned slot; // the slot of the previous entry
 };
 
-// Keys come by (keyspace, slot).
+// Entries arrive ordered by keyspace and slot.
 static enum err take_entry(struct reading *reading, const struct snapshot_entry *entry,
                            struct errmsg *detail)
 {
@@ -279,7 +280,7 @@ static enum err take_entry(struct reading *reading, const struct snapshot_entry 
     while (i < reading->cut->count && share->ids[i] != entry->keyspace)
         i++;
     if (i == reading->cut->count)
-        return errmsg_set(detail, ERR_CORRUPT, "the server sent what was not asked for");
+        return errmsg_set(detail, ERR_CORRUPT, "the server sent a keyspace that was not requested");
     if (!has_slot(&share->slots[i], slot))
         return ERR_OK;
     if (i != reading->keyspace || slot != reading->slot)
@@ -289,26 +290,26 @@ static enum err take_entry(struct reading *reading, const struct snapshot_entry 
     return reading->visit(reading->context, i, entry, reading->left, detail);
 }
 
-static enum err take_page(struct reading *reading, struct slice page, bool *over,
+static enum err take_page(struct reading *reading, struct slice page, bool *is_last,
                           struct errmsg *detail)
 {
     struct cursor in = cursor_of(page);
     struct snapshot_entry entry;
     enum err error = ERR_OK;
-    *over = cursor_u8(&in) == 1;
+    *is_last = cursor_u8(&in) == 1;
     while (error == ERR_OK && snapshot_entry_next(&in, &entry))
         error = take_entry(reading, &entry, detail);
     if (error == ERR_OK && in.failed)
-        error = errmsg_set(detail, ERR_CORRUPT, "the server sent a damaged page");
+        error = errmsg_set(detail, ERR_CORRUPT, "the server sent a damaged snapshot page");
     return error;
 }
 
 static enum err read_share(struct reading *reading, struct share *share, struct errmsg *detail)
 {
     enum err error = ERR_OK;
-    bool over = false;
+    bool is_last = false;
     reading->share = share;
-    for (uint64_t page = 1; !over && error == ERR_OK; page++) {
+    for (uint64_t page = 1; !is_last && error == ERR_OK; page++) {
         char path[PATH_BYTES];
         struct answer answer;
         struct request request = {.method = METHOD_GET, .path = path};
@@ -317,7 +318,7 @@ static enum err read_share(struct reading *reading, struct share *share, struct 
         error = interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted")
                                  : client_ask(&share->client, &request, &answer, detail);
         if (error == ERR_OK)
-            error = take_page(reading, buf_slice(&answer.body), &over, detail);
+            error = take_page(reading, buf_slice(&answer.body), &is_last, detail);
         answer_release(&answer);
     }
     return error;
@@ -327,11 +328,11 @@ enum err cut_read(struct cut *cut, cut_visit *visit, void *context, struct errms
 {
     struct reading reading = {.cut = cut, .visit = visit, .context = context, .slot = SLOTS};
     enum err error = ERR_OK;
-    uint64_t behind = cut->count * SLOTS;
+    uint64_t unread = cut->count * SLOTS;
     for (size_t i = 0; i < cut->share_count && error == ERR_OK; i++) {
-        reading.left = behind;
+        reading.left = unread;
         for (size_t j = 0; j < cut->count; j++)
-            behind -= count_slots(&cut->shares[i].slots[j]);
+            unread -= count_slots(&cut->shares[i].slots[j]);
         error = read_share(&reading, &cut->shares[i], detail);
     }
     return error;

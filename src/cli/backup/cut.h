@@ -1,16 +1,15 @@
-// Strong keyspaces of a cluster as they are at one moment, read while writes go on.
+// Reads a consistent snapshot (a consistent cut) of strong keyspaces while writes continue.
 //
-// Promise
-//  1. Every slot is read once, from one node that has all that was acknowledged there.
-//  2. If `one_moment`: all writes that were acknowledged before cut_begin are in it, and none that
-//     was asked for after it returned. Of a write that was under way it may have either version; if
-//     it has the new one, it has everything that was acknowledged before that write began.
-//     Otherwise this holds of the share of each node by itself, and these moments lie between the
-//     beginning and the end of cut_begin.
+// Guarantees
+//  1. Every slot is read once, from one in-sync replica.
+//  2. If cut_is_one_moment, the snapshot contains every write acknowledged before cut_begin and
+//     none that started after it returned. If it contains a concurrent write, it also contains
+//     every write acknowledged before that one started.
+//  3. Otherwise guarantee 2 holds for the part of each node separately.
 //
-// One node that holds everything is enough. If it takes several, all nodes let new writes wait for
-// the few milliseconds in which the snapshots begin; only when one of them cannot be asked is it
-// not one moment.
+// A single node that holds every slot is read alone. If several nodes are needed, all nodes pause
+// new writes for the few milliseconds that it takes to start their snapshots. Guarantee 3 applies
+// only if a node cannot be paused.
 #ifndef BRUSIO_CLI_BACKUP_CUT_H
 #define BRUSIO_CLI_BACKUP_CUT_H
 
@@ -19,15 +18,16 @@
 
 struct cut;
 
-// To be ended by cut_end. `names` are strong keyspaces. ERR_UNAVAILABLE when no node has some slot.
+// Starts a snapshot of the strong keyspaces `names`; end it with cut_end. Returns ERR_UNAVAILABLE
+// if some slot has no reachable in-sync replica.
 WARN_UNUSED enum err cut_begin(struct session *session, const char *const *names, size_t count,
                                struct cut **out, struct errmsg *detail);
 void cut_end(struct cut *cut);
 
 bool cut_is_one_moment(const struct cut *cut);
 
-// Called for each key, with the place of its keyspace among the names; slices borrow for the call.
-// An error ends it. `left` counts the slots that are to be read yet.
+// Called for each key. `keyspace` is an index into `names`, `entry` is borrowed, and `left` is the
+// number of unread slots. An error stops the read.
 typedef enum err cut_visit(void *context, size_t keyspace, const struct snapshot_entry *entry,
                            uint64_t left, struct errmsg *detail);
 WARN_UNUSED enum err cut_read(struct cut *cut, cut_visit *visit, void *context,

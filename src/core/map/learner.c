@@ -1,4 +1,4 @@
-// What this node knows of the cluster: the newest map, and who it is in that.
+// The Paxos learner: keeps the newest cluster map and this node's identity in it.
 
 #include "core/map/agreement_parts.h"
 
@@ -21,7 +21,8 @@ bool agreement_is_named(const struct agreement *agreement)
     return self != NULL && self->incarnation == agreement->identity.incarnation;
 }
 
-// Whether this store knows what it voted for in the present instance.
+// Whether the voter store is known to hold all of this node's votes in the current instance (rule
+// 33).
 static bool remembers(const struct agreement *agreement)
 {
     return !agreement->doubts && agreement->map.epoch > agreement->forgot_epoch;
@@ -31,7 +32,7 @@ bool agreement_is_voter(const struct agreement *agreement)
 {
     const struct map_node *self =
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
-    // A store whose incarnation went back has forgotten what it promised.
+    // A store with a lower incarnation than the map's is an old copy and may lack its promises.
     return self != NULL && remembers(agreement) &&
            agreement->identity.incarnation >= self->incarnation &&
            node_set_has(agreement->map.voters, self->id);
@@ -75,7 +76,7 @@ void agreement_ask_map(struct agreement *agreement, struct effects *effects, uin
     effects_send(effects, peer, 0, &message);
 }
 
-// Everything that spoke of the instance before is done with.
+// Discards the state of the previous Paxos instance.
 static void begin_instance(struct agreement *agreement)
 {
     agreement->promised = (struct ballot){0};
@@ -95,7 +96,8 @@ static void begin_instance(struct agreement *agreement)
     agreement->refusals = 0;
 }
 
-// Leases that were granted by others, or in epochs that this voter never saw, are unknown to it.
+// Rule 10: this voter does not know the leases that other voters granted, or those of epochs that
+// it missed.
 static void revise_leases(struct agreement *agreement, const struct cluster_map *next,
                           uint64_t now_us)
 {
@@ -111,8 +113,8 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
         grants_to_everybody(&agreement->grants, now_us, next->lease_ms);
 }
 
-// One batch: the acceptor's older state goes with the map that ended its instance.
-static void keep_map(struct agreement *agreement, struct effects *effects)
+// Stores the map and discards the finished instance's acceptor state in one batch (rule 3).
+static void store_map(struct agreement *agreement, struct effects *effects)
 {
     voter_store_put_map(effects, &agreement->map);
     voter_store_put_acceptor(effects, &(struct acceptor_state){.base_epoch = agreement->map.epoch});
@@ -130,7 +132,7 @@ void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
     agreement->doubts = false;
     agreement->forgot_epoch = forgot_epoch;
     if (remembers(agreement) && agreement->map.epoch > agreement->kept_epoch)
-        keep_map(agreement, effects);
+        store_map(agreement, effects);
 }
 
 void agreement_rename(struct agreement *agreement, struct effects *effects, uint64_t taken)
@@ -149,7 +151,7 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         agreement->map.epoch > 0 ? &agreement->map.cluster : &agreement->identity.cluster;
     bool foreign = !cluster_id_is_zero(*own) && !cluster_id_equal(map->cluster, *own);
     agreement->foreign_seen |= foreign;
-    // Voters of an older generation were lost for ever: whatever is decided in it since is void.
+    // A map of an older generation was decided by voters that were declared lost (rule 11).
     if (foreign || map->generation < agreement->map.generation ||
         map->epoch <= agreement->map.epoch) {
         cluster_map_release(map);
@@ -172,9 +174,9 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
     if (self != NULL)
         agreement_rename(agreement, effects, self->incarnation);
-    // Who was never a member has nothing to keep: started again, it joins as if for the first time.
+    // A node that was never a member stores no map. After a restart it joins from scratch.
     if ((agreement->was_named || agreement->roams) && remembers(agreement))
-        keep_map(agreement, effects);
+        store_map(agreement, effects);
 }
 
 void agreement_spread(const struct agreement *agreement, struct effects *effects)

@@ -51,7 +51,7 @@ static bool is_at(const struct map_node *node, const char *peer_address)
     return peer_address[0] != '\0' && strcmp(node->peer_address, peer_address) == 0;
 }
 
-// One process at an address: as long as another one there is not taken for dead, this one waits.
+// Rule 31: a new node must wait while a live member has its address.
 static bool is_taken(const struct cluster_map *map, const char *peer_address)
 {
     for (unsigned i = 0; i < map->node_count; i++)
@@ -84,7 +84,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
         return;
     }
     struct map_node *node = node_of(map, known->id);
-    // An operator's word for one that an operator has failed waits until it is recovered.
+    // A node in a drill is not readmitted with --trust-store until the drill ends.
     if (admit->incarnation <= node->incarnation ||
         (admit->claim == CLAIM_TRUSTED && node->state == NODE_FAILED) ||
         (admit->claim == CLAIM_SUSPECT && !node_set_has(progress->admissible, node->id)))
@@ -107,7 +107,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
 void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress)
 {
-    // Members first: one that was started again elsewhere has left its old address to others.
+    // Existing members come first, because one that moved frees its old address for a new node.
     for (unsigned fresh = 0; fresh < 2; fresh++)
         for (unsigned i = 0; i < wants->admit_count; i++)
             if ((cluster_map_node_of_store(map, wants->admits[i].store_id) == NULL) == (fresh == 1))
@@ -134,9 +134,8 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
     }
 }
 
-// Wishes may contradict each other: one map fulfils one for each node and keyspace, and whoever
-// wished the other is told of its turn by the next. Otherwise two that undo each other would make
-// maps without end.
+// Requests can contradict each other, so one map applies at most one per node. Otherwise two
+// requests that undo each other would produce new maps forever without satisfying both.
 void next_members_set_state(struct cluster_map *map, const struct change *change,
                             struct progress *progress)
 {
@@ -153,7 +152,7 @@ void next_members_set_state(struct cluster_map *map, const struct change *change
     progress->changed = true;
 }
 
-// Members that are what they were in `base`: the same process in the same state.
+// Returns the members that have the same incarnation and state as in `base`.
 static node_set unchanged(const struct cluster_map *map, const struct cluster_map *base)
 {
     node_set nodes = 0;
@@ -167,21 +166,21 @@ static node_set unchanged(const struct cluster_map *map, const struct cluster_ma
     return nodes;
 }
 
-// Only members that have been up and heard for some time may begin to vote: a node that dies again
-// and again would take the majority with it. Who is new, started again or back by this very map has
-// not been there for any time.
+// Rule 30: a member becomes a voter only after it has been up and reachable for some time, because
+// a node that keeps crashing could cost the quorum. A node that joins, restarts or returns in this
+// map is not eligible yet.
 void next_members_choose_voters(struct cluster_map *map, const struct cluster_map *base,
                                 const struct wants *wants, struct progress *progress)
 {
-    node_set proven = unchanged(map, base) & ~wants->unproven;
+    node_set eligible = unchanged(map, base) & ~wants->unproven;
     node_set able = cluster_map_settlers(map) & ~cluster_map_in_state(map, NODE_DOWN) &
-                    ~wants->spared & (proven | map->voters);
+                    ~wants->spared & (eligible | map->voters);
     node_set voters = voters_choose(map, able);
     progress->changed |= voters != map->voters;
     map->voters = voters;
 }
 
-// Whether the node holds, or is to hold, anything.
+// Whether the node is a current, catching-up or desired replica of any slot.
 static bool holds_slots(const struct cluster_map *map, node_id id)
 {
     for (unsigned i = 0; i < map->keyspace_count; i++) {
@@ -195,19 +194,19 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     return false;
 }
 
-// Nodes that leave go once they hold nothing. One that was a voter goes with a later map: that map
-// is decided by those who have its vote now, so they know what it knew.
+// Removes the leaving nodes that hold no slots. A voter is removed only by a later map (rule 4),
+// which its successors decide and therefore have stored.
 void next_members_remove_drained(struct cluster_map *map, const struct cluster_map *base,
                                  node_set spared, struct progress *progress)
 {
     unsigned kept = 0;
     for (unsigned i = 0; i < map->node_count; i++) {
         const struct map_node *node = &map->nodes[i];
-        bool heard = node->state != NODE_UP || !node_set_has(spared, node->id);
-        bool goes = node->leaving && heard && !node_set_has(base->voters, node->id) &&
-                    !holds_slots(map, node->id);
-        progress->changed |= goes;
-        if (!goes)
+        bool is_reachable = node->state != NODE_UP || !node_set_has(spared, node->id);
+        bool is_removed = node->leaving && is_reachable && !node_set_has(base->voters, node->id) &&
+                          !holds_slots(map, node->id);
+        progress->changed |= is_removed;
+        if (!is_removed)
             map->nodes[kept++] = *node;
     }
     map->node_count = (uint8_t)kept;

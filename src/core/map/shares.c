@@ -23,7 +23,7 @@ void shares_count(struct shares *shares, const struct cluster_map *map)
     *shares = (struct shares){0};
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct map_keyspace *keyspace = &map->keyspaces[i];
-        uint32_t slots[SLOTS] = {0}; // of each set
+        uint32_t slots[SLOTS] = {0}; // the number of slots in each replica set
         for (unsigned slot = 0; slot < SLOTS; slot++)
             slots[keyspace->set_of_slot[slot]]++;
         for (unsigned set = 0; set < keyspace->set_count; set++)

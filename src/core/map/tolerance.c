@@ -1,6 +1,6 @@
 #include "core/map/tolerance.h"
 
-// A node that was made to fail still votes.
+// A node that is failed by a drill still votes.
 static node_set voting(const struct cluster_map *map)
 {
     return map->voters & ~cluster_map_in_state(map, NODE_DOWN);

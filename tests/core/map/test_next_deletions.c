@@ -25,8 +25,8 @@ static struct change deletion(uint32_t id)
     return (struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = id};
 }
 
-// One node that knows deletions, and the keyspaces `default` (0), "a" (1), "b" (2) and, optimistic,
-// "c" (3).
+// Builds one node at LEVEL_DELETIONS with the strong keyspaces `default` (0), "a" (1) and "b" (2),
+// and the optimistic keyspace "c" (3).
 static void begin(struct map_walk *walk)
 {
     map_walk_first(walk, STRATEGY_FULL, 1);
@@ -39,8 +39,7 @@ static void begin(struct map_walk *walk)
     assert_int_equal(walk->map.next_keyspace_id, 4);
 }
 
-TEST_WITH(test_next_deletions__a_keyspace_goes_and_its_number_never_returns, map_walk_open,
-          map_walk_close)
+TEST_WITH(test_next_deletions__never_reuse_an_id, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -54,12 +53,12 @@ TEST_WITH(test_next_deletions__a_keyspace_goes_and_its_number_never_returns, map
     struct change again = making("a");
     assert_true(map_walk_change(walk, &again));
     assert_int_equal(cluster_map_keyspace_named(&walk->map, slice_of_text("a"))->keyspace.id, 4);
-    // An old wish does not end the new one.
+    // Repeating the old request does not delete the new keyspace.
     assert_int_equal(next_map_check_change(&walk->map, &going), ERR_NOT_FOUND);
     assert_false(map_walk_change(walk, &going));
 }
 
-TEST_WITH(test_next_deletions__of_optimistic_ones_too, map_walk_open, map_walk_close)
+TEST_WITH(test_next_deletions__apply_to_optimistic_keyspaces, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -71,7 +70,7 @@ TEST_WITH(test_next_deletions__of_optimistic_ones_too, map_walk_open, map_walk_c
     assert_int_equal(walk->map.optimistic[0].id, 4);
 }
 
-TEST_WITH(test_next_deletions__default_stays, map_walk_open, map_walk_close)
+TEST_WITH(test_next_deletions__spare_the_default_keyspace, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -80,7 +79,7 @@ TEST_WITH(test_next_deletions__default_stays, map_walk_open, map_walk_close)
     assert_false(map_walk_change(walk, &going));
 }
 
-TEST_WITH(test_next_deletions__wait_for_all_members_to_know_them, map_walk_open, map_walk_close)
+TEST_WITH(test_next_deletions__wait_for_the_upgrade, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -90,8 +89,8 @@ TEST_WITH(test_next_deletions__wait_for_all_members_to_know_them, map_walk_open,
     assert_false(map_walk_change(walk, &going));
 }
 
-// Whoever serves it must have stopped.
-TEST_WITH(test_next_deletions__wait_for_who_cannot_be_heard, map_walk_open, map_walk_close)
+// Every replica must stop serving the keyspace first.
+TEST_WITH(test_next_deletions__wait_for_unreachable_members, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -104,8 +103,8 @@ TEST_WITH(test_next_deletions__wait_for_who_cannot_be_heard, map_walk_open, map_
     assert_true(map_walk_step(walk));
 }
 
-// Whatever the policy is, acceptors take no other map.
-TEST_WITH(test_next_deletions__acceptors_let_no_other_keyspace_go, map_walk_open, map_walk_close)
+// Acceptors enforce these limits regardless of the policy.
+TEST_WITH(test_next_deletions__are_checked_by_acceptors, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     struct cluster_map next;

@@ -1,4 +1,5 @@
-// Nodes that lose their disk and come back as new ones: their lives neither add up nor vote early.
+// A node that loses its disk rejoins as a new node. Its old identities must not accumulate, and the
+// new one must not vote too early.
 
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
@@ -10,7 +11,7 @@
 
 #define FIRST_LIFE 1000u
 
-// A new store that asks from the address that all of these share.
+// Returns the join request of a new store. All of them use the same address.
 static struct want_admit life(unsigned number)
 {
     struct want_admit admit = map_walk_admit(FIRST_LIFE, 1);
@@ -18,7 +19,7 @@ static struct want_admit life(unsigned number)
     return admit;
 }
 
-// Three healthy nodes that have everything.
+// Builds three healthy nodes that are in sync.
 static void begin(struct map_walk *walk)
 {
     map_walk_first(walk, STRATEGY_FULL, 1);
@@ -52,8 +53,8 @@ TEST_WITH(test_next_lives__one_process_at_an_address, map_walk_open, map_walk_cl
     assert_false(is_named(walk, 0));
 }
 
-// Some die while they join, others when they have everything.
-TEST_WITH(test_next_lives__lives_of_one_address_do_not_add_up, map_walk_open, map_walk_close)
+// Some of the nodes crash while catching up, others after that.
+TEST_WITH(test_next_lives__old_identities_do_not_accumulate, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -70,14 +71,14 @@ TEST_WITH(test_next_lives__lives_of_one_address_do_not_add_up, map_walk_open, ma
     }
 }
 
-TEST_WITH(test_next_lives__the_last_that_holds_something_stays, map_walk_open, map_walk_close)
+TEST_WITH(test_next_lives__the_last_replica_of_a_slot_stays, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     const struct want_admit lives[] = {life(0), life(1)};
     begin(walk);
     assert_true(map_walk_join(walk, &lives[0]));
     map_walk_to_rest(walk);
-    // All others are down when something is written, and so leave the lists.
+    // All other nodes are down during a write, so they leave the in-sync sets.
     struct slot_set slots;
     slot_set_clear(&slots);
     slot_set_add(&slots, 7);
@@ -102,8 +103,8 @@ TEST_WITH(test_next_lives__the_last_that_holds_something_stays, map_walk_open, m
                      node_bit(cluster_map_node_of_store(&walk->map, FIRST_LIFE)->id));
 }
 
-// Containers get addresses in the order of their start: a member that was started again elsewhere
-// is not taken for one that lost its disk.
+// Containers get their addresses in start order. A member that restarts at another address must not
+// be mistaken for one that lost its disk.
 TEST_WITH(test_next_lives__a_member_that_moved_stays, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
@@ -124,7 +125,7 @@ TEST_WITH(test_next_lives__a_member_that_moved_stays, map_walk_open, map_walk_cl
     assert_true(is_named(walk, 1));
 }
 
-TEST_WITH(test_next_lives__who_has_just_come_does_not_vote, map_walk_open, map_walk_close)
+TEST_WITH(test_next_lives__a_new_node_does_not_vote, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk);
@@ -141,8 +142,8 @@ TEST_WITH(test_next_lives__who_has_just_come_does_not_vote, map_walk_open, map_w
     assert_int_equal(walk->map.voters, fixture_nodes(5));
 }
 
-// How long it was down says nothing of how long it will be up.
-TEST_WITH(test_next_lives__who_is_just_back_does_not_vote, map_walk_open, map_walk_close)
+// The time that a node spent down does not count towards its eligibility to vote.
+TEST_WITH(test_next_lives__a_returning_node_does_not_vote, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     for (unsigned restarted = 0; restarted < 2; restarted++) {

@@ -11,7 +11,7 @@ static struct change making(const char *name, const char *token)
     return change;
 }
 
-// One node that knows permits.
+// Builds one node that supports named tokens.
 static void begin(struct map_walk *walk)
 {
     map_walk_first(walk, STRATEGY_FULL, 1);
@@ -41,7 +41,7 @@ TEST_WITH(test_next_permits__are_made_and_revoked, map_walk_open, map_walk_close
     assert_int_equal(walk->map.permit_count, 2);
     assert_null(cluster_map_permit_named(&walk->map, slice_of_text("bob")));
     assert_non_null(cluster_map_permit_named(&walk->map, slice_of_text("cleo")));
-    // The one that is made next under this name is another one: an old wish does not end it.
+    // Repeating the old request does not revoke a new token with the same name.
     make(walk, "bob", "4");
     assert_true(next_map_satisfies(&walk->map, &revoking));
     assert_false(map_walk_change(walk, &revoking));

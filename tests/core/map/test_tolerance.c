@@ -6,7 +6,7 @@
 
 enum { ROUNDS = 300, NODES = 6, SETS = 4 };
 
-// Whether all slots are read and written while only `live` is up.
+// Whether all slots are readable and writable while only `live` is up.
 static bool serves(const struct cluster_map *map, node_set live)
 {
     const struct map_keyspace *keyspace = &map->keyspaces[0];
@@ -20,8 +20,8 @@ static bool serves(const struct cluster_map *map, node_set live)
     return true;
 }
 
-// Whether it serves whichever `count` of `live` go.
-static bool bears(const struct cluster_map *map, node_set live, unsigned count)
+// Whether the cluster tolerates the failure of any `count` nodes of `live`.
+static bool tolerates(const struct cluster_map *map, node_set live, unsigned count)
 {
     for (node_set gone = live;; gone = (gone - 1) & live) {
         if (node_set_count(gone) == count && !serves(map, live & ~gone))
@@ -37,8 +37,8 @@ static node_set draw_nodes(struct rng *rng)
     return some | rng_below(rng, 1u << NODES);
 }
 
-// Against every choice of nodes that could go.
-TEST(test_tolerance__is_the_most_that_any_nodes_may_be)
+// Compares the result with a search over all sets of failed nodes.
+TEST(test_tolerance__matches_an_exhaustive_search)
 {
     struct rng rng;
     rng_init(&rng, 1);
@@ -61,8 +61,8 @@ TEST(test_tolerance__is_the_most_that_any_nodes_may_be)
         unsigned nodes = tolerance_nodes(&tolerance);
         assert_int_equal(tolerance_is_served(&tolerance), serves(&map, live));
         if (serves(&map, live)) {
-            assert_true(bears(&map, live, nodes));
-            assert_false(bears(&map, live, nodes + 1));
+            assert_true(tolerates(&map, live, nodes));
+            assert_false(tolerates(&map, live, nodes + 1));
         } else {
             assert_int_equal(nodes, 0);
         }
@@ -70,7 +70,7 @@ TEST(test_tolerance__is_the_most_that_any_nodes_may_be)
     }
 }
 
-// It behaves as dead for users, and still votes.
+// A node in a drill serves no data but still votes.
 TEST(test_tolerance__counts_the_vote_of_a_drill)
 {
     struct cluster_map map;

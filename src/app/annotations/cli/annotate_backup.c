@@ -1,4 +1,4 @@
-// As 'annotate export' and 'annotate import' have them: with what their authors signed.
+// Backups hold annotations as 'annotate export' writes them, with their authors' signatures.
 #include "app/annotations/cli/annotate_backup.h"
 
 #include "app/annotations/annotation.h"
@@ -12,7 +12,8 @@
 
 enum { PROOF_BYTES_MAX = 1 << 20 };
 
-// The sum of the first word of its author, which goes along from cluster to cluster.
+// An item's id is the hash of the author's original signed write, which is the same in every
+// cluster.
 static enum err read_id(const json_t *item, struct sha256 *out, struct errmsg *detail)
 {
     const json_t *text = json_object_get(item, ANNOTATION_JSONLD_PROOF);
@@ -27,9 +28,9 @@ static enum err read_id(const json_t *item, struct sha256 *out, struct errmsg *d
         *out = sha256_of(said.proof.length > 0 ? said.proof : buf_slice(&bytes));
     buf_release(&bytes);
     return good ? ERR_OK
-                : errmsg_set(detail, ERR_VERSION,
-                             "an annotation comes without what its author signed: the node runs "
-                             "an older release");
+                : errmsg_set(
+                      detail, ERR_VERSION,
+                      "the node exported an annotation without its signature; upgrade the node");
 }
 
 struct visitor {
@@ -52,11 +53,11 @@ static enum err read_channel(struct client *client, const char *channel, signed_
     return channel_for_each(client, channel, visit_item, &visitor, detail);
 }
 
-static enum err write_channel(struct client *client, const char *channel, const json_t *things,
+static enum err write_channel(struct client *client, const char *channel, const json_t *items,
                               struct signed_counts *counts, struct errmsg *detail)
 {
     long long sums[CHANNEL_SUMS] = {0};
-    enum err e = channel_send(client, channel, things, sums, detail);
+    enum err e = channel_send(client, channel, items, sums, detail);
     counts->stored =
         (uint64_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
     counts->rejected = (uint64_t)sums[CHANNEL_UNPROVEN];

@@ -1,4 +1,4 @@
-// Annotations in the backups of 'brusio backup'.
+// Lets 'brusio backup' and 'brusio restore' handle annotations.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_H
 

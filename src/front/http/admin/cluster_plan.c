@@ -1,5 +1,5 @@
 // What a change of the cluster would do, told before anybody does it.
-#include "core/map/forecast.h"
+#include "core/map/dry_run.h"
 #include "front/http/admin/cluster_state.h"
 #include "front/http/admin/copies.h"
 #include "front/http/server/handlers.h"
@@ -12,7 +12,7 @@ enum { TEXT_BYTES_MAX = 2048 };
 struct plan {
     struct change change; // CHANGE_NONE: a node more joins
     const struct cluster_map *map;
-    struct forecast forecast;
+    struct dry_run dry_run;
 };
 
 // --- what is asked
@@ -99,7 +99,7 @@ static void append_change(struct buf *out, const struct plan *plan)
 {
     const struct change *change = &plan->change;
     const struct map_keyspace *keyspace =
-        cluster_map_keyspace(&plan->forecast.map, change->keyspace);
+        cluster_map_keyspace(&plan->dry_run.map, change->keyspace);
     if (change->kind == CHANGE_FAIL) {
         buf_append_format(out, "Node %u will behave as dead until it is recovered; its data stay.",
                           change->node);
@@ -107,7 +107,7 @@ static void append_change(struct buf *out, const struct plan *plan)
         buf_append_format(out, "Node %u will fetch what it missed, and serve again.", change->node);
     } else if (change->kind == CHANGE_REMOVE) {
         buf_append_format(out,
-                          plan->forecast.moves > 0
+                          plan->dry_run.moves > 0
                               ? "Others take what node %u has; it serves until they have it, and "
                                 "then it is no member any more."
                               : "The others have all that node %u has, so that it can go at once: "
@@ -125,8 +125,8 @@ static void append_change(struct buf *out, const struct plan *plan)
 static void append_moves(struct buf *out, const struct plan *plan)
 {
     uint64_t all = (uint64_t)plan->map->keyspace_count * SLOTS;
-    unsigned percent = (unsigned)(plan->forecast.moves * 100 / all);
-    if (plan->forecast.moves == 0)
+    unsigned percent = (unsigned)(plan->dry_run.moves * 100 / all);
+    if (plan->dry_run.moves == 0)
         buf_append_format(out, " No data has to move.");
     else if (percent == 0)
         buf_append_format(out, " Less than 1 %% of the data is copied.");
@@ -154,7 +154,7 @@ static json_t *plan_json(const struct plan *plan)
     struct tolerance tolerance;
     struct buf text;
     buf_init(&text, TEXT_BYTES_MAX);
-    cluster_state_worst(&plan->forecast.map, &worst, &tolerance);
+    cluster_state_worst(&plan->dry_run.map, &worst, &tolerance);
     append_change(&text, plan);
     append_moves(&text, plan);
     buf_append_format(&text, " Then ");
@@ -165,7 +165,7 @@ static json_t *plan_json(const struct plan *plan)
     members_put(answer, "sentence", members_new_string("", buf_slice(&text)));
     members_put(answer, "served", json_boolean(tolerance_is_served(&tolerance)));
     members_put_number(answer, "may_fail", tolerance_nodes(&tolerance));
-    members_put_number(answer, "moves", plan->forecast.moves);
+    members_put_number(answer, "moves", plan->dry_run.moves);
     buf_release(&text);
     return answer;
 }
@@ -190,7 +190,7 @@ void handle_cluster_plan(struct exchange *exchange)
         exchange_answer(exchange, 200, impossible_json(error));
         return;
     }
-    forecast_make(plan.map, adds ? NULL : &plan.change, &plan.forecast);
+    dry_run_compute(plan.map, adds ? NULL : &plan.change, &plan.dry_run);
     exchange_answer(exchange, 200, plan_json(&plan));
-    cluster_map_release(&plan.forecast.map);
+    cluster_map_release(&plan.dry_run.map);
 }

@@ -125,10 +125,17 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
 
 static void respond_create(struct exchange *exchange, const struct reply *reply)
 {
-    if (reply->error != ERR_OK)
+    bool is_strong = exchange->change.kind == CHANGE_KEYSPACE_CREATE;
+    if (reply->error == ERR_TOO_LARGE)
+        exchange_fail(
+            exchange, 413, "too_large",
+            "cannot create keyspace \"%s\": the limit is %d %s keyspaces; delete one first",
+            exchange->change.name, is_strong ? KEYSPACES_MAX : OPTIMISTIC_MAX,
+            is_strong ? "strong" : "optimistic");
+    else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else
-        succeed(exchange, 201, "the keyspace is made");
+        succeed(exchange, 201, "keyspace created");
 }
 
 // How many replicas a slot can have at most.
@@ -148,7 +155,7 @@ static bool take_name(struct exchange *exchange, const json_t *fields, char *out
     if (!keyspace_name_is_valid(name)) {
         exchange_fail(
             exchange, 400, "invalid",
-            "the name must be 1 to %d of a-z 0-9 - _ . /, with a letter or digit at both ends",
+            "the name must have 1 to %d characters from a-z 0-9 - _ . /, and start and end with a letter or digit",
             KEYSPACE_NAME_BYTES_MAX);
         return false;
     }
@@ -209,8 +216,7 @@ static bool is_free(struct exchange *exchange, const struct cluster_map *map, co
     if (cluster_map_keyspace_named(map, whole) != NULL ||
         cluster_map_optimistic_named(map, whole) != NULL) {
         exchange_fail(exchange, 409, "exists",
-                      "there is a keyspace of this name: choose another, or PATCH it if it is "
-                      "strong");
+                      "keyspace \"%s\" already exists; choose another name", name);
         return false;
     }
     for (unsigned i = 0; i < map->optimistic_count; i++) {
@@ -218,9 +224,10 @@ static bool is_free(struct exchange *exchange, const struct cluster_map *map, co
         size_t length = strlen(family->name);
         if (!family->is_family || strncmp(name, family->name, length) != 0 || name[length] != '/')
             continue;
-        exchange_fail(exchange, 409, "exists",
-                      "this name is that of a channel of the family \"%s\": choose another",
-                      family->name);
+        exchange_fail(
+            exchange, 409, "exists",
+            "this name is reserved for a channel of the family \"%s\"; choose another name",
+            family->name);
         return false;
     }
     return true;
@@ -250,7 +257,7 @@ static void ask_change(struct exchange *exchange);
 
 static void answer_change(struct exchange *exchange)
 {
-    succeed(exchange, 200, "the keyspace is changed");
+    succeed(exchange, 200, "keyspace changed");
 }
 
 static void respond_change(struct exchange *exchange, const struct reply *reply)
@@ -307,10 +314,9 @@ static bool take_changes(struct exchange *exchange, const json_t *fields,
         safety->kind = CHANGE_MIN_IN_SYNC;
     if (placement->kind != CHANGE_NONE || safety->kind != CHANGE_NONE)
         return true;
-    exchange_fail(
-        exchange, 400, "invalid",
-        "nothing to change: give \"strategy\", \"replication_factor\", \"min_in_sync\" or "
-        "\"primaries\"");
+    exchange_fail(exchange, 400, "invalid",
+                  "nothing to change: set \"strategy\", \"replication_factor\", \"min_in_sync\" or "
+                  "\"primaries\"");
     return false;
 }
 
@@ -323,8 +329,9 @@ void handle_keyspace_change(struct exchange *exchange)
     if (fields == NULL || !target_named(exchange, exchange->rest, &named))
         goto done;
     if (named.optimistic != NULL) {
-        exchange_fail(exchange, 409, "illegal",
-                      "the settings of an optimistic keyspace are for ever: make another one");
+        exchange_fail(
+            exchange, 409, "illegal",
+            "the settings of an optimistic keyspace cannot be changed; create a new keyspace");
         goto done;
     }
     const struct cluster_map *map = host_map(exchange->front->host);
@@ -347,7 +354,7 @@ static void respond_delete(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    log_line(LOG_INFO, "the keyspace \"%s\" was deleted by \"%s\"", exchange->change.name,
+    log_line(LOG_INFO, "keyspace \"%s\" was deleted by \"%s\"", exchange->change.name,
              access_name(&exchange->access));
     exchange_empty(exchange, 204);
 }
@@ -367,18 +374,16 @@ static bool may_go(struct exchange *exchange, const struct named *named, const c
     const struct route *route = route_of(exchange, name);
     if (named->channel.length > 0)
         exchange_fail(exchange, 409, "illegal",
-                      "\"%s\" is a channel, and goes with its family \"%s\" only",
+                      "cannot delete channel \"%s\" on its own; delete its family \"%s\" instead",
                       exchange->keyspace_path, name);
     else if (strcmp(name, KEYSPACE_DEFAULT) == 0)
         exchange_fail(exchange, 409, "illegal",
-                      "the keyspace \"%s\" stays, for it is meant where none is named: delete its "
-                      "keys instead",
-                      name);
+                      "cannot delete the built-in keyspace \"%s\"; delete its keys instead", name);
     else if (route != NULL)
-        exchange_fail(exchange, 409, "illegal",
-                      "the keyspace \"%s\" stays, for %s is kept there: delete what it shows "
-                      "instead",
-                      name, route->path);
+        exchange_fail(
+            exchange, 409, "illegal",
+            "cannot delete the built-in keyspace \"%s\", which stores %s; delete its contents instead",
+            name, route->path);
     else
         return true;
     return false;

@@ -1,4 +1,4 @@
-// How long leases are: for how long a silent node is waited for.
+// Reads and sets the lease length, which is the failure-detection timeout.
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
 #include "json/members.h"

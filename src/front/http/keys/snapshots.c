@@ -1,4 +1,4 @@
-// Strong keyspaces as they were at one moment, page by page: what a backup is made of.
+// Serves point-in-time snapshots of strong keyspaces, page by page, for backups.
 #include "base/base64.h"
 #include "base/text.h"
 #include "front/http/server/fields.h"
@@ -10,16 +10,16 @@
 
 enum { SLOT_BYTES = SLOTS / 8 };
 
-// --- beginning one
+// --- starting a snapshot
 
-struct wish {
+struct selection {
     size_t count;
     uint32_t keyspaces[KEYSPACES_MAX];
     node_set without;
 };
 
 static bool take_keyspaces(struct exchange *exchange, const struct cluster_map *map,
-                           const json_t *names, struct wish *wish)
+                           const json_t *names, struct selection *selection)
 {
     const json_t *name;
     size_t i;
@@ -27,17 +27,19 @@ static bool take_keyspaces(struct exchange *exchange, const struct cluster_map *
     {
         struct slice text = slice_of_json(name);
         const struct map_keyspace *found = cluster_map_keyspace_named(map, text);
-        if (found == NULL || wish->count == KEYSPACES_MAX) {
-            exchange_fail(exchange, 404, "not_found",
-                          "\"keyspaces\" must name strong keyspaces: see /v1/keyspaces");
+        if (found == NULL || selection->count == KEYSPACES_MAX) {
+            exchange_fail(
+                exchange, 404, "not_found",
+                "\"keyspaces\" must contain names of strong keyspaces; see /v1/keyspaces");
             return false;
         }
-        wish->keyspaces[wish->count++] = found->keyspace.id;
+        selection->keyspaces[selection->count++] = found->keyspace.id;
     }
     return true;
 }
 
-static bool take_without(struct exchange *exchange, const json_t *nodes, struct wish *wish)
+static bool take_without(struct exchange *exchange, const json_t *nodes,
+                         struct selection *selection)
 {
     const json_t *node;
     size_t i;
@@ -45,29 +47,29 @@ static bool take_without(struct exchange *exchange, const json_t *nodes, struct 
     {
         json_int_t id = json_integer_value(node);
         if (id < 1 || id > NODES_MAX) {
-            exchange_fail(exchange, 400, "invalid", "\"without\" must hold ids of nodes");
+            exchange_fail(exchange, 400, "invalid", "\"without\" must contain node ids");
             return false;
         }
-        wish->without |= node_bit((node_id)id);
+        selection->without |= node_bit((node_id)id);
     }
     return true;
 }
 
-static bool take_wish(struct exchange *exchange, const struct cluster_map *map,
-                      const json_t *fields, struct wish *wish)
+static bool take_selection(struct exchange *exchange, const struct cluster_map *map,
+                           const json_t *fields, struct selection *selection)
 {
     static const char *const names[] = {"keyspaces", "without"};
     struct errmsg problem;
-    *wish = (struct wish){0};
+    *selection = (struct selection){0};
     if (members_only(fields, names, 2, &problem) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
         return false;
     }
-    if (!take_keyspaces(exchange, map, json_object_get(fields, "keyspaces"), wish) ||
-        !take_without(exchange, json_object_get(fields, "without"), wish))
+    if (!take_keyspaces(exchange, map, json_object_get(fields, "keyspaces"), selection) ||
+        !take_without(exchange, json_object_get(fields, "without"), selection))
         return false;
     for (unsigned i = 0; i < map->keyspace_count && !members_have(fields, "keyspaces"); i++)
-        wish->keyspaces[wish->count++] = map->keyspaces[i].keyspace.id;
+        selection->keyspaces[selection->count++] = map->keyspaces[i].keyspace.id;
     return true;
 }
 
@@ -85,7 +87,8 @@ static json_t *slots_json(const struct snapshot *snapshot, size_t index)
     return value;
 }
 
-static void tell(struct exchange *exchange, uint64_t id, const struct wish *wish)
+static void answer_snapshot(struct exchange *exchange, uint64_t id,
+                            const struct selection *selection)
 {
     struct host *host = exchange->front->host;
     struct clock clock = exchange->front->clock;
@@ -98,8 +101,9 @@ static void tell(struct exchange *exchange, uint64_t id, const struct wish *wish
     members_put_number(answer, "node", host_status(host).self);
     members_put(answer, "time", members_new_time(clock.ops->wall_ms(clock.self)));
     members_put(answer, "keyspaces", keyspaces);
-    for (size_t i = 0; i < wish->count; i++) {
-        const struct map_keyspace *held = cluster_map_keyspace(host_map(host), wish->keyspaces[i]);
+    for (size_t i = 0; i < selection->count; i++) {
+        const struct map_keyspace *held =
+            cluster_map_keyspace(host_map(host), selection->keyspaces[i]);
         json_t *object = json_object();
         members_put(object, "name", json_string(held->keyspace.name));
         members_put_number(object, "id", held->keyspace.id);
@@ -115,32 +119,33 @@ void handle_snapshot_begin(struct exchange *exchange)
     struct host *host = exchange->front->host;
     struct errmsg problem;
     json_t *fields = NULL;
-    struct wish wish;
+    struct selection selection;
     uint64_t id = 0;
     if (map == NULL)
         return;
     if (fields_parse(buf_slice(&exchange->body), &fields, &problem) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
-    } else if (take_wish(exchange, map, fields, &wish)) {
-        enum err error = host_snapshot_begin(host, wish.keyspaces, wish.count, wish.without, &id);
+    } else if (take_selection(exchange, map, fields, &selection)) {
+        enum err error =
+            host_snapshot_begin(host, selection.keyspaces, selection.count, selection.without, &id);
         if (error == ERR_OK)
-            tell(exchange, id, &wish);
+            answer_snapshot(exchange, id, &selection);
         else
             exchange_fail_reply(exchange, &(struct reply){.error = error});
     }
     json_decref(fields);
 }
 
-// --- reading and ending it
+// --- reading and ending a snapshot
 
 static bool take_id(struct exchange *exchange, uint64_t *id)
 {
     if (text_read_hex_u64(exchange->rest, id) && host_snapshot(exchange->front->host, *id) != NULL)
         return true;
-    exchange_fail(exchange, 404, "not_found",
-                  "this node has no such snapshot: it was ended, was not read for %d s, or is "
-                  "another node's",
-                  SNAPSHOT_IDLE_MS / 1000);
+    exchange_fail(
+        exchange, 404, "not_found",
+        "this node has no such snapshot: it was ended, was idle for %d s, or belongs to another node",
+        SNAPSHOT_IDLE_MS / 1000);
     return false;
 }
 
@@ -154,7 +159,7 @@ static bool take_page(struct exchange *exchange, uint64_t *page)
                     : 0;
     if (*page > 0)
         return true;
-    exchange_fail(exchange, 400, "invalid", "the page must be 1, 2 and so on");
+    exchange_fail(exchange, 400, "invalid", "the page must be a positive integer");
     return false;
 }
 
@@ -163,24 +168,24 @@ void handle_snapshot_read(struct exchange *exchange)
     uint64_t id;
     uint64_t page;
     struct buf out;
-    bool over = false;
+    bool is_last = false;
     if (!take_id(exchange, &id) || !take_page(exchange, &page))
         return;
     buf_init(&out, SNAPSHOT_ANSWER_BYTES_MAX);
     buf_append_u8(&out, 0);
-    enum err error = host_snapshot_read(exchange->front->host, id, page, &out, &over);
+    enum err error = host_snapshot_read(exchange->front->host, id, page, &out, &is_last);
     if (error == ERR_INVALID) {
         exchange_fail(exchange, 409, "mismatch",
-                      "pages are read one after the other, and only the last one again");
+                      "pages must be read in order; only the latest page can be read again");
     } else if (error == ERR_FULL) {
-        exchange_fail(exchange, 409, "overrun",
-                      "more than %u MiB were changed before they were read: begin anew, and read "
-                      "faster",
-                      (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
+        exchange_fail(
+            exchange, 409, "overrun",
+            "the snapshot was dropped because more than %u MiB of unread values were overwritten; start a new one and read it faster",
+            (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else {
-        out.bytes[0] = over;
+        out.bytes[0] = is_last;
         exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&out));
     }
     buf_release(&out);
@@ -195,7 +200,7 @@ void handle_snapshot_end(struct exchange *exchange)
     exchange_empty(exchange, 204);
 }
 
-// --- one moment at several nodes
+// --- pausing writes, so that the snapshots of several nodes are consistent
 
 void handle_hold(struct exchange *exchange)
 {

@@ -2,7 +2,7 @@
 #include "http_testbed.h"
 #include "testing.h"
 
-TEST_WITH(test_lease_length__is_told_and_set, testbed_setup, testbed_teardown)
+TEST_WITH(test_lease_length__is_reported_and_set, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "GET /v1/lease", "", NULL), 200);
@@ -13,7 +13,7 @@ TEST_WITH(test_lease_length__is_told_and_set, testbed_setup, testbed_teardown)
     assert_int_equal(t->host.last.change.lease_ms, 5000);
 }
 
-TEST_WITH(test_lease_length__refuses_what_no_cluster_bears, testbed_setup, testbed_teardown)
+TEST_WITH(test_lease_length__rejects_values_out_of_range, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     static const char *const bad[] = {"{}", "{\"lease_ms\":199}", "{\"lease_ms\":60001}",

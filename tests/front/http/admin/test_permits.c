@@ -1,4 +1,4 @@
-// Named tokens over HTTP, and what each route asks of them.
+// Named tokens over HTTP, and the role that each route requires.
 #include "app/annotations/http/annotation_routes.h"
 #include "front/http/routes.h"
 #include "stream_reader.h"
@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-// Makes a token and gives its text.
+// Creates a token and returns its text.
 static void make(struct testbed *t, const char *fields, char token[64])
 {
     static const char before[] = "\"token\":\"";
@@ -16,7 +16,7 @@ static void make(struct testbed *t, const char *fields, char token[64])
     assert_int_equal(sscanf(at + sizeof before - 1, "%63[a-z0-9_]", token), 1);
 }
 
-// One request with another token.
+// Sends one request with the given token.
 static unsigned ask(struct testbed *t, const char *token, const char *target, const char *body)
 {
     char text[1024];
@@ -43,7 +43,7 @@ TEST(test_permits__every_route_that_changes_something_names_a_role)
     }
 }
 
-TEST_WITH(test_permits__are_told_once, testbed_setup, testbed_teardown)
+TEST_WITH(test_permits__are_shown_once, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     char token[64];
@@ -64,7 +64,7 @@ TEST_WITH(test_permits__are_told_once, testbed_setup, testbed_teardown)
     testbed_expect_error(t, 404, "not_found");
 }
 
-TEST_WITH(test_permits__say_what_is_wrong, testbed_setup, testbed_teardown)
+TEST_WITH(test_permits__report_invalid_fields, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     static const char *const bad[] = {
@@ -87,7 +87,7 @@ TEST_WITH(test_permits__say_what_is_wrong, testbed_setup, testbed_teardown)
     assert_int_equal(t->host.request_count, 0);
 }
 
-TEST_WITH(test_permits__a_role_is_not_enough_for_all, testbed_setup, testbed_teardown)
+TEST_WITH(test_permits__are_limited_by_their_role, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     static const struct {
@@ -116,12 +116,12 @@ TEST_WITH(test_permits__a_role_is_not_enough_for_all, testbed_setup, testbed_tea
     }
     assert_int_equal(t->host.request_count, asked);
     assert_int_equal(ask(t, token, "GET /v1/nodes", ""), 200);
-    // What is not there is told as ever.
+    // An unknown path still returns 404.
     assert_int_equal(ask(t, token, "GET /v1/nothing", ""), 404);
     assert_int_equal(ask(t, token, "PATCH /v1/kv/default/a", ""), 405);
 }
 
-TEST_WITH(test_permits__with_limits_see_their_keys_alone, testbed_setup, testbed_teardown)
+TEST_WITH(test_permits__with_a_scope_see_only_their_keys, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     static const char *const refused[] = {

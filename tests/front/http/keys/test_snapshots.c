@@ -1,4 +1,4 @@
-// Snapshots, and many keys at once, over HTTP.
+// Snapshots and batch writes over HTTP.
 #include "http_testbed.h"
 #include "model/snapshot_entry.h"
 #include "testing.h"
@@ -12,7 +12,7 @@ static void open_testbed(struct testbed *t)
     testbed_open(t);
 }
 
-TEST(test_snapshots__are_begun_read_and_ended)
+TEST(test_snapshots__are_started_read_and_ended)
 {
     struct testbed t;
     char target[100];
@@ -42,7 +42,7 @@ TEST(test_snapshots__are_begun_read_and_ended)
     testbed_close(&t);
 }
 
-TEST(test_snapshots__are_of_strong_keyspaces_alone)
+TEST(test_snapshots__cover_only_strong_keyspaces)
 {
     struct testbed t;
     open_testbed(&t);
@@ -55,7 +55,7 @@ TEST(test_snapshots__are_of_strong_keyspaces_alone)
     testbed_close(&t);
 }
 
-TEST(test_snapshots__writes_can_be_held)
+TEST(test_snapshots__writes_can_be_paused)
 {
     struct testbed t;
     open_testbed(&t);

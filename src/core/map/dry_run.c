@@ -1,11 +1,11 @@
-#include "core/map/forecast.h"
+#include "core/map/dry_run.h"
 
 #include "base/check.h"
 #include "core/map/shares.h"
 
 #include <stdlib.h>
 
-static struct want_admit newcomer(const struct cluster_map *map)
+static struct want_admit new_node(const struct cluster_map *map)
 {
     struct want_admit admit = {.store_id = 1,
                                .incarnation = 1,
@@ -26,8 +26,8 @@ static uint64_t count_awaited(const struct cluster_map *map)
     return shares_awaited_by(&shares, cluster_map_live(map));
 }
 
-// A slot whose targets are all gone stays with those who have it.
-static void settle(struct cluster_map *map)
+// Completes all moves. A slot without a live target keeps its current replicas.
+static void complete_moves(struct cluster_map *map)
 {
     node_set live = cluster_map_live(map);
     for (unsigned i = 0; i < map->keyspace_count; i++) {
@@ -39,21 +39,22 @@ static void settle(struct cluster_map *map)
     }
 }
 
-void forecast_make(const struct cluster_map *map, const struct change *change, struct forecast *out)
+void dry_run_compute(const struct cluster_map *map, const struct change *change,
+                     struct dry_run *out)
 {
     struct wants *wants = memory_zeroed(1, sizeof *wants);
-    struct want_admit admit = newcomer(map);
+    struct want_admit admit = new_node(map);
     wants->bump = true;
     if (change != NULL)
         wants_add_change(wants, change);
     else
         wants_add_admit(wants, &admit);
     if (change != NULL && change->kind == CHANGE_STRATEGY)
-        wants_add_part(wants, change->keyspace); // as its primary will say in a moment
+        wants_add_part(wants, change->keyspace); // the primary would request this next (rule 43)
     CHECK(next_map_compute(map, wants, &out->map));
     free(wants);
     uint64_t before = count_awaited(map);
     uint64_t after = count_awaited(&out->map);
     out->moves = after > before ? after - before : 0;
-    settle(&out->map);
+    complete_moves(&out->map);
 }
