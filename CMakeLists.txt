@@ -62,6 +62,7 @@ pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
+pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
 find_library(UNISTRING unistring REQUIRED)
 
 # Creates an include directory that contains only `folder`, and returns its path in `view`. A target can therefore
@@ -122,6 +123,7 @@ brusio_folder(json src/json base PkgConfig::JANSSON)
 brusio_folder(app_annotations src/app/annotations core_causal json)
 target_link_libraries(app_annotations PRIVATE PkgConfig::IDN)
 brusio_folder(app_annotations_files src/app/annotations/files app_annotations)
+target_link_libraries(app_annotations_files PRIVATE PkgConfig::GUMBO)
 brusio_folder(app_annotations_amule src/app/annotations/amule app_annotations)
 target_link_libraries(app_annotations_amule PRIVATE ${UNISTRING})
 

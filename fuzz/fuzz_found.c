@@ -1,32 +1,47 @@
-// Any bytes are a file of some format, or of none; what is taken of them are annotations.
-#include "app/annotations/annotation_jsonld.h"
+// Imports any bytes as a file of annotations. Every imported note must be a valid annotation, and a
+// second import of the same file must produce the same ids and content.
+#include "app/annotations/annotation_content.h"
 #include "app/annotations/files/adoption.h"
-#include "base/charset.h"
 #include "base/check.h"
+
+static const uint8_t author[ANNOTATION_AUTHOR_BYTES] = {7};
+
+static void import_twice(const struct found_format *format, const struct found_file *file)
+{
+    static struct annotation before;
+    static struct annotation after;
+    struct adoption first;
+    struct adoption second;
+    struct errmsg problem;
+    adoption_init(&first, author, slice_of_text("films"), 1);
+    adoption_init(&second, author, slice_of_text("films"), 5000);
+    if (adoption_take(&first, format, file, &problem) == ERR_OK) {
+        for (size_t i = 0; i < first.count; i++) {
+            adoption_get(&first, i, &before);
+            CHECK(annotation_check(&before, &problem) == ERR_OK);
+            CHECK(adoption_add_stored(&second, &before, &problem) == ERR_OK);
+        }
+        CHECK(adoption_take(&second, format, file, &problem) == ERR_OK);
+        CHECK(second.count == first.count);
+        for (size_t i = 0; i < first.count; i++) {
+            adoption_get(&first, i, &before);
+            adoption_get(&second, i, &after);
+            CHECK(annotation_id_equal(&before.id, &after.id));
+            CHECK(annotation_content_hash(&before) == annotation_content_hash(&after));
+            CHECK(before.modified_ms == after.modified_ms);
+        }
+    }
+    adoption_release(&first);
+    adoption_release(&second);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
-    static const uint8_t author[ANNOTATION_AUTHOR_BYTES] = {7};
-    static struct annotation annotation;
-    struct found_file file = {.bytes = slice_of(bytes, length)};
-    struct adoption adoption;
+    struct found_file file;
     struct errmsg problem;
-    struct buf room;
-    buf_init(&room, 4 * length + 4);
-    if (charset_read(file.bytes, &room, &file.text, &problem) != ERR_OK)
-        file.text = slice_of(NULL, 0);
-    json_t *json =
-        json_loadb((const char *)file.text.bytes, file.text.length, JSON_ALLOW_NUL, NULL);
-    file.json = json;
-    const struct found_format *format = found_format_of(&file);
-    adoption_init(&adoption, author, slice_of_text("films"), 1);
-    if (format != NULL)
-        adoption_take(&adoption, format, &file);
-    for (size_t i = 0; i < json_array_size(adoption.items); i++)
-        CHECK(annotation_from_jsonld(json_array_get(adoption.items, i), &annotation, &problem) ==
-              ERR_OK);
-    adoption_release(&adoption);
-    json_decref(json);
-    buf_release(&room);
+    if (found_file_open(&file, slice_of(bytes, length), "input", &problem) == ERR_OK &&
+        found_format_of(&file) != NULL)
+        import_twice(found_format_of(&file), &file);
+    found_file_close(&file);
     return 0;
 }

@@ -397,8 +397,9 @@ class Annotations(unittest.TestCase):
         for name in names:
             self.ask(1, "DELETE", f"/v1/annotations/{name}", None, 204)
         self.await_everywhere("one left", lambda node: len(self.listed(node, channel="export")) == 1)
+        index = [item["id"].endswith(foreign) for item in document["first"]["items"]].index(True)
         counts = {"status": "success", "items": 6, "created": 5, "replaced": 0, "unchanged": 0, "foreign": 1,
-                  "unproven": 0}
+                  "unproven": 0, "skipped": [{"index": index, "reason": "foreign"}]}
         self.assertEqual(self.ask(1, "POST", "/v1/annotations/import?channel=export", document), counts)
         self.assertEqual(self.ask(1, "POST", "/v1/annotations/import", document),
                          {**counts, "created": 0, "unchanged": 5})
@@ -436,7 +437,8 @@ class Annotations(unittest.TestCase):
                          '<DT><A HREF="https://example.org/k%C3%A4se" ADD_DATE="1700000000" TAGS="a,b">K\u00e4se</A>\r\n'
                          '<DD>gut\r\n<DT><A HREF="">nothing</A>\r\n<DT><A HREF="example.org/undated">Undated</A>\r\n')
         said = self.brusio(1, "annotate", "import", path, "--channel", "taken")
-        self.assertEqual(said, "2 taken, 1 left out: line 5 has no link\n")
+        self.assertEqual(said, "imported 2 annotations: 2 created, 0 replaced, 0 unchanged\n"
+                               "1 item skipped:\n  line 5 has no link\n")
         before = self.listed(1, channel="taken")
         self.assertEqual({note["text"]: (note["tags"], note["created"][:10]) for note in before if note["tags"]},
                          {"K\u00e4se\n\ngut": (["a", "b"], "2023-11-14")})
@@ -456,7 +458,8 @@ class Annotations(unittest.TestCase):
             "/2": {"type": "AnnotationPage", "next": "?page=3", "items": notes[2:3]},
             "/2?page=3": {"type": "AnnotationPage", "next": "http://127.0.0.1:1/elsewhere", "items": notes[3:]}}
         said = self.brusio(1, "annotate", "import", web.address + "/all", "--channel", "paged")
-        self.assertEqual(said, "4 taken\nthat is only a part; it goes on at http://127.0.0.1:1/elsewhere: import that too\n")
+        self.assertEqual(said, "imported 4 annotations: 4 created, 0 replaced, 0 unchanged\n"
+                               "the document continues at http://127.0.0.1:1/elsewhere: import that URL too\n")
         self.assertEqual(web.asked, ["/all", "/1", "/2", "/2?page=3"])
         self.assertNotIn("authorization", web.headers)
         self.assertEqual({note["text"] for note in self.listed(1, channel="paged")}, {f"said {i}" for i in range(4)})
@@ -473,7 +476,7 @@ class Annotations(unittest.TestCase):
         with open(path, "a", encoding="utf-8") as stream:
             stream.write('<DT><A HREF="example.org/ours" PRIVATE="0">Ours</A>\n')
         said = self.brusio(1, "annotate", "import", path, "--channel", "secrets")
-        self.assertEqual(said, "1 taken\n1 private one left out; --with-private takes it\n")
+        self.assertRegex(said, "^imported 1 annotation: .*\n1 private item skipped .*\n  line 2 is marked private\n$")
         self.assertEqual([note["text"] for note in self.listed(1, channel="secrets")], ["Ours"])
         self.brusio(1, "annotate", "import", path, "--channel", "secrets", "--with-private")
         self.assertEqual({note["text"] for note in self.listed(1, channel="secrets")}, {"Mine", "Ours"})

@@ -1,103 +1,177 @@
-// A channel as a file.
+// `brusio annotate export`: writes a channel to a file, one annotation at a time.
+#include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/cli/annotate_commands.h"
-#include "app/annotations/cli/annotations.h"
 #include "app/annotations/cli/channel_pieces.h"
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/found_format.h"
 
 #include "base/check.h"
+#include "cli/util/part_file.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#define FILE_BYTES_MAX ((size_t)4 << 30)
+struct exporter {
+    const struct found_format *format; // NULL for a Web Annotation document
+    struct found_output output;
+    FILE *stream;
+    size_t total; // annotations received
+};
 
-// --- the file
+// --- Web Annotation documents
 
-static size_t write_document(struct buf *out, const json_t *document)
+// The channel name needs no escaping, because the server has accepted it.
+static void write_document_head(struct found_output *output)
 {
-    char *text = json_dumps(document, JSON_INDENT(2));
-    CHECK(text != NULL);
-    buf_append_slice(out, slice_of_text(text));
-    free(text);
-    return (size_t)json_integer_value(json_object_get(document, "total"));
+    int length = (int)output->channel.length;
+    const char *channel = (const char *)output->channel.bytes;
+    buf_append_format(&output->bytes,
+                      "{\n"
+                      "  \"@context\": \"" ANNOTATION_JSONLD_CONTEXT "\",\n"
+                      "  \"id\": \"urn:brusio:channel:%.*s\",\n"
+                      "  \"type\": \"AnnotationCollection\",\n"
+                      "  \"first\": {\n"
+                      "    \"id\": \"urn:brusio:channel:%.*s#1\",\n"
+                      "    \"type\": \"AnnotationPage\",\n"
+                      "    \"startIndex\": 0,\n"
+                      "    \"items\": [",
+                      length, channel, length, channel);
 }
 
-static bool ends_with(const char *path, const char *ending)
+static void write_document_item(struct found_output *output, const json_t *item)
+{
+    char *text = json_dumps(item, JSON_INDENT(2));
+    CHECK(text != NULL);
+    if (output->written++ > 0)
+        buf_append_u8(&output->bytes, ',');
+    for (char *rest = text; rest != NULL;) {
+        buf_append_slice(&output->bytes, slice_of_text("\n      "));
+        buf_append_slice(&output->bytes, slice_of_text(strsep(&rest, "\n")));
+    }
+    free(text);
+}
+
+static void write_document_tail(struct found_output *output)
+{
+    buf_append_format(&output->bytes, "\n    ]\n  },\n  \"total\": %zu\n}\n", output->written);
+}
+
+// --- all formats
+
+// part_file_end reports a failed write.
+static void flush(struct exporter *exporter)
+{
+    struct buf *bytes = &exporter->output.bytes;
+    CHECK(!bytes->overflown);
+    if (bytes->length > 0)
+        fwrite(bytes->bytes, 1, bytes->length, exporter->stream);
+    buf_clear(bytes);
+}
+
+static enum err write_item(void *context, json_t *item, struct errmsg *detail)
+{
+    struct exporter *exporter = context;
+    struct annotation annotation;
+    enum err e =
+        exporter->format != NULL ? annotation_from_jsonld(item, &annotation, detail) : ERR_OK;
+    if (e != ERR_OK)
+        return e;
+    if (exporter->format != NULL)
+        exporter->format->write_note(&exporter->output, &annotation);
+    else
+        write_document_item(&exporter->output, item);
+    exporter->total++;
+    flush(exporter);
+    return ERR_OK;
+}
+
+// The head stays in the buffer until the server has replied, so a failed request prints nothing.
+static enum err write_channel(struct session *session, struct exporter *exporter,
+                              struct errmsg *detail)
+{
+    const struct found_format *format = exporter->format;
+    if (format == NULL)
+        write_document_head(&exporter->output);
+    else if (format->write_head != NULL)
+        format->write_head(&exporter->output);
+    enum err e =
+        channel_for_each(&session->client, session->words[0], write_item, exporter, detail);
+    if (e != ERR_OK)
+        return e;
+    if (format == NULL)
+        write_document_tail(&exporter->output);
+    else if (format->write_tail != NULL)
+        format->write_tail(&exporter->output);
+    flush(exporter);
+    return ERR_OK;
+}
+
+static bool has_extension(const char *path, const char *extension)
 {
     size_t length = path != NULL ? strlen(path) : 0;
-    return length > strlen(ending) && strcasecmp(path + length - strlen(ending), ending) == 0;
+    return length > strlen(extension) &&
+           strcasecmp(path + length - strlen(extension), extension) == 0;
 }
 
-// NULL: a Web Annotation document.
 static const struct found_format *format_of(const struct session *session)
 {
     static const struct {
         const char *name;
-        const char *ending;
+        const char *extension;
         const struct found_format *format;
     } formats[] = {{"bookmarks", ".html", &found_bookmarks},
                    {"bookmarks", ".htm", &found_bookmarks},
                    {"csv", ".csv", &found_table},
+                   {"tsv", ".tsv", &found_tab_table},
                    {"emulecollection", ".emulecollection", &found_collection}};
     const char *name = session->options.text[OPTION_FORMAT];
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
         if (name != NULL ? strcmp(name, formats[i].name) == 0
-                         : ends_with(session->options.text[OPTION_FILE], formats[i].ending))
+                         : has_extension(session->options.text[OPTION_FILE], formats[i].extension))
             return formats[i].format;
     return NULL;
 }
 
-static void print_count(const struct session *session, size_t count, size_t total)
+static void print_losses(const struct exporter *exporter)
 {
-    if (session->output.json) {
-        output_json(json_pack("{ss,sI,sI}", "status", "success", "total", (json_int_t)count,
-                              "left_out", (json_int_t)(total - count)));
-        return;
-    }
-    printf("exported %zu annotation%s", count, count == 1 ? "" : "s");
-    if (count < total)
-        printf(", %zu left out", total - count);
-    putchar('\n');
+    size_t left_out = exporter->total - exporter->output.written;
+    if (left_out > 0)
+        fprintf(stderr, "warning: %zu left out; this format holds %s\n", left_out,
+                exporter->format->capacity);
+    if (exporter->output.incomplete > 0)
+        fprintf(stderr, "warning: %zu incomplete; this format cannot hold %s\n",
+                exporter->output.incomplete, exporter->format->losses);
 }
 
-static enum err collect(void *items, json_t *item, struct errmsg *detail)
+static void print_summary(const struct session *session, const struct exporter *exporter)
 {
-    (void)detail;
-    CHECK(json_array_append(items, item) == 0);
-    return ERR_OK;
+    size_t count = exporter->output.written;
+    if (session->output.json)
+        output_json(json_pack("{ss,sI,sI,sI}", "status", "success", "total", (json_int_t)count,
+                              "left_out", (json_int_t)(exporter->total - count), "incomplete",
+                              (json_int_t)exporter->output.incomplete));
+    else
+        printf("exported %zu annotation%s\n", count, count == 1 ? "" : "s");
 }
 
 enum exit_code annotate_export_command(struct session *session)
 {
     struct errmsg detail = {0};
-    struct buf file;
-    json_t *document = NULL;
-    const char *path = session->options.text[OPTION_FILE];
-    const struct found_format *format = format_of(session);
-    size_t count = 0;
-    buf_init(&file, FILE_BYTES_MAX);
-    json_t *items = json_array();
-    char id[128];
-    enum err e = channel_for_each(&session->client, session->words[0], collect, items, &detail);
-    snprintf(id, sizeof id, "urn:brusio:channel:%.64s", session->words[0]);
-    document = annotations_document(id, items);
-    if (e == ERR_OK)
-        count = format != NULL ? format->write(&file, slice_of_text(session->words[0]), items)
-                               : write_document(&file, document);
-    if (e == ERR_OK && file.overflown)
-        e = errmsg_set(&detail, ERR_TOO_LARGE, "the file is too large");
-    if (e == ERR_OK && path != NULL)
-        e = file_write(path, buf_slice(&file), 0644, &detail);
-    size_t total = json_array_size(items);
-    if (e == ERR_OK && path != NULL) {
-        print_count(session, count, total);
-    } else if (e == ERR_OK) {
-        fwrite(file.bytes, 1, file.length, stdout);
-        if (format == NULL)
-            putchar('\n');
-    }
-    json_decref(document);
-    buf_release(&file);
+    struct part_file file;
+    struct exporter exporter = {.format = format_of(session)};
+    const char *path =
+        options_have(&session->options, OPTION_FILE) ? session->options.text[OPTION_FILE] : "-";
+    enum err e = part_file_is_stdout(path) ? part_file_begin(&file, path, &detail)
+                                           : part_file_begin_with_mode(&file, path, 0644, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    exporter.stream = file.stream;
+    found_output_init(&exporter.output, slice_of_text(session->words[0]));
+    e = part_file_end(&file, write_channel(session, &exporter, &detail), &detail);
+    if (e == ERR_OK && !part_file_is_stdout(path))
+        print_summary(session, &exporter);
+    if (e == ERR_OK && (!session->output.json || part_file_is_stdout(path)))
+        print_losses(&exporter);
+    found_output_release(&exporter.output);
     return e != ERR_OK ? session_fail(session, e, &detail) : session_finish(session);
 }

@@ -19,7 +19,7 @@ static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
     SPEC_CHOICE(
         "dates", "day-first|month-first",
         "how to read a date such as 01/02/2026 if\nthe file's other dates do not decide it"),
-    SPEC_CHOICE("format", "web-annotation|bookmarks|csv|emulecollection",
+    SPEC_CHOICE("format", "web-annotation|bookmarks|csv|tsv|emulecollection",
                 "the file format (default: by extension)"),
     SPEC_TEXT("amule", "ADDRESS",
               "a remote aMule: HOST:PORT, or\nhttp://HOST:PORT for its REST interface"),
@@ -171,7 +171,7 @@ static const struct command commands[] = {
      .operands = "CHANNEL",
      .summary = "export a channel",
      .detail = "Writes to standard output, or to --file. The default format is a Web\n"
-               "Annotation document. --format, or the extension .html, .csv or\n"
+               "Annotation document. --format, or the extension .html, .csv, .tsv or\n"
                ".emulecollection, selects another. An eMule collection holds only the ed2k\n"
                "links.",
      .examples = "brusio annotate export books --file books.csv",
@@ -187,14 +187,16 @@ static const struct command commands[] = {
                "Hypothesis, Pinboard, Pocket, Instapaper or eMule. Paginated documents at a\n"
                "URL are followed page by page. The entries become your annotations in\n"
                "--channel. Entries that cannot be parsed are skipped and reported, as are\n"
-               "private entries unless you pass --with-private.\n"
+               "private entries unless you pass --with-private. Links to local files and URLs\n"
+               "with passwords count as private. --dry-run prints the report without importing.\n"
                "In a file from 'annotate export', your own annotations are restored under\n"
                "their ids, unless the stored version is at least as new. Other authors'\n"
                "annotations are skipped, or become yours with --as-own. Annotations from\n"
                "another cluster keep their authors' signatures.",
      .examples = "brusio annotate import bookmarks.html --channel books",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_AS_OWN) |
-                OPTION_BIT(OPTION_WITH_PRIVATE) | OPTION_BIT(OPTION_DATES),
+                OPTION_BIT(OPTION_WITH_PRIVATE) | OPTION_BIT(OPTION_DATES) |
+                OPTION_BIT(OPTION_DRY_RUN),
      .words_min = 1,
      .words_max = 1,
      .connects = true,

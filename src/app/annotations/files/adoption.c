@@ -1,7 +1,7 @@
 #include "app/annotations/files/adoption.h"
 
-#include "app/annotations/annotation_jsonld.h"
-#include "base/charset.h"
+#include "app/annotations/annotation_content.h"
+#include "app/annotations/files/draft.h"
 #include "base/check.h"
 #include "base/sha256.h"
 #include "base/text.h"
@@ -9,374 +9,401 @@
 #include "json/members.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
-#define URN "urn:brusio:annotation:"
-#define AUTHOR_URN "urn:brusio:author:"
-#define NO_BREAK_SPACE 0xa0u
-#define CUT "\xe2\x80\xa6" // what a text that was cut ends with
+enum {
+    ENTRIES_PER_MEMORY_CHECK = 1024,
+    // A file edit that does not change the file's timestamps is stored one millisecond after the
+    // version that it replaces. A stored version within this distance of the file's timestamp was
+    // therefore written by an import, and a later one by the user.
+    REIMPORT_WINDOW_MS = 1000,
+    // Spreadsheets drop the seconds of a timestamp.
+    TIME_TOLERANCE_MS = 60 * 1000,
+};
+
+struct entry {
+    struct annotation_id id;
+    // The version in the channel.
+    bool is_stored;
+    uint64_t stored_created_ms;
+    uint64_t stored_modified_ms;
+    uint64_t stored_content;
+    uint64_t stored_likeness;
+    // The version in the file.
+    uint8_t *value; // owned, encoded; NULL if the file does not have this id
+    size_t value_bytes;
+    size_t place;
+    uint64_t likeness;
+    bool has_time;
+    bool is_brusio_export;
+};
 
 void adoption_init(struct adoption *adoption, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
                    struct slice channel, uint64_t now_ms)
 {
-    *adoption = (struct adoption){.channel = channel,
-                                  .now_ms = now_ms,
-                                  .items = json_array(),
-                                  .reasons = json_array(),
-                                  .names = json_object(),
-                                  .ids = json_object(),
-                                  .timeless = json_array()};
+    *adoption = (struct adoption){.channel = channel, .now_ms = now_ms, .indexes = json_object()};
+    struct adoption_report *report = &adoption->report;
+    report->left_out = json_array();
+    report->private_notes = json_array();
+    report->warnings = json_array();
+    report->unused_fields = json_object();
     memcpy(adoption->author, author, ANNOTATION_AUTHOR_BYTES);
-    buf_init(&adoption->elsewhere, LINK_BYTES_MAX);
-    CHECK(adoption->items != NULL && adoption->reasons != NULL && adoption->names != NULL &&
-          adoption->ids != NULL && adoption->timeless != NULL);
+    buf_init(&report->elsewhere, LINK_BYTES_MAX);
+    buf_init(&adoption->entries, SIZE_MAX / 2);
+    buf_init(&adoption->order, ADOPTION_ROWS_MAX * sizeof(size_t));
+}
+
+static size_t entry_count(const struct adoption *adoption)
+{
+    return adoption->entries.length / sizeof(struct entry);
+}
+
+static struct entry *entry_at(const struct adoption *adoption, size_t index)
+{
+    return (struct entry *)(void *)adoption->entries.bytes + index;
 }
 
 void adoption_release(struct adoption *adoption)
 {
-    json_decref(adoption->items);
-    json_decref(adoption->reasons);
-    json_decref(adoption->names);
-    json_decref(adoption->ids);
-    json_decref(adoption->timeless);
-    buf_release(&adoption->elsewhere);
+    for (size_t i = 0; i < entry_count(adoption); i++)
+        free(entry_at(adoption, i)->value);
+    json_decref(adoption->report.left_out);
+    json_decref(adoption->report.private_notes);
+    json_decref(adoption->report.warnings);
+    json_decref(adoption->report.unused_fields);
+    json_decref(adoption->indexes);
+    buf_release(&adoption->report.elsewhere);
+    buf_release(&adoption->entries);
+    buf_release(&adoption->order);
 }
 
-static void leave_out(struct adoption *adoption, const struct found_note *note, const char *reason)
+static void report(const struct adoption *adoption, json_t *list, size_t place, struct slice text)
 {
-    char text[512];
-    adoption->left_out++;
-    if (json_array_size(adoption->reasons) == ADOPTION_REASONS_MAX)
-        return;
-    snprintf(text, sizeof text, "%s %zu %s", adoption->unit, note->place, reason);
-    utf8_mend(text);
-    members_append(adoption->reasons, json_string(text));
+    char line[512];
+    snprintf(line, sizeof line, "%s %zu %.*s", adoption->unit, place, (int)text.length,
+             (const char *)text.bytes);
+    utf8_mend(line);
+    members_append(list, json_string(line));
 }
 
-// --- texts
-
-// Appends without control characters, and without blanks at the ends; a line's end stays one if
-// `has_lines`, and is a blank if not.
-static void append_clean(struct buf *out, struct slice text, bool has_lines)
+static void warn(const struct adoption *adoption, size_t place, const char *text)
 {
-    size_t begin = out->length;
-    uint32_t point;
-    for (size_t length; (length = utf8_read(text, &point)) > 0;
-         text = slice_of(text.bytes + length, text.length - length)) {
-        bool is_blank = point == ' ' || point == '\t' || point == '\n' || point == NO_BREAK_SPACE;
-        bool ends_line = out->length > begin && out->bytes[out->length - 1] == '\n';
-        if (has_lines && is_blank && (out->length > begin || point != '\n')) {
-            buf_append_u8(out, point == NO_BREAK_SPACE ? ' ' : (uint8_t)point);
-        } else if (is_blank) {
-            if (out->length > begin && out->bytes[out->length - 1] != ' ' && !ends_line)
-                buf_append_u8(out, ' ');
-        } else if (point >= ' ' && (point < 0x7f || point > 0x9f)) {
-            buf_append(out, text.bytes, length);
-        }
-    }
-    while (out->length > begin &&
-           charset_trim(slice_of(out->bytes + out->length - 1, 1)).length == 0)
-        out->length--;
+    report(adoption, adoption->report.warnings, place, slice_of_text(text));
 }
 
-static void append_gap(struct buf *out)
+// --- entries. A pointer to an entry is valid until the next one is added.
+
+static struct entry *find_entry(const struct adoption *adoption, const struct annotation_id *id)
 {
-    if (out->length > 0)
-        buf_append_slice(out, slice_of_text("\n\n"));
+    const json_t *index = json_object_getn(adoption->indexes, (const char *)id, sizeof *id);
+    return index != NULL ? entry_at(adoption, (size_t)json_integer_value(index)) : NULL;
 }
 
-static void append_quote(struct buf *out, struct slice quote)
+static struct entry *find_or_add_entry(struct adoption *adoption, const struct annotation_id *id)
 {
-    struct buf clean;
-    buf_init(&clean, FOUND_TEXT_BYTES_MAX);
-    append_clean(&clean, quote, true);
-    if (clean.length > 0) {
-        append_gap(out);
-        buf_append_slice(out, slice_of_text("> "));
-    }
-    for (size_t i = 0; i < clean.length; i++) {
-        buf_append_u8(out, clean.bytes[i]);
-        if (clean.bytes[i] == '\n')
-            buf_append_slice(out, slice_of_text("> "));
-    }
-    buf_release(&clean);
+    struct entry *entry = find_entry(adoption, id);
+    if (entry != NULL)
+        return entry;
+    size_t index = entry_count(adoption);
+    CHECK(json_object_setn_new_nocheck(adoption->indexes, (const char *)id, sizeof *id,
+                                       json_integer((json_int_t)index)) == 0);
+    buf_append(&adoption->entries, &(struct entry){.id = *id}, sizeof *entry);
+    return entry_at(adoption, index);
 }
 
-// At most `bytes_max`; whether anything is cut.
-static bool cut(struct buf *text, size_t bytes_max)
+// Checks that the arrays can double and the hash table can grow.
+static enum err check_memory(const struct adoption *adoption, size_t count, struct errmsg *problem)
 {
-    if (text->length <= bytes_max)
-        return false;
-    text->length = utf8_prefix(buf_slice(text), bytes_max - strlen(CUT));
-    buf_append_slice(text, slice_of_text(CUT));
-    return true;
+    if (count % ENTRIES_PER_MEMORY_CHECK != 0)
+        return ERR_OK;
+    return found_check_memory(3 * adoption->entries.length + 32 * count, problem);
 }
 
-static void write_text(struct buf *out, const struct found_note *note)
+static void set_value(struct entry *entry, const struct annotation *annotation)
 {
-    struct buf title;
-    struct buf text;
-    buf_init(&title, FOUND_TEXT_BYTES_MAX);
-    buf_init(&text, FOUND_TEXT_BYTES_MAX);
-    append_clean(&title, buf_slice(&note->title), false);
-    append_clean(&text, buf_slice(&note->text), true);
-    bool is_said = slice_equal(buf_slice(&title), buf_slice(&note->link)) ||
-                   (text.length >= title.length &&
-                    slice_equal(buf_slice(&title), slice_of(text.bytes, title.length)));
-    if (!is_said)
-        buf_append_slice(out, buf_slice(&title));
-    append_quote(out, buf_slice(&note->quote));
-    if (text.length > 0) {
-        append_gap(out);
-        buf_append_slice(out, buf_slice(&text));
-    }
-    buf_release(&title);
-    buf_release(&text);
+    struct buf value;
+    buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
+    annotation_encode(&value, annotation);
+    CHECK(!value.overflown);
+    free(entry->value); // only now, because `annotation` may borrow from it
+    entry->value = memory_copy(value.bytes, value.length);
+    entry->value_bytes = value.length;
+    buf_release(&value);
 }
 
-// What is said of a link when nothing is said.
-static void write_name(struct buf *out, const struct annotation *annotation)
+static void get_value(const struct entry *entry, struct annotation *out)
 {
-    struct link link;
-    struct link_fault fault;
-    if (link_parse(annotation->link, &link, &fault) != ERR_OK || !link_display_name(&link, out))
-        buf_append_slice(out, annotation->link);
+    CHECK(annotation_decode(&entry->id, slice_of(entry->value, entry->value_bytes), out) == ERR_OK);
 }
 
-// --- tags
-
-static bool has_tag(const struct annotation *annotation, struct slice tag)
+static struct slice fragment_of(struct slice link)
 {
-    for (unsigned i = 0; i < annotation->tag_count; i++)
-        if (slice_equal(annotation->tags[i], tag))
-            return true;
-    return false;
+    const uint8_t *hash = memchr(link.bytes, '#', link.length);
+    return hash != NULL ? slice_of(hash, link.length - (size_t)(hash - link.bytes))
+                        : slice_of_text("");
 }
 
-// `room` holds the tags' bytes. Whether anything is cut.
-static bool take_tags(struct annotation *annotation, const struct found_note *note,
-                      uint8_t room[ANNOTATION_TAGS_MAX * ANNOTATION_TAG_BYTES_MAX])
+// Two rows with the same link and time are one bookmark if this hash is the same too.
+static uint64_t likeness_of(const struct annotation *annotation)
 {
-    struct cursor in = cursor_of(buf_slice(&note->tags));
-    struct buf tag;
-    bool is_cut = false;
-    buf_init(&tag, FOUND_TEXT_BYTES_MAX);
-    while (cursor_left(&in) > 0) {
-        buf_clear(&tag);
-        append_clean(&tag, cursor_counted(&in), false);
-        is_cut |= cut(&tag, ANNOTATION_TAG_BYTES_MAX);
-        if (tag.length == 0 || has_tag(annotation, buf_slice(&tag)))
-            continue;
-        if (annotation->tag_count == ANNOTATION_TAGS_MAX) {
-            is_cut = true;
-            break;
-        }
-        annotation->tags[annotation->tag_count++] = slice_copy_to(&room, buf_slice(&tag));
-    }
-    buf_release(&tag);
-    return is_cut;
+    const struct slice pieces[] = {annotation->text, fragment_of(annotation->link)};
+    struct sha256 hash = sha256_of_pieces(pieces, 2);
+    uint64_t likeness;
+    memcpy(&likeness, hash.bytes, sizeof likeness);
+    return likeness;
+}
+
+enum err adoption_add_stored(struct adoption *adoption, const struct annotation *stored,
+                             struct errmsg *problem)
+{
+    if (memcmp(stored->id.author, adoption->author, sizeof adoption->author) != 0)
+        return ERR_OK;
+    struct entry *entry = find_or_add_entry(adoption, &stored->id);
+    entry->is_stored = true;
+    entry->stored_created_ms = stored->created_ms;
+    entry->stored_modified_ms = stored->modified_ms;
+    entry->stored_content = annotation_content_hash(stored);
+    entry->stored_likeness = likeness_of(stored);
+    return check_memory(adoption, entry_count(adoption), problem);
 }
 
 // --- ids
 
-static struct annotation_id id_from(const struct adoption *adoption, const struct slice *pieces,
+static struct annotation_id hash_id(const struct adoption *adoption, const struct slice *pieces,
                                     size_t count)
 {
     struct annotation_id id;
-    struct sha256 sum = sha256_of_pieces(pieces, count);
+    struct sha256 hash = sha256_of_pieces(pieces, count);
     memcpy(id.author, adoption->author, sizeof id.author);
-    memcpy(id.number, sum.bytes, sizeof id.number);
+    memcpy(id.number, hash.bytes, sizeof id.number);
     return id;
 }
 
-// Of what the file calls so.
-static struct annotation_id id_of_name(const struct adoption *adoption, struct slice name,
-                                       bool is_here)
+// Returns the id in a Brusio URN, or a hash of another program's id.
+static struct annotation_id id_of_name(const struct adoption *adoption, struct slice name)
 {
-    const size_t skipped = strlen(URN);
-    struct annotation_id original;
-    if (!text_begins(name, URN) ||
-        annotation_id_parse(slice_of(name.bytes + skipped, name.length - skipped), &original) !=
-            ERR_OK)
-        return id_from(adoption, &name, 1);
-    // Whoever is answered, and does not come along, is still there under the former id.
-    if (!is_here || memcmp(original.author, adoption->author, sizeof original.author) == 0)
-        return original;
-    return annotation_id_adopted(adoption->author, &original);
+    const size_t skipped = strlen(FOUND_ANNOTATION_URN);
+    struct annotation_id id;
+    if (text_begins(name, FOUND_ANNOTATION_URN) &&
+        annotation_id_parse(slice_of(name.bytes + skipped, name.length - skipped), &id) == ERR_OK)
+        return id;
+    return hash_id(adoption, &name, 1);
 }
 
-static bool has_name(const struct adoption *adoption, struct slice name)
+static struct annotation_id as_own(const struct adoption *adoption, struct annotation_id id)
 {
-    return json_object_getn(adoption->names, (const char *)name.bytes, name.length) != NULL;
+    bool is_own = memcmp(id.author, adoption->author, sizeof id.author) == 0;
+    return is_own ? id : annotation_id_adopted(adoption->author, &id);
 }
 
-static void set_ids(const struct adoption *adoption, const struct found_note *note, bool is_by_text,
-                    struct annotation *out)
+// A note without an id is identified by its link, time and author. Where that is ambiguous, its
+// text and then the fragment of its link are added. An id that already has this text wins, so the
+// order of the rows does not matter.
+static struct annotation_id choose_id(const struct adoption *adoption,
+                                      const struct found_note *note,
+                                      const struct annotation *annotation, uint64_t likeness)
 {
+    enum { BY_TIME = 3, BY_TEXT = 4, BY_FRAGMENT = 5 }; // the number of pieces that are hashed
     uint8_t created[8];
     for (size_t i = 0; i < sizeof created; i++)
         created[i] = (uint8_t)(note->created_ms >> (8 * i));
-    const struct slice pieces[] = {annotation_identity(out), slice_of(created, sizeof created),
-                                   out->via, out->text};
-    bool is_timed = note->created_ms != 0 && !is_by_text;
-    out->id = note->name.length > 0 ? id_of_name(adoption, buf_slice(&note->name), true)
-                                    : id_from(adoption, pieces, is_timed ? 3 : 4);
-    if (note->parent.length > 0)
-        out->replies_to = id_of_name(adoption, buf_slice(&note->parent),
-                                     has_name(adoption, buf_slice(&note->parent)));
-}
-
-// --- notes
-
-// Links that mean something only in the browser that has them.
-static bool is_of_browser(struct slice link)
-{
-    static const char *const schemes[] = {
-        "javascript:", "place:", "data:", "about:", "chrome:", "chrome-", "blob:", "edge:"};
-    for (size_t i = 0; i < sizeof schemes / sizeof *schemes; i++)
-        if (text_begins(charset_trim(link), schemes[i]))
-            return true;
-    return false;
-}
-
-static bool take_link(struct adoption *adoption, const struct found_note *note,
-                      struct annotation *out)
-{
-    struct link_fault fault;
-    char reason[256];
-    if (charset_trim(buf_slice(&note->link)).length == 0) {
-        leave_out(adoption, note, "has no link");
-        return false;
+    const struct slice pieces[] = {annotation_identity(annotation),
+                                   slice_of(created, sizeof created), annotation->via,
+                                   annotation->text, fragment_of(annotation->link)};
+    size_t chosen = 0;
+    for (size_t count = note->created_ms != 0 ? BY_TIME : BY_TEXT; count <= BY_FRAGMENT; count++) {
+        struct annotation_id id = hash_id(adoption, pieces, count);
+        const struct entry *entry = find_entry(adoption, &id);
+        bool is_taken = entry != NULL && entry->value != NULL;
+        if (entry != NULL && (is_taken ? entry->likeness : entry->stored_likeness) == likeness)
+            return id;
+        if (chosen == 0 && !is_taken)
+            chosen = count;
     }
-    if (is_of_browser(buf_slice(&note->link))) {
-        leave_out(adoption, note, "has a link that only its browser understands");
-        return false;
+    return hash_id(adoption, pieces, chosen != 0 ? chosen : BY_FRAGMENT);
+}
+
+// --- reading the file
+
+// A bookmark that is in two folders becomes one note with the tags of both.
+static void merge(struct adoption *adoption, struct entry *entry, size_t place,
+                  const struct annotation *duplicate)
+{
+    struct annotation merged;
+    char text[128];
+    bool is_complete = true;
+    get_value(entry, &merged);
+    for (unsigned i = 0; i < duplicate->tag_count; i++)
+        is_complete &= draft_add_tag(&merged, duplicate->tags[i]);
+    if (!merged.has_rating) {
+        merged.has_rating = duplicate->has_rating;
+        merged.rating = duplicate->rating;
     }
-    if (annotation_set_link(out, buf_slice(&note->link), &fault) == ERR_OK)
-        return true;
-    snprintf(reason, sizeof reason, "has no good link: at byte %zu, %s", fault.at, fault.reason);
-    leave_out(adoption, note, reason);
-    return false;
+    is_complete &= !duplicate->has_rating || duplicate->rating == merged.rating;
+    set_value(entry, &merged);
+    snprintf(text, sizeof text, "repeats %s %zu and is merged into it%s", adoption->unit,
+             entry->place, is_complete ? "" : ", without its other rating or excess tags");
+    warn(adoption, place, text);
 }
 
-// Whoever brings it in said it.
-static bool is_own(const struct adoption *adoption, struct slice via)
+// Returns false with `reason` if the note is left out.
+static bool add(struct adoption *adoption, const struct found_note *note,
+                struct annotation *annotation, struct errmsg *reason)
 {
-    const size_t skipped = strlen(AUTHOR_URN);
-    uint8_t author[ANNOTATION_AUTHOR_BYTES];
-    return text_begins(via, AUTHOR_URN) &&
-           annotation_author_parse(slice_of(via.bytes + skipped, via.length - skipped), author) ==
-               ERR_OK &&
-           memcmp(author, adoption->author, sizeof author) == 0;
-}
-
-static void note_undated(struct adoption *adoption, const struct found_note *note)
-{
-    if (adoption->undated++ == 0 || (note->is_open_date && adoption->open_dates == 0)) {
-        snprintf(adoption->first_undated, sizeof adoption->first_undated, "%s %zu says \"%.*s\"",
-                 adoption->unit, note->place, (int)utf8_prefix(buf_slice(&note->bad_time), 64),
-                 (const char *)note->bad_time.bytes);
-        utf8_mend(adoption->first_undated);
-    }
-    adoption->open_dates += note->is_open_date;
-}
-
-static void set_times(struct adoption *adoption, const struct found_note *note,
-                      struct annotation *out)
-{
-    out->created_ms = note->created_ms != 0 ? note->created_ms : note->modified_ms;
-    if (out->created_ms == 0)
-        out->created_ms = adoption->now_ms;
-    out->modified_ms = note->modified_ms > out->created_ms ? note->modified_ms : out->created_ms;
-    if (note->bad_time.length > 0)
-        note_undated(adoption, note);
-}
-
-static void add(struct adoption *adoption, const struct found_note *note,
-                struct annotation *annotation)
-{
-    char name[ANNOTATION_ID_TEXT_BYTES + 1] = "";
     struct errmsg problem = {""};
-    for (int is_by_text = 0; is_by_text <= 1; is_by_text++) {
-        struct buf id;
-        set_ids(adoption, note, is_by_text != 0, annotation);
-        buf_init(&id, sizeof name);
-        annotation_id_append(&id, &annotation->id);
-        memcpy(name, id.bytes, id.length);
-        buf_release(&id);
-        const json_t *first = json_object_get(adoption->ids, name);
-        if (first == NULL)
-            break;
-        // A bookmark in two folders is one note.
-        if (is_by_text != 0 || note->name.length > 0 ||
-            slice_equal(annotation->text, slice_of_json(first)))
-            return;
-    }
+    uint64_t likeness = likeness_of(annotation);
+    annotation->id = note->name.length > 0
+                         ? as_own(adoption, id_of_name(adoption, buf_slice(&note->name)))
+                         : choose_id(adoption, note, annotation, likeness);
+    if (note->parent.length > 0)
+        annotation->replies_to = id_of_name(adoption, buf_slice(&note->parent));
     if (annotation_check(annotation, &problem) != ERR_OK) {
-        char reason[300];
-        snprintf(reason, sizeof reason, "cannot be taken: %.250s", problem.text);
-        leave_out(adoption, note, reason);
-        return;
+        errmsg_set(reason, ERR_INVALID, "is not a valid annotation: %.250s", problem.text);
+        return false;
     }
-    json_t *item = annotation_to_jsonld(annotation, false);
-    members_append(adoption->items, item);
-    if (note->created_ms == 0 && note->modified_ms == 0)
-        members_append(adoption->timeless, json_incref(item));
-    members_put(adoption->ids, name, members_new_string("", annotation->text));
+    struct entry *entry = find_or_add_entry(adoption, &annotation->id);
+    if (entry->value != NULL && entry->likeness != likeness) {
+        errmsg_set(reason, ERR_INVALID, "has the same id as %s %zu, but a different text",
+                   adoption->unit, entry->place);
+        return false;
+    }
+    if (entry->value != NULL) {
+        merge(adoption, entry, note->place, annotation);
+        return true;
+    }
+    size_t index = (size_t)(entry - entry_at(adoption, 0));
+    set_value(entry, annotation);
+    entry->place = note->place;
+    entry->likeness = likeness;
+    entry->has_time = note->created_ms != 0 || note->modified_ms != 0;
+    entry->is_brusio_export = text_begins(buf_slice(&note->name), FOUND_ANNOTATION_URN);
+    buf_append(&adoption->order, &index, sizeof index);
+    adoption->count++;
+    return true;
 }
 
-static void take_note(void *context, const struct found_note *note)
+static void report_all(const struct adoption *adoption, size_t place, const struct buf *warnings)
+{
+    for (struct cursor in = cursor_of(buf_slice(warnings)); cursor_left(&in) > 0;)
+        report(adoption, adoption->report.warnings, place, cursor_counted(&in));
+}
+
+// Returns false if the note is left out.
+static bool import_note(struct adoption *adoption, const struct found_note *note)
+{
+    struct draft draft;
+    struct errmsg reason = {""};
+    // An undated note is backdated, so that any edit in the channel falls outside the window.
+    uint64_t undated_ms = adoption->now_ms > REIMPORT_WINDOW_MS
+                              ? adoption->now_ms - REIMPORT_WINDOW_MS
+                              : adoption->now_ms;
+    draft_init(&draft, adoption->channel);
+    bool is_imported = draft_compose(&draft, note, adoption->author, undated_ms, &reason) &&
+                       add(adoption, note, &draft.annotation, &reason);
+    if (is_imported) {
+        report_all(adoption, note->place, &note->warnings);
+        report_all(adoption, note->place, &draft.warnings);
+    } else {
+        report(adoption, adoption->report.left_out, note->place, slice_of_text(reason.text));
+    }
+    draft_release(&draft);
+    return is_imported;
+}
+
+static enum err take_note(void *context, const struct found_note *note, struct errmsg *problem)
 {
     struct adoption *adoption = context;
-    struct annotation annotation = {
-        .channel = adoption->channel, .has_rating = note->has_rating, .rating = note->rating};
-    uint8_t tags[ANNOTATION_TAGS_MAX * ANNOTATION_TAG_BYTES_MAX];
-    struct buf text;
-    struct buf via;
-    if (note->is_private && !adoption->with_private) {
-        adoption->private_count++;
+    const char *privacy = adoption->with_private ? NULL : draft_privacy_of(note);
+    if (++adoption->rows > ADOPTION_ROWS_MAX)
+        return errmsg_set(problem, ERR_TOO_LARGE,
+                          "the file has more than the limit of %d notes: split it",
+                          ADOPTION_ROWS_MAX);
+    if (privacy != NULL)
+        report(adoption, adoption->report.private_notes, note->place, slice_of_text(privacy));
+    else if (import_note(adoption, note) && note->is_open_date)
+        return errmsg_set(problem, ERR_INVALID,
+                          "%s %zu has the ambiguous date \"%.*s\": pass --dates day-first or "
+                          "--dates month-first",
+                          adoption->unit, note->place,
+                          (int)utf8_prefix(buf_slice(&note->bad_time), 64),
+                          (const char *)note->bad_time.bytes);
+    return check_memory(adoption, adoption->rows, problem);
+}
+
+// --- comparing with the channel
+
+static uint64_t distance(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : b - a;
+}
+
+// The server replaces a stored version only with a newer one. Sets the times accordingly.
+static void compare_with_stored(const struct adoption *adoption, const struct entry *entry,
+                                struct annotation *annotation)
+{
+    if (!entry->has_time)
+        annotation->created_ms = annotation->modified_ms = entry->stored_created_ms;
+    if (annotation_content_hash(annotation) == entry->stored_content &&
+        distance(annotation->created_ms, entry->stored_created_ms) < TIME_TOLERANCE_MS)
+        return;
+    // A Brusio export has exact timestamps, so any later version was written after the export.
+    uint64_t window_ms = entry->is_brusio_export ? 1 : REIMPORT_WINDOW_MS;
+    if (entry->stored_modified_ms >= annotation->modified_ms + window_ms ||
+        entry->stored_modified_ms == ANNOTATION_TIME_MS_MAX) {
+        warn(adoption, entry->place, "differs from a newer version in the channel, which is kept");
         return;
     }
-    if (!take_link(adoption, note, &annotation))
-        return;
-    buf_init(&text, 4 * FOUND_TEXT_BYTES_MAX);
-    buf_init(&via, FOUND_TEXT_BYTES_MAX);
-    write_text(&text, note);
-    bool is_cut = take_tags(&annotation, note, tags);
-    if (text.length == 0 && annotation.tag_count == 0 && !annotation.has_rating)
-        write_name(&text, &annotation);
-    is_cut |= cut(&text, ANNOTATION_TEXT_BYTES_MAX);
-    append_clean(&via, buf_slice(&note->via), false);
-    cut(&via, ANNOTATION_VIA_BYTES_MAX);
-    annotation.text = buf_slice(&text);
-    if (annotation.link.length + via.length <= LINK_BYTES_MAX && !is_own(adoption, buf_slice(&via)))
-        annotation.via = buf_slice(&via);
-    set_times(adoption, note, &annotation);
-    adoption->shortened += is_cut;
-    add(adoption, note, &annotation);
-    buf_release(&text);
-    buf_release(&via);
+    if (annotation->modified_ms <= entry->stored_modified_ms)
+        annotation->modified_ms = entry->stored_modified_ms + 1;
+    warn(adoption, entry->place, "has changed and replaces the version in the channel");
 }
 
-static void take_name(void *context, const struct found_note *note)
+static struct entry *entry_in_order(const struct adoption *adoption, size_t position)
 {
-    struct adoption *adoption = context;
-    if (note->name.length > 0)
-        CHECK(json_object_setn_new_nocheck(adoption->names, (const char *)note->name.bytes,
-                                           note->name.length, json_true()) == 0);
+    size_t index;
+    CHECK(position < adoption->count);
+    memcpy(&index, adoption->order.bytes + position * sizeof index, sizeof index);
+    return entry_at(adoption, index);
 }
 
-void adoption_take(struct adoption *adoption, const struct found_format *format,
-                   const struct found_file *file)
+// Runs after the whole file was read, because a parent or a duplicate may come later in the file.
+static void finish_entry(const struct adoption *adoption, struct entry *entry)
 {
-    static found_take *const passes[] = {take_name, take_note};
+    struct annotation annotation;
+    get_value(entry, &annotation);
+    // Another author's parent has a new id if it is imported too. Otherwise it keeps its old one.
+    if (annotation_is_reply(&annotation)) {
+        struct annotation_id parent = as_own(adoption, annotation.replies_to);
+        if (find_entry(adoption, &parent) != NULL && !annotation_id_equal(&parent, &entry->id))
+            annotation.replies_to = parent;
+    }
+    if (entry->is_stored)
+        compare_with_stored(adoption, entry, &annotation);
+    set_value(entry, &annotation);
+}
+
+enum err adoption_take(struct adoption *adoption, const struct found_format *format,
+                       const struct found_file *file, struct errmsg *problem)
+{
+    struct found found;
     adoption->unit = format->unit;
-    for (size_t i = 0; i < sizeof passes / sizeof *passes; i++) {
-        struct found found;
-        found_init(&found, passes[i], adoption);
-        found.date_order = adoption->date_order;
-        format->read(file, &found);
-        buf_clear(&adoption->elsewhere);
-        buf_append_slice(&adoption->elsewhere, buf_slice(&found.elsewhere));
-        found_release(&found);
+    found_init(&found, take_note, adoption);
+    found.date_order = adoption->date_order;
+    format->read(file, &found);
+    enum err e = found.error;
+    if (e != ERR_OK)
+        *problem = found.problem;
+    buf_append_slice(&adoption->report.elsewhere, buf_slice(&found.elsewhere));
+    CHECK(json_object_update(adoption->report.unused_fields, found.unused_fields) == 0);
+    found_release(&found);
+    for (size_t i = 0; i < adoption->count && e == ERR_OK; i++) {
+        finish_entry(adoption, entry_in_order(adoption, i));
+        e = check_memory(adoption, i + 1, problem);
     }
+    return e;
+}
+
+void adoption_get(const struct adoption *adoption, size_t index, struct annotation *out)
+{
+    get_value(entry_in_order(adoption, index), out);
 }

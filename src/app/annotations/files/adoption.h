@@ -1,56 +1,67 @@
-// What a file says, made annotations of whoever brings it in.
+// Turns the notes of an imported file into annotations of the importing user.
 //
-// Promise: each note of the file becomes an annotation that annotation_check accepts, or is left
-// out with a sentence that names its place. Its id follows from the author and from what the file
-// calls it (or, without a name, from link, time and author there; without a time, from the text as
-// well), so that bringing a file in twice changes nothing. Replies keep their parents.
+// Every note becomes a valid annotation or is named in the report, and so does every change that
+// was needed to make it fit.
 //
 // Invariants
-//  1. The text is the title, the quotation (behind "> ") and the comment, with an empty line
-//     between them. A note that says nothing has the link's name, or the link.
-//  2. What is too long is cut, and counted.
-//  3. What was an annotation already keeps its id, if it was the author's own; else it has the one
-//     of annotation_id_adopted.
-//  4. What is private where it comes from is left out and counted, unless `with_private`.
+//  1. The text consists of the title, the quotation (prefixed with "> ") and the comment, separated
+//     by blank lines. A note without content gets the link's file name, or the link, as its text.
+//  2. The id is a hash of the author and the note's id in the file. Without an id, it is a hash of
+//     the link, the creation time and the original author; without a time, the text is hashed too.
+//     Importing a file twice therefore creates nothing the second time.
+//  3. A note from a Brusio export keeps its id if the importing user wrote it. Otherwise it gets
+//     the id that annotation_id_adopted assigns. Replies keep their parents.
+//  4. A note that was edited in the file replaces its stored version, unless that version was
+//     edited later in the channel.
+//  5. Private notes are skipped unless `with_private` is set. These are notes that are marked
+//     private, that link to a local file, or that contain a URL with credentials.
 //
-// It sends nothing, and does not look what is there already: what has no time is as old as its
-// import, so that whoever sends it has to look whether it is there.
+// This module does no I/O.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_ADOPTION_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_ADOPTION_H
 
-#include "app/annotations/annotation.h"
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/found_format.h"
 
-#define ADOPTION_REASONS_MAX 5 // that are told; the rest is counted
+#define ADOPTION_ROWS_MAX 5000000
+
+// The arrays hold sentences such as "line 7 has no link".
+struct adoption_report {
+    json_t *left_out;
+    json_t *private_notes;
+    json_t *warnings;      // about notes that are imported
+    json_t *unused_fields; // see struct found
+    struct buf elsewhere;  // likewise
+};
 
 struct adoption {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
-    struct slice channel;       // borrowed
-    uint64_t now_ms;            // of what has no time
-    const char *unit;           // that places count
-    bool with_private;          // the caller's to set
-    enum date_order date_order; // the same: open to go by what the file shows
-    json_t *items;              // annotations as JSON-LD (annotation_jsonld.h)
-    json_t *reasons;            // texts: why the first ones were left out
-    json_t *names;              // that notes of the file have
-    json_t *ids;                // of `items`, each with its text
-    json_t *timeless;           // the items for which the file has no time
-    size_t left_out;
-    size_t private_count; // left out too, and not among those
-    size_t shortened;
-    struct buf elsewhere; // the address of more notes, if the file only names it
-    size_t undated;       // that have a time which is not understood
-    size_t open_dates;    // of these: that can mean two days
-    // what one of these says, and where: one that can mean two days, if any
-    char first_undated[128];
+    struct slice channel; // borrowed
+    uint64_t now_ms;
+    bool with_private;          // set by the caller
+    enum date_order date_order; // set by the caller; DATE_ORDER_OPEN detects it from the file
+    struct adoption_report report;
+    size_t count; // of annotations to import
+
+    const char *unit; // of the format
+    size_t rows;
+    struct buf entries; // an array with one entry per id, in the file or in the channel
+    json_t *indexes;    // maps an id to its index in `entries`
+    struct buf order;   // an array of the indexes of the file's entries, in file order
 };
 
 void adoption_init(struct adoption *adoption, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
                    struct slice channel, uint64_t now_ms);
 void adoption_release(struct adoption *adoption);
 
-// Takes all that the file says.
-void adoption_take(struct adoption *adoption, const struct found_format *format,
-                   const struct found_file *file);
+// Registers an annotation that the channel already has. Call it before adoption_take.
+WARN_UNUSED enum err adoption_add_stored(struct adoption *adoption, const struct annotation *stored,
+                                         struct errmsg *problem);
+
+// Reads the whole file. After an error, such as an ambiguous date, nothing may be imported.
+WARN_UNUSED enum err adoption_take(struct adoption *adoption, const struct found_format *format,
+                                   const struct found_file *file, struct errmsg *problem);
+
+// Returns annotation `index`, which is below `count`. `out` borrows from the adoption.
+void adoption_get(const struct adoption *adoption, size_t index, struct annotation *out);
 
 #endif

@@ -1,180 +1,212 @@
-// Bookmarks in JSON as programs have their own: backups of Firefox, the file in which Chrome keeps
-// them, and what Omnivore, Karakeep, Linkwarden and Wallabag export.
+// Bookmarks in a program's own JSON: Firefox backups, Chrome's Bookmarks file, and the exports of
+// Omnivore, Karakeep, Linkwarden, Wallabag and similar services.
 //
-// All of them are objects with an address, somewhere within others. Those have the names of
-// folders, which are tags, but for the folders that a browser made itself.
-#include "app/annotations/files/found.h"
+// A bookmark is any object with a link. The objects around it are folders. Their names become tags,
+// except for a browser's built-in folders, and their privacy marks apply to everything inside.
+#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/found_format.h"
 
 #include "base/text.h"
 #include "json/members.h"
 
-#include <stdio.h>
-
-enum { DEPTH_MAX = 64, NAMES_MAX = 8 };
-
-typedef const char *names[NAMES_MAX];
-static const names link_names = {"url", "uri", "href", "link"};
-static const names title_names = {"title", "name"};
-static const names text_names = {"note", "notes", "comment", "description"};
-static const names tag_names = {"tags", "labels"};
-static const names created_names = {"dateAdded", "date_added", "createdAt", "created_at",
-                                    "savedAt",   "created",    "addedAt",   "time_added"};
-static const names modified_names = {"lastModified", "date_modified", "updatedAt", "updated_at"};
+// One more than an annotation has tags, so that the excess is reported. The JSON parser limits the
+// depth of the recursion.
+enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
 
 struct reader {
     struct found *found;
-    size_t count;
-    unsigned depth;
-    struct slice folders[DEPTH_MAX];
+    const json_t *root;
+    size_t count; // of items so far
+    bool is_private;
+    size_t folder_count;
+    struct slice folders[FOLDER_TAGS_MAX];
 };
 
-// The first of these members that is there, and says something.
-static const json_t *member(const json_t *object, const names candidates)
+static bool has_link(json_t *object)
 {
-    for (size_t i = 0; i < NAMES_MAX && candidates[i] != NULL; i++) {
-        const json_t *found = json_object_get(object, candidates[i]);
-        if (found != NULL && !json_is_null(found) &&
-            !(json_is_string(found) && json_string_length(found) == 0))
-            return found;
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value)
+    {
+        if (json_string_length(value) > 0 && found_role_of(slice_of_text(name)) == FOUND_LINK)
+            return true;
     }
-    return NULL;
+    return false;
 }
 
-// Of the bookmark, or of what it holds.
-static struct slice link_of(const json_t *object)
+static bool has_children(const json_t *object)
 {
-    struct slice link = slice_of_json(member(object, link_names));
-    return link.length > 0 ? link
-                           : slice_of_json(member(json_object_get(object, "content"), link_names));
+    static const char *const names[] = {"children", "bookmarks", "links", "items"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (json_is_object(json_array_get(json_object_get(object, names[i]), 0)))
+            return true;
+    return false;
 }
 
-static bool is_bookmark(const json_t *json)
+// Karakeep has the link in "content".
+static bool is_bookmark(json_t *json)
 {
-    bool is_told = member(json, title_names) != NULL || member(json, tag_names) != NULL ||
-                   member(json, created_names) != NULL;
-    return is_told &&
-           (link_of(json).length > 0 || json_is_object(json_object_get(json, "content")));
+    return (has_link(json) || has_link(json_object_get(json, "content"))) && !has_children(json);
+}
+
+static bool is_url(const json_t *json)
+{
+    struct slice text = slice_of_json(json);
+    return text_begins(text, "http://") || text_begins(text, "https://") ||
+           text_begins(text, "magnet:") || text_begins(text, "ed2k:");
 }
 
 // --- one bookmark
 
-static void add_tags(struct found *found, const json_t *tags)
+// Reads a passage that was highlighted on the page, with the comment on it.
+static void read_highlight(struct found *found, json_t *highlight)
 {
-    if (json_is_string(tags))
-        found_add_tags(found, slice_of_json(tags), ",");
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        const json_t *tag = json_array_get(tags, i);
-        found_add_tag(found, slice_of_json(json_is_string(tag) ? tag : member(tag, title_names)));
-    }
+    static const char *const handled[] = {"quote", "text", "note", NULL};
+    struct slice quote = members_slice(highlight, "quote");
+    struct slice text = members_slice(highlight, "text");
+    found_append_line(&found->note.quote, quote.length > 0 ? quote : text);
+    if (quote.length > 0)
+        found_append_line(&found->note.text, text);
+    found_append_line(&found->note.text, members_slice(highlight, "note"));
+    found_other_members(found, highlight, handled, found_skip_member);
 }
 
-static void set_time(struct found *found, uint64_t *time_ms, const json_t *said)
+// Firefox kept comments in "annos" until 2018.
+static void read_firefox_annos(struct found *found, const json_t *annos)
 {
-    char digits[32];
-    if (json_is_integer(said)) {
-        snprintf(digits, sizeof digits, "%lld", (long long)json_integer_value(said));
-        found_set_time(found, time_ms, slice_of_text(digits));
-    } else {
-        found_set_time(found, time_ms, slice_of_json(said));
-    }
-}
-
-// What was marked on the page, and said of it.
-static void read_marks(struct found_note *note, const json_t *marks)
-{
-    for (size_t i = 0; i < json_array_size(marks); i++) {
-        const json_t *mark = json_array_get(marks, i);
-        struct slice quote = members_slice(mark, "quote");
-        struct slice text = members_slice(mark, "text");
-        found_append_line(&note->quote, quote.length > 0 ? quote : text);
-        found_append_line(&note->text, quote.length > 0 ? text : members_slice(mark, "note"));
-    }
-}
-
-// Where Firefox had comments until 2018.
-static void read_former_comment(struct found_note *note, const json_t *properties)
-{
-    for (size_t i = 0; i < json_array_size(properties); i++) {
-        const json_t *property = json_array_get(properties, i);
-        if (slice_equal(members_slice(property, "name"),
+    for (size_t i = 0; i < json_array_size(annos); i++) {
+        const json_t *anno = json_array_get(annos, i);
+        if (slice_equal(members_slice(anno, "name"),
                         slice_of_text("bookmarkProperties/description")))
-            found_append_line(&note->text, members_slice(property, "value"));
+            found_append_line(&found->note.text, members_slice(anno, "value"));
+        else
+            found_skip_member(found, "annos", anno);
     }
 }
 
-static void read_bookmark(struct reader *reader, const json_t *json)
+static void read_member(struct found *found, const char *name, const json_t *value)
 {
+    static const char *const none[] = {NULL};
+    enum found_role role = found_role_of(slice_of_text(name));
+    if (strcmp(name, "annos") == 0 && json_is_array(value)) {
+        read_firefox_annos(found, value);
+    } else if (strcmp(name, "content") == 0 && json_is_object(value)) {
+        found_other_members(found, (json_t *)value, none, found_add_member);
+    } else if (role == FOUND_QUOTE && json_is_array(value)) {
+        for (size_t i = 0; i < json_array_size(value); i++)
+            if (json_is_object(json_array_get(value, i)))
+                read_highlight(found, json_array_get(value, i));
+            else
+                found_add_member(found, name, json_array_get(value, i));
+    } else if (role == FOUND_AUTHOR) { // these services name the author of the page here
+        found_skip_member(found, name, value);
+    } else {
+        found_add_member(found, name, value);
+    }
+}
+
+static void read_bookmark(struct reader *reader, json_t *json)
+{
+    static const char *const none[] = {NULL};
     struct found *found = reader->found;
-    struct found_note *note = &found->note;
     found_begin(found, ++reader->count);
-    buf_append_slice(&note->link, link_of(json));
-    buf_append_slice(&note->title, slice_of_json(member(json, title_names)));
-    buf_append_slice(&note->text, slice_of_json(member(json, text_names)));
-    read_former_comment(note, json_object_get(json, "annos"));
-    read_marks(note, json_object_get(json, "annotations"));
-    read_marks(note, json_object_get(json, "highlights"));
-    add_tags(found, member(json, tag_names));
-    for (unsigned i = 0; i < reader->depth; i++)
+    found->note.is_private = reader->is_private;
+    found_append(&found->note.link, slice_of_json(json));
+    found_other_members(found, json, none, read_member);
+    for (size_t i = 0; i < reader->folder_count; i++)
         found_add_tag(found, reader->folders[i]);
-    set_time(found, &note->created_ms, member(json, created_names));
-    set_time(found, &note->modified_ms, member(json, modified_names));
     found_end(found);
 }
 
-// --- what they stand in
+// --- folders
 
-static void read_any(struct reader *reader, json_t *json, unsigned made);
+static void read_any(struct reader *reader, json_t *json, unsigned built_in_levels);
 
-// The names of the first `made` levels are the browser's own.
-static void read_folder(struct reader *reader, json_t *json, unsigned made)
+// The names of the first `built_in_levels` levels were chosen by the browser.
+static void read_folder(struct reader *reader, json_t *json, unsigned built_in_levels)
 {
-    const char *key;
+    const char *name;
     json_t *value;
-    bool is_named = made == 0 && json_object_get(json, "root") == NULL;
-    if (reader->depth == DEPTH_MAX)
-        return;
-    reader->folders[reader->depth++] =
-        is_named ? slice_of_json(member(json, title_names)) : slice_of(NULL, 0);
-    json_object_foreach(json, key, value)
-        read_any(reader, value, strcmp(key, "roots") == 0 ? 2 : made - (made > 0));
-    reader->depth--;
+    const char *label = members_slice(json, "title").length > 0 ? "title" : "name";
+    struct slice title = members_slice(json, label);
+    size_t outer_folder_count = reader->folder_count;
+    bool was_private = reader->is_private;
+    if (built_in_levels == 0 && !members_have(json, "root") && title.length > 0 &&
+        reader->folder_count < FOLDER_TAGS_MAX)
+        reader->folders[reader->folder_count++] = title;
+    reader->is_private |= found_object_is_private(json);
+    json_object_foreach(json, name, value)
+    {
+        size_t count = reader->count;
+        read_any(reader, value,
+                 strcmp(name, "roots") == 0 ? 2 : built_in_levels - (built_in_levels > 0));
+        if (count == reader->count && strcmp(name, label) != 0 && found_json_has_content(value) &&
+            !found_role_is_mark(found_role_of(slice_of_text(name))))
+            found_count_unused(reader->found, slice_of_text(name));
+    }
+    reader->folder_count = outer_folder_count;
+    reader->is_private = was_private;
 }
 
-static void read_any(struct reader *reader, json_t *json, unsigned made)
+static bool is_folder_or_separator(const json_t *json)
 {
-    for (size_t i = 0; i < json_array_size(json); i++)
-        read_any(reader, json_array_get(json, i), made);
-    if (is_bookmark(json))
+    struct slice type = members_slice(json, "type");
+    return has_children(json) || members_have(json, "children") ||
+           text_begins(type, "text/x-moz-place-");
+}
+
+// In a list that contains bookmarks, an element without a link is an incomplete bookmark. The
+// top-level list may also consist of plain URLs. Elsewhere those are settings, such as feeds.
+static void read_list(struct reader *reader, json_t *list, unsigned built_in_levels)
+{
+    bool has_bookmark = false;
+    for (size_t i = 0; i < json_array_size(list) && !has_bookmark; i++)
+        has_bookmark = is_bookmark(json_array_get(list, i)) ||
+                       (list == reader->root && is_url(json_array_get(list, i)));
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *element = json_array_get(list, i);
+        size_t count = reader->count;
+        read_any(reader, element, built_in_levels);
+        if (has_bookmark && count == reader->count && !is_folder_or_separator(element))
+            read_bookmark(reader, element);
+    }
+}
+
+static void read_any(struct reader *reader, json_t *json, unsigned built_in_levels)
+{
+    if (json_is_array(json))
+        read_list(reader, json, built_in_levels);
+    else if (is_bookmark(json))
         read_bookmark(reader, json);
     else if (json_is_object(json))
-        read_folder(reader, json, made);
+        read_folder(reader, json, built_in_levels);
 }
 
 static void read(const struct found_file *file, struct found *found)
 {
-    struct reader reader = {.found = found};
+    struct reader reader = {.found = found, .root = file->json};
     read_any(&reader, file->json, 0);
 }
 
-static bool holds_bookmark(json_t *json, unsigned depth)
+static bool holds_bookmark(json_t *json)
 {
-    const char *key;
+    const char *name;
     json_t *value;
-    if (depth == DEPTH_MAX)
-        return false;
-    if (is_bookmark(json))
-        return true;
     for (size_t i = 0; i < json_array_size(json); i++)
-        if (holds_bookmark(json_array_get(json, i), depth + 1))
+        if (holds_bookmark(json_array_get(json, i)))
             return true;
-    json_object_foreach(json, key, value) if (holds_bookmark(value, depth + 1)) return true;
-    return false;
+    json_object_foreach(json, name, value)
+    {
+        if (holds_bookmark(value))
+            return true;
+    }
+    return is_bookmark(json);
 }
 
 static bool knows(const struct found_file *file)
 {
-    return holds_bookmark(file->json, 0);
+    return is_url(json_array_get(file->json, 0)) || holds_bookmark(file->json);
 }
 
 const struct found_format found_bookmark_tree = {
-    .name = "bookmarks in JSON", .unit = "item", .knows = knows, .read = read};
+    .name = "JSON bookmarks", .unit = "item", .knows = knows, .read = read};

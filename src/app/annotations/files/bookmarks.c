@@ -1,4 +1,5 @@
-// Bookmarks as every browser exports them, and Pinboard, Shaarli, linkding, Zotero, Pocket:
+// The Netscape bookmark format. Every browser exports it, as do Pinboard, Shaarli, linkding, Zotero
+// and Pocket:
 //
 //     <!DOCTYPE NETSCAPE-Bookmark-file-1>
 //     <DL><p>
@@ -9,218 +10,304 @@
 //         </DL><p>
 //     </DL><p>
 //
-// Tags are rarely closed. A comment may hold links: it ends where the next item or list does. The
-// folder in which a bookmark stands is a tag of it, but for those that a browser made itself.
-#include "app/annotations/files/found.h"
+// Most elements are never closed, so a comment ends where the next entry or list starts. The
+// enclosing folders become tags, except for the browser's built-in folders.
+#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/found_format.h"
 #include "app/annotations/files/markup.h"
 
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
 
-enum { FOLDERS_MAX = 64 };
+// One more than an annotation has tags, so that the excess is reported.
+enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1, FOLDER_NAME_BYTES_MAX = 256 };
+
+struct folder {
+    struct buf name;
+    size_t depth; // of its list
+    bool is_built_in;
+    bool is_private;
+};
 
 struct reader {
     struct slice html;
     struct found *found;
-    size_t line;    // at `counted`
-    size_t counted; // so many bytes
-    bool is_begun;  // a note is in hand
-    unsigned depth; // of lists
-    struct slice folders[FOLDERS_MAX];
-    struct slice next_folder; // of the list that begins next
+    size_t line; // the line number at offset `counted`
+    size_t counted;
+    bool has_note;        // found_begin was called, and found_end was not
+    size_t depth;         // the number of open lists
+    size_t private_depth; // the depth of the outermost open private folder, or 0
+    size_t folder_count;
+    struct folder folders[FOLDER_TAGS_MAX]; // the open folders that have a name
+    struct folder next;                     // the heading whose list has not started yet
 };
 
 static size_t line_at(struct reader *reader, size_t at)
 {
-    for (; reader->counted < at; reader->counted++)
-        reader->line += reader->html.bytes[reader->counted] == '\n';
+    const uint8_t *bytes = reader->html.bytes;
+    for (size_t i = reader->counted; i < at; i++)
+        reader->line += bytes[i] == '\r' || (bytes[i] == '\n' && (i == 0 || bytes[i - 1] != '\r'));
+    reader->counted = at;
     return reader->line;
-}
-
-// Where the text that begins at `at` ends: at the first tag of these names.
-static size_t end_of_text(struct slice html, size_t at, const char *const *names)
-{
-    size_t end;
-    for (; at < html.length; at++) {
-        if (!markup_is_tag(html, at, &end))
-            continue;
-        for (size_t i = 0; names[i] != NULL; i++)
-            if (markup_has_name(html, at, names[i]))
-                return at;
-        at = end - 1;
-    }
-    return html.length;
 }
 
 static void end_note(struct reader *reader)
 {
-    if (reader->is_begun)
+    if (reader->has_note)
         found_end(reader->found);
-    reader->is_begun = false;
+    reader->has_note = false;
 }
 
-static struct slice either(struct slice a, struct slice b)
+// In HTML the mere presence of an attribute means "yes".
+static struct slice mark_value(struct slice name, struct slice value)
 {
-    return a.length > 0 ? a : b;
+    return value.length == 0 && found_role_of(name) == FOUND_PRIVATE ? slice_of_text("yes") : value;
 }
 
-// Programs say that a bookmark is private, or that it is not public.
-static bool is_private(struct slice html, size_t at, size_t end)
+// --- text
+
+static void detect_entry(void *is_entry, struct slice name, struct slice value)
 {
-    static const char *const marks[] = {"public", "published", "shared"};
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        if (found_is_no(markup_attribute(html, at, end, marks[i])))
-            return true;
-    return found_is_yes(markup_attribute(html, at, end, "private"));
+    enum found_role role = found_role_of(name);
+    *(bool *)is_entry |= role == FOUND_CREATED || role == FOUND_TAGS || found_role_is_mark(role) ||
+                         found_field_is_private(name, value);
 }
 
-// An <A> from `at` to `end`; gives where its title ends.
-static size_t read_link(struct reader *reader, size_t at, size_t end)
+// Distinguishes a bookmark or folder that lacks its <DT> from a link or heading inside a comment.
+static bool starts_entry(struct slice html, const struct markup_tag *tag)
 {
-    static const char *const ends[] = {"/a", "a", "dt", "dd", "dl", "/dl", "/li", NULL};
-    struct slice html = reader->html;
+    bool is_entry = tag->is_damaged;
+    if (!is_entry && markup_tag_is(tag, " a h3 "))
+        markup_visit_attributes(html, tag, detect_entry, &is_entry);
+    return is_entry;
+}
+
+// Returns the HTML from `from` up to the next entry, or up to the first tag listed in `ends`.
+static struct slice text_until(struct slice html, size_t from, const char *ends)
+{
+    struct markup_tag tag;
+    for (size_t at = from; markup_next_tag(html, at, &tag); at = tag.end)
+        if (markup_tag_is(&tag, " dt dd dl /dl ") || markup_tag_is(&tag, ends) ||
+            starts_entry(html, &tag))
+            return slice_of(html.bytes + from, tag.begin - from);
+    return slice_of(html.bytes + from, html.length - from);
+}
+
+// Adds the plain text of `html` to the current note as the field `name`.
+static void add_text(struct reader *reader, const char *name, struct slice html)
+{
+    struct buf text;
+    buf_init(&text, FOUND_TEXT_BYTES_MAX);
+    markup_append_text(&text, html);
+    if (charset_trim(buf_slice(&text)).length > 0)
+        found_add_field(reader->found, slice_of_text(name), buf_slice(&text));
+    buf_release(&text);
+}
+
+// --- entries. Each function returns the offset at which reading continues.
+
+static void add_attribute(void *context, struct slice name, struct slice value)
+{
+    struct reader *reader = context;
+    if (slice_equal(name, slice_of_text("tags")))
+        found_split_tags(reader->found, value, ',');
+    else
+        found_add_field(reader->found, name, mark_value(name, value));
+}
+
+static size_t read_link(struct reader *reader, const struct markup_tag *tag)
+{
     struct found *found = reader->found;
-    struct found_note *note = &found->note;
-    size_t title_end = end_of_text(html, end, ends);
     end_note(reader);
-    found_begin(found, line_at(reader, at));
-    reader->is_begun = true;
-    note->is_private = is_private(html, at, end);
-    markup_append_value(&note->link, markup_attribute(html, at, end, "href"));
-    markup_append_text(&note->title, slice_of(html.bytes + end, title_end - end));
-    markup_append_text(&note->text, markup_attribute(html, at, end, "description"));
-    found_set_time(found, &note->created_ms,
-                   either(markup_attribute(html, at, end, "add_date"),
-                          markup_attribute(html, at, end, "time_added")));
-    found_set_time(found, &note->modified_ms, markup_attribute(html, at, end, "last_modified"));
-    struct buf tags;
-    buf_init(&tags, FOUND_TEXT_BYTES_MAX);
-    markup_append_value(&tags, markup_attribute(html, at, end, "tags"));
-    found_add_tags(found, buf_slice(&tags), ",");
-    for (unsigned i = 0; i < reader->depth && i < FOLDERS_MAX; i++) {
-        buf_clear(&tags);
-        markup_append_text(&tags, reader->folders[i]);
-        found_add_tag(found, buf_slice(&tags));
+    found_begin(found, line_at(reader, tag->begin));
+    reader->has_note = true;
+    found->note.is_private = reader->private_depth > 0;
+    if (tag->is_damaged) {
+        found->note.fault = "has a malformed <A> tag; check its quotes";
+        return tag->end;
     }
-    buf_release(&tags);
-    return title_end;
+    struct slice title = text_until(reader->html, tag->end, " a /a li /li ");
+    add_text(reader, "title", title);
+    markup_visit_attributes(reader->html, tag, add_attribute, reader);
+    for (size_t i = 0; i < reader->folder_count; i++)
+        found_add_tag(found, buf_slice(&reader->folders[i].name));
+    // Hand-written lists have the comment right after the link.
+    size_t title_end = tag->end + title.length;
+    struct slice rest = text_until(reader->html, title_end, " a li /li /ul /ol /p h1 h2 h3 /body ");
+    if (!text_begins(rest, "</a>") || charset_trim(rest).length > strlen("</a>"))
+        add_text(reader, "comment", rest);
+    return title_end + rest.length;
 }
 
-static size_t read_comment(struct reader *reader, size_t end)
+static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
 {
-    static const char *const ends[] = {"dt", "dd", "dl", "/dl", NULL};
-    size_t text_end = end_of_text(reader->html, end, ends);
-    if (reader->is_begun)
-        markup_append_text(&reader->found->note.text,
-                           slice_of(reader->html.bytes + end, text_end - end));
-    return text_end;
+    struct slice comment = text_until(reader->html, tag->end, " /body ");
+    if (reader->has_note)
+        add_text(reader, "comment", comment);
+    else if (charset_trim(comment).length > 0)
+        found_count_unused(reader->found, slice_of_text("folder description"));
+    return tag->end + comment.length;
 }
 
-// Whether somebody gave the folder its name.
-static bool is_own_folder(struct slice html, size_t at, size_t end)
+// A <DT> is normally followed directly by a link or a heading.
+static size_t read_term(struct reader *reader, const struct markup_tag *tag)
 {
-    static const char *const marks[] = {"personal_toolbar_folder", "unfiled_bookmarks_folder"};
-    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
-        if (markup_attribute(html, at, end, marks[i]).length > 0)
-            return false;
-    // Safari's reading list.
-    return !text_begins(markup_attribute(html, at, end, "id"), "com.apple.");
-}
-
-static size_t read_folder(struct reader *reader, size_t at, size_t end)
-{
-    static const char *const ends[] = {"/h3", "dt", "dl", NULL};
-    size_t name_end = end_of_text(reader->html, end, ends);
+    struct slice text = text_until(reader->html, tag->end, " a h3 hr /dt ");
+    struct buf plain;
     end_note(reader);
-    reader->next_folder = is_own_folder(reader->html, at, end)
-                              ? slice_of(reader->html.bytes + end, name_end - end)
-                              : slice_of(NULL, 0);
-    return name_end;
+    buf_init(&plain, FOUND_TEXT_BYTES_MAX);
+    markup_append_text(&plain, text);
+    if (charset_trim(buf_slice(&plain)).length > 0)
+        found_reject(reader->found, line_at(reader, tag->begin), "has text without a link");
+    buf_release(&plain);
+    return tag->end + text.length;
 }
 
-static void enter(struct reader *reader)
+static void add_folder_attribute(void *context, struct slice name, struct slice value)
+{
+    struct folder *folder = context;
+    folder->is_private |= found_field_is_private(name, mark_value(name, value));
+    folder->is_built_in |= slice_equal(name, slice_of_text("personal_toolbar_folder")) ||
+                           slice_equal(name, slice_of_text("unfiled_bookmarks_folder")) ||
+                           text_begins(value, "com.apple."); // Safari's reading list
+}
+
+static size_t read_folder(struct reader *reader, const struct markup_tag *tag)
+{
+    struct folder *folder = &reader->next;
+    struct slice name = text_until(reader->html, tag->end, " /h3 a ");
+    end_note(reader);
+    buf_clear(&folder->name);
+    folder->is_built_in = false;
+    folder->is_private = tag->is_damaged; // its marks cannot be read
+    if (!tag->is_damaged)
+        markup_visit_attributes(reader->html, tag, add_folder_attribute, folder);
+    if (!tag->is_damaged && !folder->is_built_in)
+        markup_append_text(&folder->name, name);
+    return tag->end + name.length;
+}
+
+static void enter_list(struct reader *reader)
 {
     end_note(reader);
-    if (reader->depth < FOLDERS_MAX)
-        reader->folders[reader->depth] = reader->next_folder;
     reader->depth++;
-    reader->next_folder = slice_of(NULL, 0);
+    if (reader->next.is_private && reader->private_depth == 0)
+        reader->private_depth = reader->depth;
+    if (reader->next.name.length > 0 && reader->folder_count < FOLDER_TAGS_MAX) {
+        struct folder *folder = &reader->folders[reader->folder_count++];
+        folder->depth = reader->depth;
+        buf_clear(&folder->name);
+        buf_append_slice(&folder->name, buf_slice(&reader->next.name));
+    }
+    buf_clear(&reader->next.name);
+    reader->next.is_private = false;
 }
 
-static void leave(struct reader *reader)
+static void leave_list(struct reader *reader)
 {
     end_note(reader);
+    if (reader->private_depth == reader->depth)
+        reader->private_depth = 0;
+    if (reader->folder_count > 0 &&
+        reader->folders[reader->folder_count - 1].depth == reader->depth)
+        reader->folder_count--;
     reader->depth -= reader->depth > 0;
+}
+
+static size_t read_tag(struct reader *reader, const struct markup_tag *tag)
+{
+    if (markup_tag_is(tag, " a "))
+        return read_link(reader, tag);
+    if (markup_tag_is(tag, " dd "))
+        return read_comment(reader, tag);
+    if (markup_tag_is(tag, " dt "))
+        return read_term(reader, tag);
+    if (markup_tag_is(tag, " h3 "))
+        return read_folder(reader, tag);
+    if (markup_tag_is(tag, " dl "))
+        enter_list(reader);
+    else if (markup_tag_is(tag, " /dl "))
+        leave_list(reader);
+    return tag->end;
 }
 
 static void read(const struct found_file *file, struct found *found)
 {
     struct reader reader = {.html = file->text, .found = found, .line = 1};
-    struct slice html = file->text;
-    size_t end;
-    for (size_t at = 0; at < html.length;) {
-        if (!markup_is_tag(html, at, &end)) {
-            at++;
-            continue;
-        }
-        if (markup_has_name(html, at, "a"))
-            end = read_link(&reader, at, end);
-        else if (markup_has_name(html, at, "dd"))
-            end = read_comment(&reader, end);
-        else if (markup_has_name(html, at, "h3"))
-            end = read_folder(&reader, at, end);
-        else if (markup_has_name(html, at, "dl"))
-            enter(&reader);
-        else if (markup_has_name(html, at, "/dl"))
-            leave(&reader);
-        at = end;
-    }
+    struct markup_tag tag;
+    buf_init(&reader.next.name, FOLDER_NAME_BYTES_MAX);
+    for (size_t i = 0; i < FOLDER_TAGS_MAX; i++)
+        buf_init(&reader.folders[i].name, FOLDER_NAME_BYTES_MAX);
+    for (size_t at = 0; found->error == ERR_OK && markup_next_tag(file->text, at, &tag);)
+        at = read_tag(&reader, &tag);
     end_note(&reader);
+    buf_release(&reader.next.name);
+    for (size_t i = 0; i < FOLDER_TAGS_MAX; i++)
+        buf_release(&reader.folders[i].name);
 }
 
 static bool knows(const struct found_file *file)
 {
     struct slice text = charset_trim(file->text);
-    if (text.length == 0 || text.bytes[0] != '<')
+    struct markup_tag tag;
+    if (!text_begins(text, "<"))
         return false;
-    for (size_t i = 0; i < text.length; i++)
-        if (text.bytes[i] == '<' && i + 1 < text.length && markup_has_name(text, i, "a"))
+    for (size_t at = 0; markup_next_tag(text, at, &tag); at = tag.end)
+        if (markup_tag_is(&tag, " a "))
             return true;
     return text_begins(text, "<!doctype netscape-bookmark-file");
 }
 
 // --- writing
 
-// The first line of a text, and what follows it.
+static void write_head(struct found_output *output)
+{
+    struct slice channel = output->channel;
+    buf_append_format(&output->bytes,
+                      "<!DOCTYPE NETSCAPE-Bookmark-file-1>\n"
+                      "<META HTTP-EQUIV=\"Content-Type\" CONTENT=\"text/html; charset=UTF-8\">\n"
+                      "<TITLE>%.*s</TITLE>\n<H1>%.*s</H1>\n<DL><p>\n",
+                      (int)channel.length, (const char *)channel.bytes, (int)channel.length,
+                      (const char *)channel.bytes);
+}
+
+// The first line of the text becomes the title, and the rest becomes the comment.
 static void split(struct slice text, struct slice *title, struct slice *comment)
 {
     size_t end = 0;
     while (end < text.length && text.bytes[end] != '\n')
         end++;
     *title = slice_of(text.bytes, end);
-    *comment = charset_trim(slice_of(text.bytes + end, text.length - end));
+    *comment = end < text.length ? charset_trim(slice_of(text.bytes + end, text.length - end))
+                                 : slice_of(NULL, 0);
 }
 
-static void write_item(struct buf *out, const struct annotation *annotation)
+static void write_note(struct found_output *output, const struct annotation *annotation)
 {
+    struct buf *out = &output->bytes;
     struct link link;
     struct link_fault fault;
     struct slice title;
     struct slice comment;
     struct buf uri;
+    bool is_incomplete = annotation_is_reply(annotation);
     buf_init(&uri, LINK_IDENTITY_BYTES_MAX);
     CHECK(link_parse(annotation->link, &link, &fault) == ERR_OK);
     link_append_uri(&link, &uri);
     split(annotation->text, &title, &comment);
     buf_append_slice(out, slice_of_text("    <DT><A HREF=\""));
     markup_append_escaped(out, buf_slice(&uri));
-    buf_append_format(out, "\" ADD_DATE=\"%llu\" LAST_MODIFIED=\"%llu\" TAGS=\"",
+    buf_append_format(out, "\" ADD_DATE=\"%llu\" LAST_MODIFIED=\"%llu\"",
                       (unsigned long long)annotation->created_ms / 1000,
                       (unsigned long long)annotation->modified_ms / 1000);
+    if (annotation->has_rating) // browsers ignore this attribute
+        buf_append_format(out, " RATING=\"%u\"", (unsigned)annotation->rating);
+    buf_append_slice(out, slice_of_text(" TAGS=\""));
     for (unsigned i = 0; i < annotation->tag_count; i++) {
         buf_append_slice(out, slice_of_text(i > 0 ? "," : ""));
         markup_append_escaped(out, annotation->tags[i]);
+        is_incomplete |= memchr(annotation->tags[i].bytes, ',', annotation->tags[i].length) != NULL;
     }
     buf_append_slice(out, slice_of_text("\">"));
     markup_append_escaped(out, title.length > 0 ? title : buf_slice(&uri));
@@ -231,26 +318,20 @@ static void write_item(struct buf *out, const struct annotation *annotation)
         buf_append_u8(out, '\n');
     }
     buf_release(&uri);
+    output->written++;
+    output->incomplete += is_incomplete;
 }
 
-static size_t write(struct buf *out, struct slice channel, const json_t *items)
+static void write_tail(struct found_output *output)
 {
-    struct annotation annotation;
-    size_t count = 0;
-    buf_append_format(out,
-                      "<!DOCTYPE NETSCAPE-Bookmark-file-1>\n"
-                      "<META HTTP-EQUIV=\"Content-Type\" CONTENT=\"text/html; charset=UTF-8\">\n"
-                      "<TITLE>%.*s</TITLE>\n<H1>%.*s</H1>\n<DL><p>\n",
-                      (int)channel.length, (const char *)channel.bytes, (int)channel.length,
-                      (const char *)channel.bytes);
-    for (size_t i = 0; i < json_array_size(items); i++)
-        if (found_item(items, i, &annotation)) {
-            write_item(out, &annotation);
-            count++;
-        }
-    buf_append_slice(out, slice_of_text("</DL><p>\n"));
-    return count;
+    buf_append_slice(&output->bytes, slice_of_text("</DL><p>\n"));
 }
 
-const struct found_format found_bookmarks = {
-    .name = "bookmarks", .unit = "line", .knows = knows, .read = read, .write = write};
+const struct found_format found_bookmarks = {.name = "HTML bookmarks",
+                                             .unit = "line",
+                                             .knows = knows,
+                                             .read = read,
+                                             .write_head = write_head,
+                                             .write_note = write_note,
+                                             .write_tail = write_tail,
+                                             .losses = "reply parents or commas inside tags"};

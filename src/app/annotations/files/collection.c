@@ -1,20 +1,20 @@
-// Collections of eMule and aMule (.emulecollection).
+// eMule and aMule collections (.emulecollection) in binary form. link_list.c reads the text form.
 //
-// As text: an ed2k link in each line; lines that begin with # do not count.
-//
-// Binary, all numbers little-endian: version 4, number of tags 4, tags of the collection; number of
-// files 4, and for each its number of tags 4, and tags. A tag is its type 1, its name's length 2,
-// name, value; or, if the type has its highest bit set, type 1, name 1, value. What follows the
-// last file is a signature, which says nothing here.
-#include "app/annotations/files/found.h"
+// All numbers are little-endian. The file has a version (4 bytes), a tag count (4) and the
+// collection's tags, then a file count (4), and for each file a tag count (4) and its tags. A tag
+// has a type (1), a name length (2), the name and the value. If the type's high bit is set, the
+// name is a single byte without a length. A signature may follow the last file; it is ignored.
+#include "app/annotations/annotation_jsonld.h"
+#include "app/annotations/files/found_format.h"
 
-#include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "json/members.h"
 
-// Types of values. A string of 1 to 16 bytes has its length in its type.
+#include <stdio.h>
+
+// Value types. A string of 1 to 16 bytes encodes its length in the type.
 enum {
     TYPE_HASH = 0x01,
     TYPE_STRING = 0x02,
@@ -24,10 +24,10 @@ enum {
     TYPE_U8 = 0x09,
     TYPE_U64 = 0x0b,
     TYPE_STRING_1 = 0x11,
-    TYPE_SHORT = 0x80, // set: the name is one byte
+    TYPE_SHORT = 0x80, // flag: the name is a single byte
 };
 
-// Names of tags.
+// Tag names.
 enum {
     TAG_NAME = 0x01,
     TAG_SIZE = 0x02,
@@ -36,7 +36,7 @@ enum {
     TAG_RATING = 0xf7,
 };
 
-// A rating of 1 warns of a file: it is a tag here, and not one star of five.
+// In eMule a rating of 1 means "fake or corrupt", not one star. Brusio represents it as a tag.
 #define FAKE 1
 #define FAKE_TAG "fake"
 
@@ -45,11 +45,11 @@ enum {
     FILES_MAX = 1 << 20,
     TAGS_MAX = 64,
     HASH_BYTES = 16,
-    WRITTEN_MAX = 1024,           // files that aMule takes
-    COMMENT_CHARACTERS_MAX = 128, // that eMule takes
+    WRITTEN_MAX = 1024,           // aMule's limit on files
+    COMMENT_CHARACTERS_MAX = 128, // eMule's limit
 };
 
-// --- binary
+// --- reading
 
 static uint64_t number_le(struct cursor *in, unsigned bytes)
 {
@@ -60,7 +60,7 @@ static uint64_t number_le(struct cursor *in, unsigned bytes)
 }
 
 struct tag {
-    uint8_t name; // 0: one that has a long name
+    uint8_t name; // 0 if the name is longer than one byte
     bool is_number;
     uint64_t number;
     struct slice bytes;
@@ -101,7 +101,7 @@ static bool read_tag(struct cursor *in, struct tag *out)
     return !in->failed;
 }
 
-// Moves behind the tags of the collection; how many files follow, 0 when it is none.
+// Skips the collection's own tags. Returns the number of files, or 0 if the header is invalid.
 static uint64_t read_head(struct cursor *in)
 {
     struct tag tag;
@@ -121,6 +121,13 @@ static bool knows_binary(const struct found_file *file)
     return read_head(&in) > 0;
 }
 
+static void count_unused_tag(struct found *found, uint8_t name)
+{
+    char text[sizeof "tag 0xff"];
+    snprintf(text, sizeof text, "tag 0x%02x", (unsigned)name);
+    found_count_unused(found, slice_of_text(text));
+}
+
 static void read_file(struct cursor *in, size_t place, struct found *found)
 {
     struct slice name = slice_of(NULL, 0);
@@ -137,17 +144,19 @@ static void read_file(struct cursor *in, size_t place, struct found *found)
         else if (tag.name == TAG_SIZE)
             size = tag.number;
         else if (tag.name == TAG_COMMENT)
-            buf_append_slice(&found->note.text, tag.bytes);
+            found_append_line(&found->note.text, tag.bytes);
         else if (tag.name == TAG_RATING && tag.number == FAKE)
             found_add_tag(found, slice_of_text(FAKE_TAG));
-        else if (tag.name == TAG_RATING && tag.number > 0 && tag.number <= 5) {
-            found->note.has_rating = true;
-            found->note.rating = (uint8_t)tag.number;
-        }
+        else if (tag.name == TAG_RATING && tag.number > 0)
+            found_set_rating(found, (double)tag.number, ANNOTATION_RATING_MAX);
+        else if (tag.name != TAG_RATING)
+            count_unused_tag(found, tag.name);
     }
     if (hash.length == HASH_BYTES && name.length > 0)
         ed2k_append_link(&found->note.link, name, size, hash.bytes);
-    if (!in->failed)
+    if (in->failed)
+        found_reject(found, place, "is truncated or corrupt, so it and all later files are lost");
+    else
         found_end(found);
 }
 
@@ -188,12 +197,12 @@ static unsigned rating_of(const struct annotation *annotation)
     for (unsigned i = 0; i < annotation->tag_count; i++)
         if (slice_equal(annotation->tags[i], slice_of_text(FAKE_TAG)))
             return FAKE;
-    // One star of five is poor, and no warning.
+    // One star becomes "poor", because eMule would show a rating of 1 as a warning.
     return annotation->rating == FAKE ? FAKE + 1 : annotation->rating;
 }
 
-// The first characters of a text, on one line.
-static void append_comment(struct buf *out, struct slice text)
+// Appends the start of `text` on one line. Returns false if the text had to be truncated.
+static bool append_comment(struct buf *out, struct slice text)
 {
     uint32_t point;
     size_t length;
@@ -205,9 +214,11 @@ static void append_comment(struct buf *out, struct slice text)
             buf_append(out, text.bytes, length);
         text = slice_of(text.bytes + length, text.length - length);
     }
+    return text.length == 0;
 }
 
-static void write_file(struct buf *out, const struct annotation *annotation,
+// Returns false if the format cannot hold all of the annotation.
+static bool write_file(struct buf *out, const struct annotation *annotation,
                        const struct ed2k *file)
 {
     struct buf name;
@@ -217,7 +228,10 @@ static void write_file(struct buf *out, const struct annotation *annotation,
     buf_init(&comment, ANNOTATION_TEXT_BYTES_MAX);
     if (!ed2k_append_name(file, &name))
         text_append_hex(&name, slice_of(file->hash, sizeof file->hash));
-    append_comment(&comment, annotation->text);
+    bool is_complete = append_comment(&comment, annotation->text) &&
+                       annotation->tag_count == (rating == FAKE) &&
+                       !annotation_is_reply(annotation) &&
+                       (!annotation->has_rating || (rating == annotation->rating && rating > FAKE));
     put_le(out, 3u + (comment.length > 0) + (rating > 0), 4);
     buf_append_u8(out, TYPE_HASH | TYPE_SHORT);
     buf_append_u8(out, TAG_MD4);
@@ -233,50 +247,48 @@ static void write_file(struct buf *out, const struct annotation *annotation,
     }
     buf_release(&name);
     buf_release(&comment);
+    return is_complete;
 }
 
-// For each file the number of the item that was changed last.
-static json_t *choose(const json_t *items)
+// Holds back the most recently modified annotation on each file.
+static void write_note(struct found_output *output, const struct annotation *annotation)
 {
-    struct annotation annotation;
-    json_t *chosen = json_object();
-    CHECK(chosen != NULL);
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        struct link link;
-        struct link_fault fault;
-        char name[ED2K_IDENTITY_BYTES_MAX + 1] = "";
-        if (!found_item(items, i, &annotation) ||
-            link_parse(annotation.link, &link, &fault) != ERR_OK || link.kind != LINK_ED2K)
-            continue;
-        memcpy(name, annotation.identity, annotation.identity_length);
-        const json_t *former = json_object_get(chosen, name);
-        struct slice modified = members_slice(json_array_get(items, i), "modified");
-        const json_t *other = json_array_get(items, (size_t)json_integer_value(former));
-        if (former == NULL ? json_object_size(chosen) < WRITTEN_MAX
-                           : slice_compare(modified, members_slice(other, "modified")) > 0)
-            CHECK(json_object_set_new(chosen, name, json_integer((json_int_t)i)) == 0);
-    }
-    return chosen;
+    struct link link;
+    struct link_fault fault;
+    struct annotation former;
+    struct errmsg problem;
+    char name[ED2K_IDENTITY_BYTES_MAX + 1] = "";
+    if (link_parse(annotation->link, &link, &fault) != ERR_OK || link.kind != LINK_ED2K)
+        return;
+    memcpy(name, annotation->identity, annotation->identity_length);
+    const json_t *held = json_object_get(output->held, name);
+    CHECK(held == NULL || annotation_from_jsonld(held, &former, &problem) == ERR_OK);
+    if (held == NULL ? json_object_size(output->held) < WRITTEN_MAX
+                     : annotation->modified_ms > former.modified_ms)
+        members_put(output->held, name, annotation_to_jsonld(annotation, false));
 }
 
-// A file is in it once, with what was said of it last.
-static size_t write(struct buf *out, struct slice channel, const json_t *items)
+// The header depends on the files, so the whole collection is written here.
+static void write_tail(struct found_output *output)
 {
-    struct annotation annotation;
+    struct buf *out = &output->bytes;
+    struct slice channel = output->channel;
     struct buf files;
-    json_t *chosen = choose(items);
     const char *name;
-    const json_t *number;
+    const json_t *item;
     bool is_large = false;
     buf_init(&files, out->max);
-    json_object_foreach(chosen, name, number)
+    json_object_foreach(output->held, name, item)
     {
+        struct annotation annotation;
+        struct errmsg problem;
         struct link link;
         struct link_fault fault;
-        CHECK(found_item(items, (size_t)json_integer_value(number), &annotation) &&
+        CHECK(annotation_from_jsonld(item, &annotation, &problem) == ERR_OK &&
               link_parse(annotation.link, &link, &fault) == ERR_OK);
         is_large |= link.ed2k.size_bytes > UINT32_MAX;
-        write_file(&files, &annotation, &link.ed2k);
+        output->incomplete += !write_file(&files, &annotation, &link.ed2k);
+        output->written++;
     }
     put_le(out, is_large ? VERSION_MAX : 1, 4);
     put_le(out, 1, 4);
@@ -285,16 +297,17 @@ static size_t write(struct buf *out, struct slice channel, const json_t *items)
     buf_append_u8(out, TAG_NAME);
     put_le(out, channel.length, 2);
     buf_append_slice(out, channel);
-    size_t count = json_object_size(chosen);
-    put_le(out, count, 4);
+    put_le(out, output->written, 4);
     buf_append_slice(out, buf_slice(&files));
     buf_release(&files);
-    json_decref(chosen);
-    return count;
 }
 
-const struct found_format found_collection = {.name = "a collection of eMule",
-                                              .unit = "file",
-                                              .knows = knows_binary,
-                                              .read = read_binary,
-                                              .write = write};
+const struct found_format found_collection = {
+    .name = "an eMule collection",
+    .unit = "file",
+    .knows = knows_binary,
+    .read = read_binary,
+    .write_note = write_note,
+    .write_tail = write_tail,
+    .capacity = "only the latest annotation on each of at most 1,024 ed2k links",
+    .losses = "tags, reply parents, ratings below 2 or more than 128 characters of text"};

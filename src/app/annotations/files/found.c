@@ -1,144 +1,303 @@
 #include "app/annotations/files/found.h"
 
-#include "app/annotations/annotation_jsonld.h"
+#include "app/annotations/annotation.h"
+#include "app/annotations/files/found_field.h"
 #include "app/annotations/files/found_time.h"
 #include "base/charset.h"
+#include "base/check.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "json/members.h"
 
-#include <string.h>
+#include <stdarg.h>
+#include <stdio.h>
 
-enum { BUFS = 9 };
+#define BLACK_STAR 0x2605u
+#define WHITE_STAR 0x2606u
+#define EMOJI_STAR 0x2b50u
+#define EMOJI_SELECTOR 0xfe0fu
 
-static void list_bufs(struct found_note *note, struct buf *out[BUFS])
+enum {
+    UNUSED_FIELDS_MAX = 1000, // distinct names; the rest share one counter
+    SHOWN_BYTES_MAX = 64,     // of a name or a value in the report
+};
+
+static void for_each_buf(struct found *found, void (*apply)(struct buf *buf))
 {
-    struct buf *const bufs[BUFS] = {&note->name,  &note->parent, &note->link,
-                                    &note->title, &note->quote,  &note->text,
-                                    &note->via,   &note->tags,   &note->bad_time};
-    memcpy(out, bufs, sizeof bufs);
+    struct found_note *note = &found->note;
+    struct buf *const bufs[] = {&note->name,     &note->parent,  &note->link, &note->title,
+                                &note->quote,    &note->text,    &note->via,  &note->tags,
+                                &note->warnings, &note->bad_time};
+    for (size_t i = 0; i < sizeof bufs / sizeof(struct buf *); i++)
+        apply(bufs[i]);
+    for (size_t i = 0; i < FOUND_CHOICES; i++) {
+        apply(&found->choices[i].name);
+        apply(&found->choices[i].value);
+    }
+}
+
+static void init_buf(struct buf *buf)
+{
+    buf_init(buf, FOUND_TEXT_BYTES_MAX);
 }
 
 void found_init(struct found *found, found_take *take, void *context)
 {
-    struct buf *bufs[BUFS];
-    *found = (struct found){.take = take, .context = context};
-    list_bufs(&found->note, bufs);
-    for (size_t i = 0; i < BUFS; i++)
-        buf_init(bufs[i], FOUND_TEXT_BYTES_MAX);
+    *found = (struct found){.take = take, .context = context, .unused_fields = json_object()};
+    CHECK(found->unused_fields != NULL);
+    for_each_buf(found, init_buf);
     buf_init(&found->elsewhere, LINK_BYTES_MAX);
 }
 
 void found_release(struct found *found)
 {
-    struct buf *bufs[BUFS];
-    list_bufs(&found->note, bufs);
-    for (size_t i = 0; i < BUFS; i++)
-        buf_release(bufs[i]);
+    for_each_buf(found, buf_release);
     buf_release(&found->elsewhere);
+    json_decref(found->unused_fields);
 }
 
 void found_begin(struct found *found, size_t place)
 {
-    struct buf *bufs[BUFS];
-    list_bufs(&found->note, bufs);
-    for (size_t i = 0; i < BUFS; i++)
-        buf_clear(bufs[i]);
-    found->note.place = place;
-    found->note.is_private = false;
-    found->note.has_rating = false;
-    found->note.rating = 0;
-    found->note.created_ms = 0;
-    found->note.modified_ms = 0;
-    found->note.is_open_date = false;
+    struct found_note *note = &found->note;
+    for_each_buf(found, buf_clear);
+    note->place = place;
+    note->fault = NULL;
+    note->is_private = false;
+    note->has_rating = false;
+    note->rating = 0;
+    note->created_ms = 0;
+    note->modified_ms = 0;
+    note->is_open_date = false;
 }
 
 void found_end(struct found *found)
 {
-    found->take(found->context, &found->note);
+    found_store_choices(found);
+    if (found->error == ERR_OK)
+        found->error = found->take(found->context, &found->note, &found->problem);
+}
+
+void found_reject(struct found *found, size_t place, const char *fault)
+{
+    found_begin(found, place);
+    found->note.fault = fault;
+    found_end(found);
+}
+
+// --- the report
+
+void found_warn(struct found *found, const char *format, ...)
+{
+    char text[256];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    buf_append_counted(&found->note.warnings, slice_of_text(text));
+}
+
+void found_count_unused(struct found *found, struct slice name)
+{
+    char text[SHOWN_BYTES_MAX + 1] = "(unnamed)";
+    const char *key = text;
+    if (name.length > 0)
+        snprintf(text, sizeof text, "%.*s", (int)utf8_prefix(name, SHOWN_BYTES_MAX),
+                 (const char *)name.bytes);
+    utf8_mend(text);
+    if (!members_have(found->unused_fields, key) &&
+        json_object_size(found->unused_fields) >= UNUSED_FIELDS_MAX)
+        key = "(other fields)";
+    members_put_number(found->unused_fields, key, members_number(found->unused_fields, key) + 1);
+}
+
+// --- texts and tags
+
+void found_append(struct buf *out, struct slice text)
+{
+    buf_append(out, text.bytes, utf8_prefix(text, out->max - out->length));
 }
 
 void found_append_line(struct buf *out, struct slice text)
 {
     if (text.length > 0 && out->length > 0)
-        buf_append_u8(out, '\n');
-    buf_append_slice(out, text);
-}
-
-static bool is_wrapping(uint8_t byte)
-{
-    return byte <= ' ' || byte == '"' || byte == '[' || byte == ']';
+        found_append(out, slice_of_text("\n"));
+    found_append(out, text);
 }
 
 void found_add_tag(struct found *found, struct slice tag)
 {
-    while (tag.length > 0 && is_wrapping(tag.bytes[0]))
-        tag = slice_of(tag.bytes + 1, tag.length - 1);
-    while (tag.length > 0 && is_wrapping(tag.bytes[tag.length - 1]))
-        tag.length--;
-    // Python's lists have texts between these.
-    if (tag.length > 1 && tag.bytes[0] == '\'' && tag.bytes[tag.length - 1] == '\'')
-        tag = slice_of(tag.bytes + 1, tag.length - 2);
+    tag = charset_trim(tag);
+    // The consumer still sees that such a tag is too long.
+    tag.length = utf8_prefix(tag, 4 * (size_t)ANNOTATION_TAG_BYTES_MAX);
     if (tag.length > 0)
         buf_append_counted(&found->note.tags, tag);
 }
 
-void found_add_tags(struct found *found, struct slice tags, const char *separators)
+static bool is_between(struct slice text, uint8_t first, uint8_t last)
 {
-    size_t from = 0;
-    for (size_t i = 0; tags.length > 0 && i <= tags.length; i++) {
-        if (i < tags.length && (tags.bytes[i] == 0 || strchr(separators, tags.bytes[i]) == NULL))
+    return text.length > 1 && text.bytes[0] == first && text.bytes[text.length - 1] == last;
+}
+
+static struct slice without_ends(struct slice text)
+{
+    return slice_of(text.bytes + 1, text.length - 2);
+}
+
+// Returns false unless `list` is a JSON array of strings.
+static bool add_json_tags(struct found *found, struct slice list)
+{
+    json_t *tags = list.length <= FOUND_TEXT_BYTES_MAX
+                       ? json_loadb((const char *)list.bytes, list.length, 0, NULL)
+                       : NULL;
+    bool are_strings = json_is_array(tags);
+    for (size_t i = 0; i < json_array_size(tags); i++)
+        are_strings &= json_is_string(json_array_get(tags, i));
+    for (size_t i = 0; i < json_array_size(tags) && are_strings; i++)
+        found_add_tag(found, slice_of_json(json_array_get(tags, i)));
+    json_decref(tags);
+    return are_strings;
+}
+
+static void split_tags(struct found *found, struct slice list, uint8_t separator, bool unquotes)
+{
+    for (size_t from = 0, end = 0; list.length > 0 && end <= list.length; end++) {
+        if (end < list.length && list.bytes[end] != separator)
             continue;
-        found_add_tag(found, slice_of(tags.bytes + from, i - from));
-        from = i + 1;
+        struct slice tag = charset_trim(slice_of(list.bytes + from, end - from));
+        bool is_quoted = is_between(tag, '"', '"') || is_between(tag, '\'', '\'');
+        found_add_tag(found, unquotes && is_quoted ? without_ends(tag) : tag);
+        from = end + 1;
     }
 }
+
+void found_split_tags(struct found *found, struct slice list, uint8_t separator)
+{
+    split_tags(found, list, separator, false);
+}
+
+void found_add_tags(struct found *found, struct slice list)
+{
+    const char *separator = ",|;";
+    list = charset_trim(list);
+    if (list.length == 0 || (is_between(list, '[', ']') && add_json_tags(found, list)))
+        return;
+    if (is_between(list, '[', ']') && memchr(list.bytes, ']', list.length - 1) == NULL)
+        list = without_ends(list);
+    while (separator[1] != '\0' && memchr(list.bytes, *separator, list.length) == NULL)
+        separator++;
+    split_tags(found, list, (uint8_t)*separator, true);
+}
+
+// --- times and ratings
 
 void found_set_time(struct found *found, uint64_t *time_ms, struct slice text)
 {
     struct slice trimmed = charset_trim(text);
     struct found_date date = {0};
-    if (trimmed.length == 0 || found_time_read(trimmed, found->date_order, time_ms) ||
-        found->note.bad_time.length > 0)
+    if (trimmed.length == 0 || found_time_read(trimmed, found->date_order, time_ms))
         return;
-    buf_append_slice(&found->note.bad_time, trimmed);
-    found->note.is_open_date =
-        found_date_read(trimmed, found->date_order, &date) > 0 && date.is_open;
+    bool is_open = found_date_read(trimmed, found->date_order, &date) > 0 && date.is_open;
+    if (!is_open)
+        found_warn(found, "has the invalid date \"%.*s\", which is ignored",
+                   (int)utf8_prefix(trimmed, SHOWN_BYTES_MAX), (const char *)trimmed.bytes);
+    if (found->note.bad_time.length > 0 && !is_open)
+        return;
+    buf_clear(&found->note.bad_time);
+    found_append(&found->note.bad_time, trimmed);
+    found->note.is_open_date = is_open;
 }
 
-static bool is_one_of(struct slice mark, const char *const words[4])
+void found_set_rating(struct found *found, double value, double best)
 {
-    struct slice trimmed = charset_trim(mark);
-    for (size_t i = 0; i < 4; i++)
-        if (trimmed.length == strlen(words[i]) && text_begins(trimmed, words[i]))
-            return true;
-    return false;
+    if (!(best > 0 && value >= 0 && value <= best)) {
+        found_warn(found, "has the rating %g, which is not between 0 and %g and is ignored", value,
+                   best);
+        return;
+    }
+    double stars = value / best * ANNOTATION_RATING_MAX;
+    found->note.has_rating = true;
+    found->note.rating = (uint8_t)(stars + 0.5);
+    if (stars - found->note.rating > 0.001 || found->note.rating - stars > 0.001)
+        found_warn(found, "has the rating %g of %g, which is rounded to %u of %d", value, best,
+                   (unsigned)found->note.rating, ANNOTATION_RATING_MAX);
 }
 
-bool found_is_yes(struct slice mark)
+// Parses stars such as "***", or filled stars followed by empty ones.
+static bool parse_stars(struct slice text, double *value, double *best)
 {
-    static const char *const words[4] = {"1", "true", "yes", "on"};
-    return is_one_of(mark, words);
+    uint32_t point;
+    unsigned filled = 0;
+    unsigned empty = 0;
+    for (size_t length; (length = utf8_read(text, &point)) > 0;
+         text = slice_of(text.bytes + length, text.length - length)) {
+        if (point == BLACK_STAR || point == EMOJI_STAR || point == '*')
+            filled++;
+        else if (point == WHITE_STAR)
+            empty++;
+        else if (point != EMOJI_SELECTOR && point != ' ')
+            return false;
+    }
+    *value = filled;
+    *best = filled + empty > ANNOTATION_RATING_MAX && empty > 0 ? filled + empty
+                                                                : ANNOTATION_RATING_MAX;
+    return text.length == 0 && filled + empty > 0;
 }
 
-bool found_is_no(struct slice mark)
+// Consumes a decimal number with a point or a comma, and the spaces around it.
+static bool take_number(struct slice *text, double *out)
 {
-    static const char *const words[4] = {"0", "false", "no", "off"};
-    return is_one_of(mark, words);
+    double scale = 0; // of the next digit of the fraction; 0 before the decimal mark
+    size_t at = 0;
+    *text = charset_trim(*text);
+    for (*out = 0; at < text->length; at++) {
+        uint8_t byte = text->bytes[at];
+        if (text_is_digit(byte) && scale == 0) {
+            *out = *out * 10 + (byte - '0');
+        } else if (text_is_digit(byte)) {
+            *out += (byte - '0') * scale;
+            scale /= 10;
+        } else if ((byte == '.' || byte == ',') && scale == 0 && at > 0) {
+            scale = 0.1;
+        } else {
+            break;
+        }
+    }
+    if (at > 0)
+        *text = charset_trim(slice_of(text->bytes + at, text->length - at));
+    return at > 0;
 }
 
-bool found_item(const json_t *items, size_t index, struct annotation *out)
+static bool take_word(struct slice *text, const char *word)
 {
-    struct errmsg problem;
-    return annotation_from_jsonld(json_array_get(items, index), out, &problem) == ERR_OK;
+    if (!text_begins(*text, word))
+        return false;
+    *text = slice_of(text->bytes + strlen(word), text->length - strlen(word));
+    return true;
 }
 
-const struct found_format *found_format_of(const struct found_file *file)
+static bool parse_fraction(struct slice text, double *value, double *best)
 {
-    static const struct found_format *const formats[] = {
-        &found_collection,    &found_web_annotations, &found_hypothesis, &found_pinboard,
-        &found_bookmark_tree, &found_bookmarks,       &found_table,      &found_link_list};
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
-        if (formats[i]->knows(file))
-            return formats[i];
-    return NULL;
+    *best = ANNOTATION_RATING_MAX;
+    if (!take_number(&text, value))
+        return false;
+    if (take_word(&text, "%"))
+        *best = 100;
+    else if ((take_word(&text, "/") || take_word(&text, "of") || take_word(&text, "out of")) &&
+             !take_number(&text, best))
+        return false;
+    if (!take_word(&text, "stars"))
+        take_word(&text, "star");
+    return text.length == 0;
+}
+
+void found_parse_rating(struct found *found, struct slice text)
+{
+    double value;
+    double best;
+    if (text.length <= SHOWN_BYTES_MAX &&
+        (parse_stars(text, &value, &best) || parse_fraction(text, &value, &best)))
+        found_set_rating(found, value, best);
+    else
+        found_warn(found, "has the invalid rating \"%.*s\", which is ignored",
+                   (int)utf8_prefix(text, SHOWN_BYTES_MAX), (const char *)text.bytes);
 }

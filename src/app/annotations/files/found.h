@@ -1,104 +1,109 @@
-// What files of other programs say of links, as they say it; and the formats that are known.
+// The shared reader behind every import format.
 //
-// Promise: readers are total over any bytes, and lenient: people do not repair their files. What is
-// understood is handed on, note by note; what a note lacks stays empty. They judge nothing: whether
-// a link is one, and what fits into an annotation, is for whoever takes the notes.
+// A format splits its file into notes and hands their fields to this module. Three rules hold for
+// every format:
+//  1. Every row reaches the consumer, either as a note or with a `fault` that says why it is not.
+//  2. Every non-empty field is stored in the note, counted in `unused_fields`, or named in one of
+//     the note's warnings.
+//  3. A note with a privacy mark is private unless the mark clearly says that it is public.
 //
-// It opens no file and makes no annotation.
+// Readers accept any bytes. They do not open files, validate links or enforce the limits of an
+// annotation; adoption.h does the last two.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_FOUND_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_FOUND_H
 
-#include "app/annotations/annotation.h"
 #include "app/annotations/files/found_date.h"
 #include "base/buf.h"
 
 #include <jansson.h>
 
-// Of each text of a note; what is longer is cut when it is found, and too long for a note anyway.
+// Longer fields are truncated while reading. They are far too long for an annotation anyway.
 #define FOUND_TEXT_BYTES_MAX ((size_t)1 << 20)
 
-// A note in hand. Texts are UTF-8 without further promises.
+// The prefixes of ids in Brusio's own exports.
+#define FOUND_ANNOTATION_URN "urn:brusio:annotation:"
+#define FOUND_AUTHOR_URN "urn:brusio:author:"
+
+// One bookmark or annotation, as the file has it. The texts are not validated.
 struct found_note {
-    size_t place;      // its line, or its number, in the file: from 1
-    struct buf name;   // that the program gave it; empty: none
-    struct buf parent; // the name of the one that it answers
+    size_t place;      // the line or item number, from 1
+    const char *fault; // why the row cannot be read, such as "has too many cells"; or NULL
+    struct buf name;   // the id that the source program assigned, if any
+    struct buf parent; // the `name` of the note that this one replies to
     struct buf link;
-    struct buf title; // of what the link leads to
-    struct buf quote; // from there
+    struct buf title; // of the linked page
+    struct buf quote; // from the linked page
     struct buf text;
-    struct buf via;  // who said it
-    struct buf tags; // counted, each
-    bool is_private; // not for everybody, where it comes from
+    struct buf via;      // the original author
+    struct buf tags;     // a sequence of counted strings
+    struct buf warnings; // a sequence of counted strings, such as "has an invalid rating"
+    bool is_private;
     bool has_rating;
     uint8_t rating;       // 0 to 5
-    uint64_t created_ms;  // since 1970, UTC; 0: not said
-    uint64_t modified_ms; // the same
-    struct buf bad_time;  // a time that is not understood
-    bool is_open_date;    // because it can mean two days
+    uint64_t created_ms;  // Unix time; 0 if the file has none
+    uint64_t modified_ms; // likewise
+    struct buf bad_time;  // the first timestamp that could not be parsed
+    bool is_open_date;    // `bad_time` is ambiguous, like 01/02/2026
 };
 
-typedef void found_take(void *context, const struct found_note *note);
+// Borrows `note` for the call. Returns an error to stop the reader.
+typedef enum err found_take(void *context, const struct found_note *note, struct errmsg *problem);
 
-// Who reads: the note in hand, and who takes it.
+// The best candidate so far for a field that a note has only once, such as its link.
+struct found_choice {
+    size_t rank; // lower is better
+    struct buf name;
+    struct buf value;
+};
+enum { FOUND_CHOICES = 6 };
+
 struct found {
-    struct found_note note;
+    struct found_note note; // the current note
+    struct found_choice choices[FOUND_CHOICES];
     found_take *take;
     void *context;
-    enum date_order date_order; // of all dates in the file, if it is known
-    struct buf elsewhere;       // the address of more notes, if the file only names it
+    enum date_order date_order; // of all dates in the file, if known
+    json_t *unused_fields;      // maps a field name to the number of values that were not stored
+    struct buf elsewhere;       // the URL of further notes that the file refers to but omits
+    enum err error;             // once set, no more notes are delivered and the import must fail
+    struct errmsg problem;
 };
 
 void found_init(struct found *found, found_take *take, void *context);
 void found_release(struct found *found);
 
-// The next note, empty.
+// Starts an empty note. found_end delivers it to the consumer.
 void found_begin(struct found *found, size_t place);
 void found_end(struct found *found);
 
-// Appends a text on a line of its own. Nothing for nothing.
+// Delivers a row that cannot be read. `fault` is a string literal.
+void found_reject(struct found *found, size_t place, const char *fault);
+
+// Adds a warning to the current note. The text follows "line 3 " in the report.
+void found_warn(struct found *found, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+// Counts one value of the field `name` as not stored.
+void found_count_unused(struct found *found, struct slice name);
+
+// Appends as much of `text` as fits into `out`.
+void found_append(struct buf *out, struct slice text);
+// Like found_append, but starts a new line first unless `out` or `text` is empty.
 void found_append_line(struct buf *out, struct slice text);
-// Appends a tag without what is around it: blanks, and what JSON has around texts. Nothing for
-// nothing.
+
+// Adds one tag without its surrounding whitespace. Ignores an empty tag.
 void found_add_tag(struct found *found, struct slice tag);
-// The parts of `tags` between any of these characters.
-void found_add_tags(struct found *found, struct slice tags, const char *separators);
-// Sets a time, or remembers the text of the first that is none (found_time.h).
+// Adds the tags between the separators of `list`.
+void found_split_tags(struct found *found, struct slice list, uint8_t separator);
+// Adds the tags of a list in an unknown notation: a JSON or Python array, or optionally quoted tags
+// separated by commas, `|` or semicolons.
+void found_add_tags(struct found *found, struct slice list);
+
+// Parses `text` into `*time_ms` (found_time.h), or records it as the note's `bad_time`.
 void found_set_time(struct found *found, uint64_t *time_ms, struct slice text);
 
-// Whether a mark says yes, or says no, as programs write it; neither for nothing.
-bool found_is_yes(struct slice mark);
-bool found_is_no(struct slice mark);
-
-// A file as its readers see it.
-struct found_file {
-    struct slice bytes; // as it is
-    struct slice text;  // in UTF-8, without a byte-order mark; no bytes when it is no text
-    json_t *json;       // what it is in JSON, or NULL
-};
-
-struct found_format {
-    const char *name; // for people
-    const char *unit; // that places count: "line", "item"
-    bool (*knows)(const struct found_file *file);
-    void (*read)(const struct found_file *file, struct found *found);
-    // Appends a file with these annotations, JSON-LD of a channel; how many are in it. NULL: it is
-    // only read.
-    size_t (*write)(struct buf *out, struct slice channel, const json_t *items);
-};
-
-extern const struct found_format found_bookmarks;
-extern const struct found_format found_hypothesis;
-extern const struct found_format found_pinboard;
-extern const struct found_format found_bookmark_tree;
-extern const struct found_format found_table;
-extern const struct found_format found_link_list;
-extern const struct found_format found_collection;
-extern const struct found_format found_web_annotations;
-
-// Of the formats above; NULL when it is none of them.
-const struct found_format *found_format_of(const struct found_file *file);
-
-// The annotation of item `index`, which borrows from it; false when there is none, or no good one.
-bool found_item(const json_t *items, size_t index, struct annotation *out);
+// Converts `value` out of `best` to a whole number of stars, and warns if that changes it.
+void found_set_rating(struct found *found, double value, double best);
+// Parses a rating such as "4", "4.5", "8/10", "80%" or a row of stars, or warns that it is invalid.
+void found_parse_rating(struct found *found, struct slice text);
 
 #endif

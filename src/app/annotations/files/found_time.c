@@ -224,7 +224,7 @@ static bool take_zone(struct reader *in, bool *is_local, int64_t *out_ms)
     }
     *out_ms = (int64_t)(hours * 60 + minutes) * MINUTE_MS * (is_west ? -1 : 1);
     bool is_end = in->at == in->text.length || take_word(in, " (");
-    return digits > 0 && hours <= 14 && minutes < 60 && is_end;
+    return digits > 0 && hours < 24 && minutes < 60 && is_end;
 }
 
 // With other blanks as plain ones: programs put narrow ones between parts of a time.

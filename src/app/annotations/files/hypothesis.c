@@ -1,70 +1,66 @@
-// Annotations of Hypothesis as JSON: what its client exports ("annotations"), and what its API
-// answers ("rows"). The last of "references" is what a reply answers.
-// What only its author or a group may read is private.
-#include "app/annotations/files/found.h"
+// Hypothesis annotations in JSON: a client export ("annotations"), an API reply ("rows"), or a bare
+// array. A note is private unless everybody may read it.
+#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/found_format.h"
 
 #include "json/members.h"
 
-static const json_t *items_of(const json_t *json)
+static json_t *items_of(json_t *json)
 {
-    const json_t *items = json_object_get(json, "annotations");
+    json_t *items = json_object_get(json, "annotations");
+    if (json_is_array(json))
+        return json;
     return json_is_array(items) ? items : json_object_get(json, "rows");
+}
+
+// Other programs have arrays of objects with a "uri" too, so a bare array needs more evidence.
+static bool is_annotation(const json_t *item, bool is_bare)
+{
+    return json_is_array(json_object_get(item, "target")) ||
+           (members_have(item, "uri") &&
+            (!is_bare || members_have(item, "permissions") || members_have(item, "group")));
 }
 
 static bool knows(const struct found_file *file)
 {
-    return json_is_array(items_of(file->json));
+    const json_t *items = items_of(file->json);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (is_annotation(json_array_get(items, i), items == file->json))
+            return true;
+    return false;
 }
 
-// The text that is quoted by a selector of the first target.
-static struct slice quote_of(const json_t *target)
+static void read_quotes(struct found *found, const json_t *targets)
 {
-    const json_t *selectors = json_object_get(target, "selector");
-    struct slice quote = slice_of(NULL, 0);
-    for (size_t i = 0; i < json_array_size(selectors) && quote.length == 0; i++)
-        quote = members_slice(json_array_get(selectors, i), "exact");
-    return quote;
-}
-
-static bool is_private(const json_t *item)
-{
-    const json_t *readers = json_object_get(json_object_get(item, "permissions"), "read");
-    struct slice group = members_slice(item, "group");
-    for (size_t i = 0; i < json_array_size(readers); i++) {
-        const char *reader = json_string_value(json_array_get(readers, i));
-        if (reader != NULL && strcmp(reader, "group:__world__") == 0)
-            return false;
+    for (size_t i = 0; i < json_array_size(targets); i++) {
+        const json_t *selectors = json_object_get(json_array_get(targets, i), "selector");
+        struct slice quote = slice_of(NULL, 0);
+        for (size_t j = 0; j < json_array_size(selectors) && quote.length == 0; j++)
+            quote = members_slice(json_array_get(selectors, j), "exact");
+        found_append_line(&found->note.quote, quote);
+        if (quote.length == 0)
+            found_skip_member(found, "selector", selectors);
     }
-    return json_is_array(readers) ||
-           (group.length > 0 && !slice_equal(group, slice_of_text("__world__")));
 }
 
-static void read_item(const json_t *item, size_t place, struct found *found)
+static void read_item(struct found *found, json_t *item, size_t place)
 {
-    const json_t *tags = json_object_get(item, "tags");
+    static const char *const handled[] = {"id", "references", "target", "group", NULL};
     const json_t *references = json_object_get(item, "references");
-    const json_t *target = json_array_get(json_object_get(item, "target"), 0);
+    const json_t *targets = json_object_get(item, "target");
+    const json_t *group = json_object_get(item, "group");
     struct found_note *note = &found->note;
-    struct slice link = members_slice(item, "uri");
     found_begin(found, place);
-    note->is_private = is_private(item);
-    buf_append_slice(&note->name, members_slice(item, "id"));
-    if (json_array_size(references) > 0) {
-        const json_t *parent = json_array_get(references, json_array_size(references) - 1);
-        if (json_is_string(parent))
-            buf_append(&note->parent, json_string_value(parent), json_string_length(parent));
-    }
-    buf_append_slice(&note->link, link.length > 0 ? link : members_slice(target, "source"));
-    buf_append_slice(&note->quote, quote_of(target));
-    buf_append_slice(&note->text, members_slice(item, "text"));
-    buf_append_slice(&note->via, members_slice(item, "user"));
-    for (size_t i = 0; i < json_array_size(tags); i++) {
-        const json_t *tag = json_array_get(tags, i);
-        if (json_is_string(tag))
-            found_add_tag(found, slice_of_json(tag));
-    }
-    found_set_time(found, &note->created_ms, members_slice(item, "created"));
-    found_set_time(found, &note->modified_ms, members_slice(item, "updated"));
+    note->is_private = found_json_has_content(group) &&
+                       !slice_equal(slice_of_json(group), slice_of_text("__world__"));
+    found_append(&note->name, members_slice(item, "id"));
+    // The references run from the root of the thread to the direct parent.
+    found_append(&note->parent,
+                 slice_of_json(json_array_get(references, json_array_size(references) - 1)));
+    read_quotes(found, targets);
+    found_other_members(found, item, handled, found_add_member);
+    if (members_slice(item, "uri").length == 0)
+        found_add_member(found, "uri", json_object_get(json_array_get(targets, 0), "source"));
     found_end(found);
 }
 
@@ -72,8 +68,8 @@ static void read(const struct found_file *file, struct found *found)
 {
     const json_t *items = items_of(file->json);
     for (size_t i = 0; i < json_array_size(items); i++)
-        read_item(json_array_get(items, i), i + 1, found);
+        read_item(found, json_array_get(items, i), i + 1);
 }
 
 const struct found_format found_hypothesis = {
-    .name = "annotations of Hypothesis", .unit = "item", .knows = knows, .read = read};
+    .name = "Hypothesis annotations", .unit = "item", .knows = knows, .read = read};

@@ -1,24 +1,35 @@
-// Texts with a link in each line: lists that people keep, collections of eMule in their text form,
-// and what OneTab exports. Behind the address of a page may stand what it is:
+// Text with one link per line: hand-written lists, OneTab exports, and eMule collections in their
+// text form. A title may follow a web URL, and lines that start with # are comments:
 //
 //     https://example.org | Title
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/found_format.h"
 
 #include "base/charset.h"
 #include "base/text.h"
 
-// A name in these may have blanks.
-static bool is_whole(struct slice line)
+enum { LINES_EXAMINED_MAX = 100 };
+
+// These links take the whole line, because their file names may contain spaces.
+static bool is_file_link(struct slice line)
 {
     return text_begins(line, "ed2k:") || text_begins(line, "magnet:");
 }
 
-static bool begins_with_page(struct slice line)
+static bool starts_with_web_url(struct slice line)
 {
-    return text_begins(line, "http://") || text_begins(line, "https://");
+    return text_begins(line, "http://") || text_begins(line, "https://") ||
+           text_begins(line, "www.");
 }
 
-// The next line, without blanks around it; false at the end.
+// Spreadsheets put quotes around a cell that contains a comma.
+static struct slice unquoted(struct slice line)
+{
+    bool is_quoted = line.length > 2 && line.bytes[0] == '"' &&
+                     memchr(line.bytes + 1, '"', line.length - 1) == line.bytes + line.length - 1;
+    return is_quoted ? slice_of(line.bytes + 1, line.length - 2) : line;
+}
+
+// Reads the next line without its surrounding whitespace. Returns false at the end of the text.
 static bool next_line(struct slice text, size_t *at, struct slice *out)
 {
     size_t end = *at;
@@ -27,61 +38,74 @@ static bool next_line(struct slice text, size_t *at, struct slice *out)
     while (end < text.length && text.bytes[end] != '\n' && text.bytes[end] != '\r')
         end++;
     *out = charset_trim(slice_of(text.bytes + *at, end - *at));
-    bool is_double =
-        end + 1 < text.length && text.bytes[end] == '\r' && text.bytes[end + 1] == '\n';
-    *at = end + (is_double ? 2 : 1);
+    bool is_crlf = end + 1 < text.length && text.bytes[end] == '\r' && text.bytes[end + 1] == '\n';
+    *at = end + (is_crlf ? 2 : 1);
     return true;
 }
 
-static bool counts(struct slice line)
+static bool is_entry(struct slice line)
 {
     return line.length > 0 && line.bytes[0] != '#';
 }
 
-// Rows of a table that does not name its columns are none.
-static bool is_row(struct slice line)
+// Returns true if the line has a tab, or a comma or semicolon in its first word.
+static bool looks_like_row(struct slice line)
 {
-    for (size_t i = 0; i < line.length; i++)
-        if (line.bytes[i] == ',' || line.bytes[i] == ';' || line.bytes[i] == '\t')
+    for (size_t i = 0; i < line.length && line.bytes[i] != ' '; i++)
+        if (line.bytes[i] == ',' || line.bytes[i] == ';')
             return true;
-    return false;
+    return memchr(line.bytes, '\t', line.length) != NULL;
 }
 
+// A table without a known header is refused, because any of its columns could be a privacy mark.
 static bool knows(const struct found_file *file)
 {
     struct slice line;
-    for (size_t at = 0; next_line(file->text, &at, &line);)
-        if (counts(line))
-            return is_whole(line) || (begins_with_page(line) && !is_row(line));
-    return false;
+    size_t entries = 0;
+    size_t links = 0;
+    for (size_t at = 0; entries < LINES_EXAMINED_MAX && next_line(file->text, &at, &line);) {
+        if (!is_entry(line))
+            continue;
+        struct slice cell = unquoted(line);
+        bool is_row = cell.length == line.length && looks_like_row(line);
+        if (entries++ == 0 && is_row && !is_file_link(cell) && !starts_with_web_url(cell))
+            return false;
+        links += is_file_link(cell) || (starts_with_web_url(cell) && !is_row);
+    }
+    return links > 0 && 2 * links >= entries;
 }
 
-static void read_page(struct found_note *note, struct slice line)
+static void read_url_and_title(struct found_note *note, struct slice line)
 {
     size_t end = 0;
     while (end < line.length && line.bytes[end] != ' ' && line.bytes[end] != '\t')
         end++;
     struct slice title = charset_trim(slice_of(line.bytes + end, line.length - end));
-    if (title.length > 1 && title.bytes[1] == ' ' &&
-        (title.bytes[0] == '|' || title.bytes[0] == '-'))
+    if (title.length > 0 && (title.bytes[0] == '|' || title.bytes[0] == '-') &&
+        (title.length == 1 || title.bytes[1] == ' '))
         title = charset_trim(slice_of(title.bytes + 1, title.length - 1));
-    buf_append_slice(&note->link, slice_of(line.bytes, end));
-    buf_append_slice(&note->title, title);
+    found_append(&note->link, slice_of(line.bytes, end));
+    found_append(&note->title, title);
 }
 
 static void read(const struct found_file *file, struct found *found)
 {
     struct slice line;
     size_t number = 0;
-    for (size_t at = 0; next_line(file->text, &at, &line);) {
+    for (size_t at = 0; found->error == ERR_OK && next_line(file->text, &at, &line);) {
         number++;
-        if (!counts(line))
+        if (!is_entry(line)) {
+            if (line.length > 0)
+                found_count_unused(found, slice_of_text("# comment"));
             continue;
+        }
+        line = unquoted(line);
         found_begin(found, number);
-        if (begins_with_page(line))
-            read_page(&found->note, line);
+        if (is_file_link(line) ||
+            !(starts_with_web_url(line) || memchr(line.bytes, '|', line.length)))
+            found_append(&found->note.link, line);
         else
-            buf_append_slice(&found->note.link, line);
+            read_url_and_title(&found->note, line);
         found_end(found);
     }
 }

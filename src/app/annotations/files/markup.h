@@ -1,27 +1,46 @@
-// HTML as text.
+// Reads HTML in bookmark files and annotation bodies, using the Gumbo HTML5 parser.
 //
-// Promise: total over any bytes. Tags go, those that begin a line become a line's end, references
-// (&amp; &#246; &ouml;) what they stand for; what only looks like a tag or a reference stays.
+// Gumbo never sees a whole file, for two reasons. Exporters leave `<` and `&` in people's text
+// unescaped, so a conforming parser merges one bookmark into the next, even a private one. Gumbo
+// also takes quadratic time in the nesting depth and in the number of attributes. This module
+// therefore locates the tags itself, escapes whatever only resembles markup, and passes Gumbo one
+// bounded fragment at a time. All functions accept any bytes and take linear time.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_MARKUP_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_MARKUP_H
 
 #include "base/buf.h"
 
+// The position of a tag or an HTML comment in a text.
+struct markup_tag {
+    size_t begin;
+    size_t end;
+    char name[16]; // in lower case, such as "dt" or "/dl"; "!" for a comment or doctype
+    bool has_attributes;
+    bool is_damaged; // the tag is not closed properly; `end` is just past its name
+};
+
+// Finds the first tag at or after `from`. Returns false if there is none.
+bool markup_next_tag(struct slice html, size_t from, struct markup_tag *out);
+
+// Returns true if the tag's name is in `names`, a list with a space around each name.
+bool markup_tag_is(const struct markup_tag *tag, const char *names);
+
+// Calls `visit` with the lower-case name and the decoded value of each attribute of an intact tag.
+// Both are borrowed for the call.
+typedef void markup_visit(void *context, struct slice name, struct slice value);
+void markup_visit_attributes(struct slice html, const struct markup_tag *tag, markup_visit *visit,
+                             void *context);
+
+// Appends the plain text of an HTML fragment, as much as fits. Block elements become line breaks,
+// and a link is followed by its URL in parentheses.
 void markup_append_text(struct buf *out, struct slice html);
 
-// The same of an attribute's value, in which nothing is a tag.
-void markup_append_value(struct buf *out, struct slice value);
-
-// Appends a text as HTML, also for a value in quotes.
+// Appends `text`, escaped for use as element content or as a quoted attribute value.
 void markup_append_escaped(struct buf *out, struct slice text);
 
-// Whether a tag, opening or closing, begins at `at`; then where it ends, behind its ">".
-bool markup_is_tag(struct slice html, size_t at, size_t *end);
-
-// Whether the tag at `at` has this name, in lower case ("dt", "/dl").
-bool markup_has_name(struct slice html, size_t at, const char *name);
-
-// The value of an attribute of the tag from `at` to `end`, as it is written; no bytes without one.
-struct slice markup_attribute(struct slice html, size_t at, size_t end, const char *name);
+// Returns true if `bytes` is HTML with a <meta> element that names a charset other than Unicode.
+bool markup_declares_charset(struct slice bytes);
+// Converts such a file to UTF-8. Returns ERR_INVALID if the charset is unknown or does not fit.
+WARN_UNUSED enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *problem);
 
 #endif

@@ -1,259 +1,290 @@
-// Tables: what Hypothesis, Pocket, Instapaper and others export as CSV, also when a spreadsheet has
-// saved it again, with other separators or a title above. Columns are known by their names; one
-// must be that of the links.
-#include "app/annotations/files/found.h"
+// CSV and TSV tables: the exports of Brusio, Hypothesis, Pocket, Instapaper and others, including
+// files that a spreadsheet has saved again with another separator or a title above the header.
+// Columns are recognized by name (found_field.h). One of them must hold the links.
+#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/found_format.h"
 
 #include "base/charset.h"
 #include "base/csv.h"
 #include "base/text.h"
 #include "base/utc_time.h"
+#include "json/members.h"
 
-#define URN "urn:brusio:annotation:"
-
-enum column {
-    NAME,
-    LINK,
-    TITLE,
-    QUOTE,
-    TEXT,
-    TAGS,
-    FOLDER,
-    GROUP,
-    PRIVATE,
-    SHARED,
-    AUTHOR,
-    RATING,
-    CREATED,
-    MODIFIED,
-    COLUMNS
-};
-enum { ABSENT = CSV_CELLS_MAX };
-
-static const struct {
-    enum column column;
-    const char *name; // in lower case
-} names[] = {
-    {LINK, "url"},
-    {LINK, "link"},
-    {LINK, "uri"},
-    {LINK, "href"},
-    {TITLE, "title"},
-    {TITLE, "page"},
-    {TITLE, "page title"},
-    {TITLE, "website title"},
-    {QUOTE, "quote"},
-    {QUOTE, "quote/description"},
-    {QUOTE, "selection"},
-    {QUOTE, "highlight"},
-    {TEXT, "comment"},
-    {TEXT, "body"},
-    {TEXT, "text"},
-    {TEXT, "note"},
-    {TEXT, "notes"},
-    {TEXT, "description"},
-    {TAGS, "tags"},
-    {TAGS, "labels"},
-    {FOLDER, "folder"},
-    {AUTHOR, "author"},
-    {AUTHOR, "user"},
-    {RATING, "rating"},
-    {CREATED, "created at"},
-    {CREATED, "creation date"},
-    {CREATED, "created"},
-    {CREATED, "time added"},
-    {CREATED, "timestamp"},
-    {CREATED, "date"},
-    {CREATED, "saved date"},
-    {TAGS, "document tags"},
-    {QUOTE, "highlights"},
-    {MODIFIED, "modified"},
-    {NAME, "id"},
-    {GROUP, "group"},
-    {PRIVATE, "private"},
-    {SHARED, "shared"},
-    {SHARED, "public"},
+struct table {
+    struct csv csv;
+    struct buf header; // the column names as counted strings
+    size_t column_count;
+    struct slice names[CSV_CELLS_MAX]; // borrow from `header`
+    enum found_role roles[CSV_CELLS_MAX];
+    bool is_own_export;
+    bool has_quotes;
 };
 
-// Whether the row in hand names the columns; where each is.
-static bool take_columns(const struct csv *csv, size_t out[COLUMNS])
+// --- the header
+
+static size_t count_role(const struct csv *csv, enum found_role role)
 {
-    size_t found = 0;
-    for (size_t i = 0; i < COLUMNS; i++)
-        out[i] = ABSENT;
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        for (size_t j = 0; j < csv->cell_count && out[names[i].column] == ABSENT; j++)
-            if (csv_is_named(csv->cells[j], names[i].name)) {
-                out[names[i].column] = j;
-                found++;
-            }
-    return out[LINK] != ABSENT && found > 1;
+    size_t count = 0;
+    for (size_t i = 0; i < csv->cell_count; i++)
+        count += found_role_of(csv->cells[i]) == role;
+    return count;
+}
+
+// Accepts a row with a link column and at least `known_min[0]` known columns.
+static bool is_header(const struct csv *csv, size_t known_min[])
+{
+    return count_role(csv, FOUND_LINK) > 0 &&
+           csv->cell_count - count_role(csv, FOUND_UNKNOWN) >= known_min[0];
+}
+
+static bool has_column(const struct table *table, const char *name)
+{
+    for (size_t i = 0; i < table->column_count; i++)
+        if (csv_is_named(table->names[i], name))
+            return true;
+    return false;
+}
+
+// Returns false if there is no header. Otherwise the caller must call close_table.
+static bool open_table(struct table *table, struct slice text)
+{
+    struct csv *csv = &table->csv;
+    // A title such as "Link" may stand above the real header, so one column is the last resort.
+    if (!csv_begin(csv, text, is_header, (size_t[]){2}) &&
+        !csv_begin(csv, text, is_header, (size_t[]){1}))
+        return false;
+    buf_init(&table->header, 2 * CSV_ROW_BYTES_MAX);
+    table->column_count = csv->cell_count;
+    for (size_t i = 0; i < csv->cell_count; i++)
+        buf_append_counted(&table->header, charset_trim(csv->cells[i]));
+    struct cursor in = cursor_of(buf_slice(&table->header));
+    for (size_t i = 0; i < csv->cell_count; i++) {
+        table->names[i] = cursor_counted(&in);
+        table->roles[i] = found_role_of(table->names[i]);
+    }
+    table->has_quotes = count_role(csv, FOUND_QUOTE) > 0;
+    table->is_own_export =
+        has_column(table, "link") && has_column(table, "text") && has_column(table, "id");
+    csv->keeps_guards = !table->is_own_export;
+    if (table->column_count == 1)
+        csv->separator = '\t'; // commas are part of the URL
+    return true;
+}
+
+static void close_table(struct table *table)
+{
+    csv_release(&table->csv);
+    buf_release(&table->header);
 }
 
 static bool knows(const struct found_file *file)
 {
-    struct csv csv;
-    size_t columns[COLUMNS];
-    bool known = csv_begin(&csv, file->text, take_columns, columns);
-    if (known)
-        csv_release(&csv);
-    return known;
+    struct table table;
+    bool is_table = open_table(&table, file->text);
+    if (is_table)
+        close_table(&table);
+    return is_table;
 }
 
-static struct slice cell_of(const struct csv *csv, size_t column)
-{
-    return column < csv->cell_count ? charset_trim(csv->cells[column]) : slice_of(NULL, 0);
-}
+// --- rows
 
-// Folders that Instapaper and Raindrop made themselves.
-static bool is_own_folder(struct slice name)
+static bool is_empty_from(const struct csv *csv, size_t first)
 {
-    static const char *const made[] = {"unread", "archive", "starred", "unsorted"};
-    for (size_t i = 0; i < sizeof made / sizeof *made; i++)
-        if (csv_is_named(name, made[i]))
+    for (size_t i = first; i < csv->cell_count; i++)
+        if (charset_trim(csv->cells[i]).length > 0)
             return false;
     return true;
 }
 
-// In Hypothesis, which quotes, what a group reads is private; elsewhere a group is anything.
-static bool is_private(const struct csv *csv, const size_t columns[COLUMNS])
+static void read_cell(const struct table *table, size_t column, struct found *found)
 {
-    struct slice group = cell_of(csv, columns[GROUP]);
-    return found_is_yes(cell_of(csv, columns[PRIVATE])) ||
-           found_is_no(cell_of(csv, columns[SHARED])) ||
-           (columns[QUOTE] != ABSENT && group.length > 0 && !csv_is_named(group, "public"));
+    struct slice name = table->names[column];
+    struct slice cell = table->csv.cells[column];
+    if (!table->is_own_export || table->roles[column] != FOUND_TEXT)
+        cell = charset_trim(cell);
+    // In a Hypothesis export the group decides who may read the note. Elsewhere it is a category.
+    if (table->has_quotes && csv_is_named(name, "group"))
+        found->note.is_private |= cell.length > 0 && !csv_is_named(cell, "public");
+    else
+        found_add_field(found, name, cell);
 }
 
-// "4", and "4.0" as spreadsheets have it.
-static void read_rating(struct found_note *note, struct slice text)
+static void read_row(const struct table *table, struct found *found)
 {
-    size_t end = text.length;
-    while (end > 2 && text.bytes[end - 1] == '0')
-        end--;
-    if (end == 2 && (text.bytes[1] == '.' || text.bytes[1] == ',') && text.length > 2)
-        end = 1;
-    note->has_rating = end == 1 && text.bytes[0] >= '0' && text.bytes[0] <= '5';
-    note->rating = note->has_rating ? (uint8_t)(text.bytes[0] - '0') : 0;
-}
-
-static void read_row(const struct csv *csv, const size_t columns[COLUMNS], struct found *found)
-{
-    struct found_note *note = &found->note;
-    struct slice folder = cell_of(csv, columns[FOLDER]);
-    struct slice name = cell_of(csv, columns[NAME]);
+    const struct csv *csv = &table->csv;
+    // An unquoted separator has shifted the cells, so a privacy mark may be in the wrong column.
+    if (!is_empty_from(csv, table->column_count)) {
+        found_reject(found, csv->row_line,
+                     "has more cells than the header; quote cells that contain the separator");
+        return;
+    }
     found_begin(found, csv->row_line);
-    note->is_private = is_private(csv, columns);
-    // Others count in such a column.
-    if (text_begins(name, URN))
-        buf_append_slice(&note->name, name);
-    buf_append_slice(&note->link, cell_of(csv, columns[LINK]));
-    buf_append_slice(&note->title, cell_of(csv, columns[TITLE]));
-    buf_append_slice(&note->quote, cell_of(csv, columns[QUOTE]));
-    buf_append_slice(&note->text, cell_of(csv, columns[TEXT]));
-    buf_append_slice(&note->via, cell_of(csv, columns[AUTHOR]));
-    found_add_tags(found, cell_of(csv, columns[TAGS]), ",|;");
-    if (is_own_folder(folder))
-        found_add_tag(found, folder);
-    read_rating(note, cell_of(csv, columns[RATING]));
-    found_set_time(found, &note->created_ms, cell_of(csv, columns[CREATED]));
-    found_set_time(found, &note->modified_ms, cell_of(csv, columns[MODIFIED]));
+    for (size_t i = 0; i < table->column_count; i++)
+        if (i < csv->cell_count)
+            read_cell(table, i, found);
+        else
+            found->note.is_private |= found_role_is_mark(table->roles[i]);
     found_end(found);
 }
 
-// What the dates with a day past the twelfth show of all of them: they are one program's, or one
-// person's. Open when there is none, or when they contradict each other.
-static enum date_order order_of(struct slice text)
+// One program or person wrote all dates of a table, so a day above 12 reveals their order. Returns
+// DATE_ORDER_OPEN if there is no such date, or if two dates contradict each other.
+static enum date_order detect_date_order(struct slice text)
 {
-    static const enum column times[] = {CREATED, MODIFIED};
-    struct csv csv;
-    size_t columns[COLUMNS];
+    struct table table;
     bool seen[DATE_MONTH_FIRST + 1] = {false};
-    if (!csv_begin(&csv, text, take_columns, columns))
+    if (!open_table(&table, text))
         return DATE_ORDER_OPEN;
-    while (csv_next(&csv))
-        for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+    while (csv_next(&table.csv))
+        for (size_t i = 0; i < table.column_count && i < table.csv.cell_count; i++) {
             struct found_date date;
-            if (found_date_read(cell_of(&csv, columns[times[i]]), DATE_ORDER_OPEN, &date) > 0)
+            if ((table.roles[i] == FOUND_CREATED || table.roles[i] == FOUND_MODIFIED) &&
+                found_date_read(charset_trim(table.csv.cells[i]), DATE_ORDER_OPEN, &date) > 0)
                 seen[date.shown] = true;
         }
-    csv_release(&csv);
+    close_table(&table);
     if (seen[DATE_DAY_FIRST] == seen[DATE_MONTH_FIRST])
         return DATE_ORDER_OPEN;
     return seen[DATE_DAY_FIRST] ? DATE_DAY_FIRST : DATE_MONTH_FIRST;
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void report_rows_above_header(const struct table *table, struct slice text,
+                                     struct found *found)
 {
     struct csv csv;
-    size_t columns[COLUMNS];
-    if (found->date_order == DATE_ORDER_OPEN)
-        found->date_order = order_of(file->text);
-    if (!csv_begin(&csv, file->text, take_columns, columns))
-        return;
-    while (csv_next(&csv)) {
-        size_t said = 0;
-        for (size_t i = 0; i < csv.cell_count; i++)
-            said += charset_trim(csv.cells[i]).length;
-        if (said > 0)
-            read_row(&csv, columns, found);
-    }
+    csv_init(&csv, text, (char)table->csv.separator);
+    while (csv_next(&csv) && csv.row_line < table->csv.row_line)
+        if (!is_empty_from(&csv, 0))
+            found_count_unused(found, slice_of_text("(rows above the header)"));
     csv_release(&csv);
+}
+
+static void read(const struct found_file *file, struct found *found)
+{
+    struct table table;
+    if (found->date_order == DATE_ORDER_OPEN)
+        found->date_order = detect_date_order(file->text);
+    if (!open_table(&table, file->text))
+        return;
+    report_rows_above_header(&table, file->text, found);
+    while (found->error == ERR_OK && csv_next(&table.csv))
+        if (!is_empty_from(&table.csv, 0))
+            read_row(&table, found);
+    if (table.csv.error != ERR_OK)
+        found->error = errmsg_set(&found->problem, table.csv.error, "line %zu: %.400s",
+                                  table.csv.row_line, table.csv.problem.text);
+    close_table(&table);
 }
 
 // --- writing
 
-static void append_time(struct buf *out, uint64_t time_ms)
+static bool is_plain_tag(struct slice tag)
 {
-    utc_time_append(out, time_ms);
-    buf_append_u8(out, ',');
+    for (size_t i = 0; i < tag.length; i++)
+        if (strchr(",;|[]\"'", tag.bytes[i]) != NULL)
+            return false;
+    return !slice_equal(tag, slice_of_text("no_tag"));
 }
 
-static void write_row(struct buf *out, const struct annotation *annotation)
+// Writes "a, b", or a JSON array if that would not be read back as the same tags.
+static void append_tags(struct buf *out, const struct annotation *annotation)
 {
-    struct buf tags;
-    buf_init(&tags, FOUND_TEXT_BYTES_MAX);
+    struct buf cell;
+    json_t *array = json_array();
+    bool are_plain = true;
+    buf_init(&cell, FOUND_TEXT_BYTES_MAX);
     for (unsigned i = 0; i < annotation->tag_count; i++) {
-        buf_append_slice(&tags, slice_of_text(i > 0 ? ", " : ""));
-        buf_append_slice(&tags, annotation->tags[i]);
+        buf_append_slice(&cell, slice_of_text(i > 0 ? ", " : ""));
+        buf_append_slice(&cell, annotation->tags[i]);
+        members_append(array, members_new_string("", annotation->tags[i]));
+        are_plain &= is_plain_tag(annotation->tags[i]);
     }
+    if (!are_plain) {
+        buf_clear(&cell);
+        members_write(&cell, json_incref(array));
+    }
+    csv_append(out, buf_slice(&cell));
+    json_decref(array);
+    buf_release(&cell);
+}
+
+static void append_id(struct buf *out, const struct annotation_id *id)
+{
+    buf_append_slice(out, slice_of_text(FOUND_ANNOTATION_URN));
+    annotation_id_append(out, id);
+}
+
+static void write_row(struct found_output *output, const struct annotation *annotation,
+                      uint8_t separator)
+{
+    struct buf *out = &output->bytes;
     csv_append(out, annotation->link);
-    buf_append_u8(out, ',');
+    buf_append_u8(out, separator);
     csv_append(out, annotation->text);
-    buf_append_u8(out, ',');
-    csv_append(out, buf_slice(&tags));
-    buf_append_u8(out, ',');
+    buf_append_u8(out, separator);
+    append_tags(out, annotation);
+    buf_append_u8(out, separator);
     if (annotation->has_rating)
         buf_append_u8(out, (uint8_t)('0' + annotation->rating));
-    buf_append_u8(out, ',');
+    buf_append_u8(out, separator);
     if (annotation->via.length > 0) {
         csv_append(out, annotation->via);
     } else {
-        buf_append_slice(out, slice_of_text("urn:brusio:author:"));
+        buf_append_slice(out, slice_of_text(FOUND_AUTHOR_URN));
         text_append_hex(out, slice_of(annotation->id.author, sizeof annotation->id.author));
     }
-    buf_append_u8(out, ',');
-    append_time(out, annotation->created_ms);
-    append_time(out, annotation->modified_ms);
-    buf_append_slice(out, slice_of_text(URN));
-    annotation_id_append(out, &annotation->id);
+    buf_append_u8(out, separator);
+    utc_time_append(out, annotation->created_ms);
+    buf_append_u8(out, separator);
+    utc_time_append(out, annotation->modified_ms);
+    buf_append_u8(out, separator);
+    append_id(out, &annotation->id);
+    buf_append_u8(out, separator);
+    if (annotation_is_reply(annotation))
+        append_id(out, &annotation->replies_to);
     buf_append_slice(out, slice_of_text("\r\n"));
-    buf_release(&tags);
+    output->written++;
 }
 
-// With a byte-order mark, without which spreadsheets take it for a code page.
-static size_t write(struct buf *out, struct slice channel, const json_t *items)
+// Without the byte-order mark, spreadsheets assume a legacy code page.
+static void write_header(struct found_output *output, uint8_t separator)
 {
-    struct annotation annotation;
-    size_t count = 0;
-    (void)channel;
-    buf_append_slice(
-        out, slice_of_text("\xef\xbb\xbfLink,Text,Tags,Rating,Author,Created,Modified,Id\r\n"));
-    for (size_t i = 0; i < json_array_size(items); i++)
-        if (found_item(items, i, &annotation)) {
-            write_row(out, &annotation);
-            count++;
-        }
-    return count;
+    const char *header =
+        "\xef\xbb\xbfLink,Text,Tags,Rating,Author,Created,Modified,Id,Reply to\r\n";
+    for (; *header != '\0'; header++)
+        buf_append_u8(&output->bytes, *header == ',' ? separator : (uint8_t)*header);
 }
 
-const struct found_format found_table = {
-    .name = "a table", .unit = "line", .knows = knows, .read = read, .write = write};
+static void write_csv_head(struct found_output *output)
+{
+    write_header(output, ',');
+}
+
+static void write_csv_note(struct found_output *output, const struct annotation *annotation)
+{
+    write_row(output, annotation, ',');
+}
+
+static void write_tsv_head(struct found_output *output)
+{
+    write_header(output, '\t');
+}
+
+static void write_tsv_note(struct found_output *output, const struct annotation *annotation)
+{
+    write_row(output, annotation, '\t');
+}
+
+const struct found_format found_table = {.name = "a table",
+                                         .unit = "line",
+                                         .knows = knows,
+                                         .read = read,
+                                         .write_head = write_csv_head,
+                                         .write_note = write_csv_note};
+
+const struct found_format found_tab_table = {.name = "a table",
+                                             .unit = "line",
+                                             .knows = knows,
+                                             .read = read,
+                                             .write_head = write_tsv_head,
+                                             .write_note = write_tsv_note};

@@ -1,50 +1,74 @@
-// Annotations in the W3C Web Annotation Data Model as others write them: one, an array, a page, a
-// collection or a graph.
+// Other programs' annotations in the W3C Web Annotation Data Model: a single annotation, an array,
+// a page, a collection or a graph.
 //
-// What is said is what textual bodies have; of other bodies, where they are. Of a choice it is the
-// first. An annotation of several targets is one note on each.
-//
-// Files live longer than names: those of the drafts, of Open Annotation, which came before, and of
-// IIIF 2 are known too.
-#include "app/annotations/files/found.h"
+// A textual body contributes its text, any other body its URL, and a Choice its first item. An
+// annotation with several targets becomes one note per target. The property names of the drafts, of
+// Open Annotation and of IIIF 2 are accepted too.
+#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/found_format.h"
 #include "app/annotations/files/markup.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "json/members.h"
 
-enum { DEPTH_MAX = 8 };
+// Each target repeats the annotation's bodies, so their number must be bounded.
+enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
 struct reader {
     struct found *found;
-    const json_t *file;
-    size_t count;
-    const json_t *annotation; // in hand
-    size_t targets;           // of it, so far
+    json_t *pages;      // the set of ids of the pages that the file contains
+    size_t count;       // of annotations so far
+    bool is_private;    // an enclosing collection or page is marked private
+    json_t *annotation; // the current one
+    size_t targets;     // of the current annotation, so far
 };
 
-// A member by its name in the recommendation, or by one that it had before.
-static const json_t *member(const json_t *object, const char *name)
+// The name in the recommendation, followed by earlier names of the same property.
+static const char *const aliases[][ALIASES] = {{"type", "@type"},
+                                               {"body", "hasBody", "resource"},
+                                               {"bodyValue", "bodyText"},
+                                               {"value", "text", "chars", "cnt:chars"},
+                                               {"items", "members"},
+                                               {"purpose", "role"},
+                                               {"motivation", "motivatedBy"},
+                                               {"target", "hasTarget", "on"},
+                                               {"source", "hasSource", "full"},
+                                               {"creator", "annotatedBy"},
+                                               {"created", "annotatedAt"}};
+
+// Returns a property by its current name or by an earlier one.
+static json_t *member(const json_t *object, const char *name)
 {
-    static const char *const former[][4] = {{"type", "@type"},
-                                            {"body", "hasBody", "resource"},
-                                            {"bodyValue", "bodyText"},
-                                            {"value", "text", "chars", "cnt:chars"},
-                                            {"items", "members"},
-                                            {"purpose", "role"},
-                                            {"motivation", "motivatedBy"},
-                                            {"target", "hasTarget", "on"},
-                                            {"source", "hasSource", "full"},
-                                            {"creator", "annotatedBy"},
-                                            {"created", "annotatedAt"}};
-    const json_t *found = json_object_get(object, name);
-    for (size_t i = 0; i < sizeof former / sizeof *former && found == NULL; i++)
-        for (size_t j = 1; j < 4 && former[i][j] != NULL && strcmp(former[i][0], name) == 0; j++)
-            if (found == NULL)
-                found = json_object_get(object, former[i][j]);
-    return found;
+    json_t *value = json_object_get(object, name);
+    for (size_t i = 0; i < sizeof aliases / sizeof *aliases && value == NULL; i++)
+        for (size_t j = 1; j < ALIASES && aliases[i][j] != NULL && value == NULL; j++)
+            if (strcmp(aliases[i][0], name) == 0)
+                value = json_object_get(object, aliases[i][j]);
+    return value;
 }
 
-// Whether the word, or one of the words, is this one, whatever prefix it has.
+// Reports the properties of `object` other than `handled`, and applies its privacy marks.
+static void skip_others(struct found *found, json_t *object, const char *const *handled)
+{
+    static const char *const structural[] = {"@context", "id", "@id", "type", "@type"};
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value)
+    {
+        bool is_handled = false;
+        for (size_t i = 0; i < sizeof structural / sizeof *structural; i++)
+            is_handled |= strcmp(name, structural[i]) == 0;
+        for (size_t i = 0; handled[i] != NULL && !is_handled; i++)
+            is_handled =
+                strcmp(name, handled[i]) == 0 || (!json_is_boolean(value) && !json_is_null(value) &&
+                                                  member(object, handled[i]) == value);
+        if (!is_handled)
+            found_skip_member(found, name, value);
+    }
+}
+
+// Returns true if `words`, a string or an array, contains `word` with any namespace prefix.
 static bool has_word(const json_t *words, const char *word)
 {
     size_t count = json_is_array(words) ? json_array_size(words) : 1;
@@ -63,7 +87,7 @@ static bool has_type(const json_t *object, const char *type)
     return has_word(member(object, "type"), type);
 }
 
-// What stands for the resource: itself, if it is a text, or its id.
+// Returns the resource itself if it is a string, and otherwise its id or name.
 static struct slice id_of(const json_t *resource)
 {
     static const char *const names[] = {"id", "@id", "related", "name", "nickname", "nick"};
@@ -83,18 +107,19 @@ static bool is_html(const json_t *body)
     return text_begins(format, "text/html") || text_begins(format, "application/xhtml");
 }
 
-static void read_rating(struct found_note *note, const json_t *body)
+static void read_rating(struct found *found, const json_t *body)
 {
-    double value = json_number_value(json_object_get(body, "schema:ratingValue"));
-    const json_t *best = json_object_get(body, "schema:bestRating");
-    double of = json_is_number(best) && json_number_value(best) > 0 ? json_number_value(best) : 5;
-    if (value < 0 || value > of)
-        return;
-    note->has_rating = true;
-    note->rating = (uint8_t)(value * 5 / of + 0.5);
+    const json_t *value = json_object_get(body, "schema:ratingValue");
+    double best = json_number_value(json_object_get(body, "schema:bestRating"));
+    if (json_is_number(value))
+        found_set_rating(found, json_number_value(value), best > 0 ? best : ANNOTATION_RATING_MAX);
+    else if (best > 0 && best != ANNOTATION_RATING_MAX)
+        found_skip_member(found, "schema:ratingValue", value);
+    else
+        found_parse_rating(found, slice_of_json(value));
 }
 
-static void say(struct found *found, struct slice text, bool is_tag)
+static void add_text_or_tag(struct found *found, struct slice text, bool is_tag)
 {
     if (is_tag)
         found_add_tag(found, text);
@@ -102,17 +127,19 @@ static void say(struct found *found, struct slice text, bool is_tag)
         found_append_line(&found->note.text, text);
 }
 
-static void read_creator(struct found *found, const json_t *said)
+static void read_creator(struct found *found, const json_t *object)
 {
-    const json_t *creator = member(said, "creator");
+    const json_t *creator = member(object, "creator");
     if (found->note.via.length == 0)
-        buf_append_slice(&found->note.via,
-                         id_of(json_is_array(creator) ? json_array_get(creator, 0) : creator));
+        found_append(&found->note.via,
+                     id_of(json_is_array(creator) ? json_array_get(creator, 0) : creator));
+    if (json_array_size(creator) > 1)
+        found_count_unused(found, slice_of_text("creator (after the first)"));
     if (found->note.created_ms == 0)
-        found_set_time(found, &found->note.created_ms, slice_of_json(member(said, "created")));
+        found_add_member(found, "created", member(object, "created"));
 }
 
-static void read_said(struct found *found, const json_t *body, bool is_tag)
+static void read_textual_body(struct found *found, const json_t *body, bool is_tag)
 {
     struct slice value = slice_of_json(member(body, "value"));
     struct buf text;
@@ -120,43 +147,57 @@ static void read_said(struct found *found, const json_t *body, bool is_tag)
     if (is_html(body))
         markup_append_text(&text, value);
     else
-        buf_append_slice(&text, value);
-    say(found, buf_slice(&text), is_tag);
+        found_append(&text, value);
+    add_text_or_tag(found, buf_slice(&text), is_tag);
     buf_release(&text);
     read_creator(found, body);
 }
 
-// Something that is elsewhere. As a tag it is what people call it; an address that is too long for
-// a tag would lead nowhere when it is cut.
+// Reads an external resource. As a tag, its label is preferred. A URL that is too long for a tag
+// goes into the text, because truncating would break it.
 static void read_resource(struct found *found, const json_t *body, bool is_tag)
 {
     struct slice label = members_slice(body, "label");
     struct slice id = is_tag && label.length > 0 ? label : id_of(body);
-    say(found, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
+    add_text_or_tag(found, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
 }
 
-// With several purposes it is more than a tag.
+// A body with several purposes is treated as text.
 static bool is_tagging(const json_t *purpose)
 {
     return has_word(purpose, "tagging") && json_array_size(purpose) < 2;
 }
 
-static void read_body(struct found *found, const json_t *body, const json_t *purpose,
-                      unsigned depth)
+static void read_body(struct found *found, json_t *body, const json_t *purpose, unsigned depth)
 {
+    static const char *const handled[] = {"value",
+                                          "purpose",
+                                          "items",
+                                          "source",
+                                          "format",
+                                          "creator",
+                                          "created",
+                                          "related",
+                                          "schema:ratingValue",
+                                          "schema:bestRating",
+                                          "schema:worstRating",
+                                          NULL};
     if (json_is_array(body) && depth < DEPTH_MAX) {
         for (size_t i = 0; i < json_array_size(body); i++)
             read_body(found, json_array_get(body, i), purpose, depth + 1);
         return;
     }
     const json_t *own = member(body, "purpose");
-    const json_t *items = member(body, "items");
+    json_t *items = member(body, "items");
+    skip_others(found, body, handled);
+    if (json_is_array(body) || (has_type(body, "Choice") && json_array_size(items) > 1))
+        found_count_unused(found, slice_of_text("body (alternatives)"));
     purpose = own != NULL ? own : purpose;
     bool is_tag = is_tagging(purpose) || has_type(body, "Tag") || has_type(body, "SemanticTag");
     if (json_object_get(body, "schema:ratingValue") != NULL)
-        read_rating(&found->note, body);
+        read_rating(found, body);
     else if (member(body, "value") != NULL)
-        read_said(found, body, is_tag);
+        read_textual_body(found, body, is_tag);
     else if (items != NULL && depth < DEPTH_MAX)
         read_body(found, has_type(body, "Choice") ? json_array_get(items, 0) : items, purpose,
                   depth + 1);
@@ -168,90 +209,120 @@ static void read_body(struct found *found, const json_t *body, const json_t *pur
 
 // --- targets
 
-static void read_quote(struct found_note *note, const json_t *selector, unsigned depth)
+static void read_quote(struct found *found, const json_t *selector, unsigned depth)
 {
+    struct slice exact = members_slice(selector, "exact");
     if (depth > DEPTH_MAX || selector == NULL)
         return;
     for (size_t i = 0; i < json_array_size(selector); i++)
-        read_quote(note, json_array_get(selector, i), depth + 1);
-    if (note->quote.length == 0)
-        buf_append_slice(&note->quote, members_slice(selector, "exact"));
-    read_quote(note, member(selector, "items"), depth + 1);
-    read_quote(note, json_object_get(selector, "refinedBy"), depth + 1);
+        read_quote(found, json_array_get(selector, i), depth + 1);
+    if (exact.length > 0)
+        found_add_field(found, slice_of_text("quote"), exact);
+    else if (!json_is_array(selector) && member(selector, "items") == NULL)
+        found_skip_member(found, "selector", selector);
+    read_quote(found, member(selector, "items"), depth + 1);
+    read_quote(found, json_object_get(selector, "refinedBy"), depth + 1);
 }
 
-static void take_target(struct reader *reader, const json_t *target)
+static void read_note(struct reader *reader, json_t *target)
 {
-    const json_t *annotation = reader->annotation;
+    static const char *const handled[] = {
+        "target",       "body",     "bodyValue",          "motivation",     "creator",
+        "created",      "modified", "dcterms:references", "dcterms:source", "dcterms:isPartOf",
+        "as:inReplyTo", NULL};
+    static const char *const handled_of_target[] = {"source", "selector", NULL};
+    json_t *annotation = reader->annotation;
     const json_t *motivation = member(annotation, "motivation");
     const json_t *source = member(target, "source");
     struct found *found = reader->found;
     struct found_note *note = &found->note;
     found_begin(found, reader->count);
-    buf_append_slice(&note->name, id_of(annotation));
-    if (reader->targets++ > 0 && note->name.length > 0)
+    note->is_private = reader->is_private;
+    found_append(&note->name, id_of(annotation));
+    if (reader->targets > 1 && note->name.length > 0)
         buf_append_format(&note->name, " %zu", reader->targets);
     struct slice pasted = members_slice(annotation, "dcterms:references");
-    buf_append_slice(&note->link,
-                     pasted.length > 0 ? pasted : id_of(source != NULL ? source : target));
-    read_quote(note, json_object_get(target, "selector"), 0);
-    buf_append_slice(&note->parent, id_of(json_object_get(annotation, "as:inReplyTo")));
-    buf_append_slice(&note->via, members_slice(annotation, "dcterms:source"));
+    found_append(&note->link, pasted.length > 0 ? pasted : id_of(source != NULL ? source : target));
+    read_quote(found, json_object_get(target, "selector"), 0);
+    found_append(&note->parent, id_of(json_object_get(annotation, "as:inReplyTo")));
+    found_append(&note->via, members_slice(annotation, "dcterms:source"));
     read_creator(found, annotation);
-    say(found, slice_of_json(member(annotation, "bodyValue")), is_tagging(motivation));
+    add_text_or_tag(found, slice_of_json(member(annotation, "bodyValue")), is_tagging(motivation));
     if (member(annotation, "body") != NULL)
         read_body(found, member(annotation, "body"), motivation, 0);
-    found_set_time(found, &note->modified_ms, members_slice(annotation, "modified"));
+    found_add_member(found, "modified", json_object_get(annotation, "modified"));
+    skip_others(found, annotation, handled);
+    skip_others(found, target, handled_of_target);
     found_end(found);
 }
 
-static void read_target(struct reader *reader, const json_t *target, unsigned depth)
+static void read_target(struct reader *reader, json_t *target, unsigned depth)
 {
-    const json_t *items = member(target, "items");
-    if (json_is_array(target))
-        items = target;
-    if (!json_is_array(items) || depth == DEPTH_MAX) {
-        take_target(reader, target);
-        return;
+    const json_t *items = json_is_array(target) ? target : member(target, "items");
+    if (json_array_size(items) > 0 && depth < DEPTH_MAX) {
+        for (size_t i = 0; i < json_array_size(items); i++)
+            read_target(reader, json_array_get(items, i), depth + 1);
+    } else if (++reader->targets <= TARGETS_MAX) {
+        read_note(reader, target);
+    } else if (reader->targets == TARGETS_MAX + 1) {
+        found_reject(reader->found, reader->count, "has more than the limit of 64 targets");
     }
-    for (size_t i = 0; i < json_array_size(items); i++)
-        read_target(reader, json_array_get(items, i), depth + 1);
 }
 
-// --- pages that the file names
+// --- pages outside the file
 
-// Whether a page with this id and its annotations is among these, or in a graph or collection
-// there.
-static bool holds_page(const json_t *json, struct slice id, unsigned depth)
+static void collect_pages(struct reader *reader, const json_t *json, unsigned depth)
 {
-    static const char *const inner[] = {"first", "@graph"};
+    struct slice id = id_of(json);
     if (json == NULL || depth == DEPTH_MAX)
-        return false;
-    bool found = json_is_array(member(json, "items")) && slice_equal(id_of(json), id);
-    for (size_t i = 0; i < json_array_size(json) && !found; i++)
-        found = holds_page(json_array_get(json, i), id, depth + 1);
-    for (size_t i = 0; i < sizeof inner / sizeof *inner && !found; i++)
-        found = holds_page(json_object_get(json, inner[i]), id, depth + 1);
-    return found;
+        return;
+    if (json_is_array(member(json, "items")) && id.length > 0)
+        CHECK(json_object_setn_nocheck(reader->pages, (const char *)id.bytes, id.length,
+                                       json_true()) == 0);
+    for (size_t i = 0; i < json_array_size(json); i++)
+        collect_pages(reader, json_array_get(json, i), depth + 1);
+    collect_pages(reader, json_object_get(json, "first"), depth + 1);
+    collect_pages(reader, json_object_get(json, "@graph"), depth + 1);
 }
 
-// Remembers the first address that leads out of the file: of a page, or of an annotation.
+// Records the first URL of a page or an annotation that the file refers to but does not contain.
 static void note_elsewhere(struct reader *reader, const json_t *resource)
 {
     struct buf *elsewhere = &reader->found->elsewhere;
     struct slice id = id_of(resource);
-    bool is_named_only = json_is_string(resource) ||
-                         (json_is_object(resource) && !json_is_array(member(resource, "items")));
-    if (elsewhere->length == 0 && is_named_only && id.length <= LINK_BYTES_MAX &&
-        !holds_page(reader->file, id, 0))
+    if (elsewhere->length == 0 && !json_is_array(member(resource, "items")) && id.length > 0 &&
+        id.length <= LINK_BYTES_MAX &&
+        json_object_getn(reader->pages, (const char *)id.bytes, id.length) == NULL)
         buf_append_slice(elsewhere, id);
 }
 
 // --- documents
 
-static void read_document(struct reader *reader, const json_t *json, unsigned depth)
+static void read_document(struct reader *reader, json_t *json, unsigned depth);
+
+// Returns false if `json` contains no annotations and is no container for them either.
+static bool read_container(struct reader *reader, json_t *json, unsigned depth)
 {
-    static const char *const inner[] = {"first", "items", "resources", "@graph"};
+    static const char *const inner[] = {"first", "next", "items", "resources", "@graph"};
+    bool is_container = json_is_array(json) || has_type(json, "AnnotationCollection");
+    note_elsewhere(reader, json_object_get(json, "first"));
+    note_elsewhere(reader, json_object_get(json, "next"));
+    if (json_is_string(json_array_get(member(json, "items"), 0)))
+        note_elsewhere(reader, json_array_get(member(json, "items"), 0));
+    for (size_t i = 0; i < json_array_size(json); i++)
+        read_document(reader, json_array_get(json, i), depth + 1);
+    for (size_t i = 0; i < sizeof inner / sizeof *inner; i++) {
+        json_t *value = json_object_get(json, inner[i]);
+        is_container |= value != NULL;
+        if (json_is_array(value) || member(value, "items") != NULL)
+            read_document(reader, value, depth + 1);
+    }
+    return is_container;
+}
+
+static void read_document(struct reader *reader, json_t *json, unsigned depth)
+{
+    bool was_private = reader->is_private;
     if (has_type(json, "Annotation")) {
         reader->annotation = json;
         reader->targets = 0;
@@ -259,15 +330,12 @@ static void read_document(struct reader *reader, const json_t *json, unsigned de
         read_target(reader, member(json, "target"), 0);
         return;
     }
-    note_elsewhere(reader, json_object_get(json, "first"));
-    note_elsewhere(reader, json_object_get(json, "next"));
-    if (json_is_string(json_array_get(member(json, "items"), 0)))
-        note_elsewhere(reader, json_array_get(member(json, "items"), 0));
-    for (size_t i = 0; i < json_array_size(json) && depth < DEPTH_MAX; i++)
-        read_document(reader, json_array_get(json, i), depth + 1);
-    for (size_t i = 0; i < sizeof inner / sizeof *inner && depth < DEPTH_MAX; i++)
-        if (json_object_get(json, inner[i]) != NULL)
-            read_document(reader, json_object_get(json, inner[i]), depth + 1);
+    reader->is_private |= found_object_is_private(json);
+    if (depth == DEPTH_MAX)
+        found_reject(reader->found, ++reader->count, "is nested too deeply");
+    else if (!read_container(reader, json, depth) && !json_is_string(json))
+        found_reject(reader->found, ++reader->count, "does not have the type \"Annotation\"");
+    reader->is_private = was_private;
 }
 
 static bool knows(const struct found_file *file)
@@ -283,8 +351,10 @@ static bool knows(const struct found_file *file)
 
 static void read(const struct found_file *file, struct found *found)
 {
-    struct reader reader = {.found = found, .file = file->json};
+    struct reader reader = {.found = found, .pages = json_object()};
+    collect_pages(&reader, file->json, 0);
     read_document(&reader, file->json, 0);
+    json_decref(reader.pages);
 }
 
 const struct found_format found_web_annotations = {

@@ -1,135 +1,183 @@
-// What becomes of notes of other programs.
+// How imported notes become annotations, and what the report says about them.
 
-#include "app/annotations/annotation_jsonld.h"
-#include "app/annotations/files/adoption.h"
+#include "imported.h"
 #include "testing.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
-static const uint8_t author[ANNOTATION_AUTHOR_BYTES] = {7};
-
-static void adopt_at(struct adoption *adoption, const struct found_format *format, const char *text,
-                     uint64_t now_ms)
+static void expect_import(const char *file, const char *texts, const char *warnings)
 {
-    json_t *json = json_loads(text, 0, NULL);
-    struct found_file file = {
-        .bytes = slice_of_text(text), .text = slice_of_text(text), .json = json};
-    setenv("TZ", "UTC", 1);
-    adoption_init(adoption, author, slice_of_text("films"), now_ms);
-    adoption_take(adoption, format, &file);
-    json_decref(json);
+    struct adoption adoption;
+    imported_from(&adoption, file, NULL);
+    imported_expect_texts(&adoption, texts);
+    imported_expect_json(adoption.report.warnings, warnings);
+    adoption_release(&adoption);
 }
 
-static void adopt(struct adoption *adoption, const struct found_format *format, const char *text)
+static void expect_refusal(struct slice file, const char *part)
 {
-    adopt_at(adoption, format, text, 1000);
-}
-
-static void read_item(const struct adoption *adoption, size_t index, struct annotation *out)
-{
+    struct adoption adoption;
     struct errmsg problem = {""};
-    if (annotation_from_jsonld(json_array_get(adoption->items, index), out, &problem) != ERR_OK)
-        fail_msg("item %zu: %s", index, problem.text);
-}
-
-static void expect_text(const struct adoption *adoption, size_t index, const char *text)
-{
-    static struct annotation annotation;
-    read_item(adoption, index, &annotation);
-    assert_int_equal(annotation.text.length, strlen(text));
-    assert_memory_equal(annotation.text.bytes, text, strlen(text));
-}
-
-TEST(test_adoption__says_title_quote_and_comment)
-{
-    struct adoption adoption;
-    adopt(&adoption, &found_table,
-          "url,title,quote,comment\n"
-          "http://a, A \x07 title ,\"so\nit is\",\" Yes.\r\nNo. \"\n"
-          "http://b,http://b,,\n"
-          "http://c,Good,,Good and long\n"
-          "http://d,,,\n");
-    assert_int_equal(json_array_size(adoption.items), 4);
-    expect_text(&adoption, 0, "A title\n\n> so\n> it is\n\nYes.\nNo.");
-    expect_text(&adoption, 1, "http://b");
-    expect_text(&adoption, 2, "Good and long");
-    expect_text(&adoption, 3, "http://d");
+    imported_init(&adoption);
+    assert_int_not_equal(imported_try(&adoption, file, &problem), ERR_OK);
+    if (strstr(problem.text, part) == NULL)
+        fail_msg("\"%s\" is not in \"%s\"", part, problem.text);
     adoption_release(&adoption);
 }
 
-TEST(test_adoption__names_what_is_left_out)
+TEST(test_adoption__joins_title_quote_and_comment)
+{
+    expect_import("url,title,quote,comment\n"
+                  "http://a, A \x07 title ,\"so\nit is\",\" Yes.\r\nNo. \"\n"
+                  "http://b,http://b,,\n"
+                  "http://c,Good,,Good and long\n"
+                  "http://d,,,\n"
+                  "http://e,A,,Another\n",
+                  "A title\n\n> so\n> it is\n\nYes.\nNo.|http://b|Good and long|http://d|"
+                  "A\n\nAnother|",
+                  "[]");
+}
+
+TEST(test_adoption__names_every_row_that_is_left_out)
 {
     struct adoption adoption;
-    adopt(&adoption, &found_table,
-          "url,title\n,A\njavascript:alert(1),B\nhttp://a b,C\nhttp://a,D\n,E\n,F\n,G\n");
-    assert_int_equal(json_array_size(adoption.items), 1);
-    assert_int_equal(adoption.left_out, 6);
-    assert_int_equal(json_array_size(adoption.reasons), ADOPTION_REASONS_MAX);
-    assert_string_equal(json_string_value(json_array_get(adoption.reasons, 0)),
-                        "line 2 has no link");
+    imported_from(&adoption,
+                  "url,title\n,A\njavascript:alert(1),B\nhttp://a,D\n,E\n,F\n,G\nhttp://b,x,y\n",
+                  NULL);
+    imported_expect_texts(&adoption, "D|");
+    imported_expect_json(adoption.report.left_out,
+                         "[\"line 2 has no link\",\"line 3 has a browser-internal link\","
+                         "\"line 5 has no link\",\"line 6 has no link\",\"line 7 has no link\","
+                         "\"line 8 has more cells than the header; quote cells that contain the "
+                         "separator\"]");
     adoption_release(&adoption);
 }
 
-// Brought in again, in another order, later, it is the same; and a copy in the file is none.
-TEST(test_adoption__gives_the_same_ids_again)
+TEST(test_adoption__names_every_field_that_is_not_stored)
 {
-    static const char *const files[] = {
-        "url,title,created\nhttp://a.example,A,1700000000\nhttp://a.example,A,1700000000\nhttp://"
-        "a.example,B,1700000000\n"
+    static const char *const cases[][2] = {
+        {"url,mood,empty,link\nhttp://a,happy,,http://b\nhttp://c,sad,,http://c\n",
+         "{\"mood\":2,\"link\":1}"},
+        {"[{\"url\":\"http://a\",\"mood\":{\"a\":1},\"empty\":null}]", "{\"mood\":1}"},
+        {"[{\"href\":\"http://a\",\"mood\":\"happy\"}]", "{\"mood\":1}"},
+        {"{\"rows\":[{\"uri\":\"http://a\",\"mood\":1}]}", "{\"mood\":1}"},
+        {"{\"type\":\"Annotation\",\"target\":\"http://a\",\"mood\":true}", "{\"mood\":1}"},
+        {"<DT><H3>F</H3><DD>about F<DL><DT><A HREF=\"http://a\" MOOD=\"happy\">A</A>",
+         "{\"folder description\":1,\"mood\":1}"}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct adoption adoption;
+        imported_from(&adoption, cases[i][0], NULL);
+        imported_expect_json(adoption.report.unused_fields, cases[i][1]);
+        adoption_release(&adoption);
+    }
+}
+
+TEST(test_adoption__refuses_files_that_it_would_misread)
+{
+    expect_refusal(slice_of_text("url,title,private\nhttp://a,\"A,0\nhttp://b,Secret,1\n"),
+                   "line 2");
+    expect_refusal(slice_of_text("url,date\nhttp://a,01/02/2026\n"), "line 2 has the ambiguous");
+    expect_refusal(slice_of_text("{\"url\":\"http://a\"}\n{\"url\":}\n"), "JSON in line 2");
+    expect_refusal(slice_of_text("http://a,Secret,private\n"), "unknown format");
+    expect_refusal(slice_of_text("<meta charset=klingon><a href=http://a>\xf6</a>"), "klingon");
+    expect_refusal(slice_of("PK\3\4\24\0\0\0", 8), "unzip");
+    expect_refusal(slice_of("SQLite format 3", 16), "moz_bookmarks");
+}
+
+TEST(test_adoption__merges_a_bookmark_that_is_in_two_folders)
+{
+    struct adoption adoption;
+    imported_from(&adoption, "url,title,folder\nhttp://a,A,Bread\nhttp://a,A,Travel\n", NULL);
+    assert_int_equal(adoption.count, 1);
+    assert_int_equal(imported_at(&adoption, 0)->tag_count, 2);
+    imported_expect_json(adoption.report.warnings,
+                         "[\"line 3 repeats line 2 and is merged into it\"]");
+    adoption_release(&adoption);
+    expect_import("url,title\nhttp://a.example/#x,A\nhttp://a.example/#y,A\n", "A|A|", "[]");
+}
+
+TEST(test_adoption__assigns_the_same_ids_in_any_order)
+{
+    struct adoption first;
+    struct adoption second;
+    imported_from(
+        &first,
+        "url,title,created\nhttp://a.example,A,1700000000\nhttp://a.example,B,1700000000\n"
         "http://a.example,C,\nhttp://a.example,D,\n",
-        "url,title,created\nhttp://a.example,D,\nhttps://www.a.example/,A,1700000000\nhttp://"
-        "a.example,B,1700000000\n"
-        "http://a.example,C,\n"};
-    struct adoption adoptions[2];
-    for (int i = 0; i < 2; i++) {
-        adopt_at(&adoptions[i], &found_table, files[i], 1000 + (uint64_t)i);
-        assert_int_equal(json_array_size(adoptions[i].items), 4);
-        assert_int_equal(json_array_size(adoptions[i].timeless), 2);
+        NULL);
+    imported_from(&second,
+                  "url,title,created\nhttp://a.example,D,\nhttp://a.example,C,\n"
+                  "http://a.example,B,1700000000\nhttps://www.a.example/,A,1700000000\n",
+                  &first);
+    assert_int_equal(second.count, 4);
+    for (size_t i = 0; i < 4; i++) {
+        struct annotation_id id = imported_at(&first, i)->id;
+        assert_true(annotation_id_equal(&id, &imported_at(&second, 3 - i)->id));
     }
-    const char *name;
-    json_t *text;
-    json_object_foreach(adoptions[0].ids, name, text)
-    {
-        assert_true(json_equal(text, json_object_get(adoptions[1].ids, name)));
+    adoption_release(&first);
+    adoption_release(&second);
+}
+
+TEST(test_adoption__applies_edits_unless_the_channel_has_a_later_one)
+{
+    struct adoption versions[3];
+    struct errmsg problem;
+    char file[128];
+    for (size_t i = 0; i < 3; i++) {
+        snprintf(file, sizeof file, "url,comment,date\nhttp://a,version %zu,1700000000\n", i);
+        imported_from(&versions[i], file, i > 0 ? &versions[i - 1] : NULL);
+        assert_int_equal(imported_at(&versions[i], 0)->modified_ms, 1700000000000 + i);
     }
-    for (int i = 0; i < 2; i++)
-        adoption_release(&adoptions[i]);
+    struct annotation edited = *imported_at(&versions[0], 0);
+    assert_true(annotation_id_equal(&edited.id, &imported_at(&versions[2], 0)->id));
+    struct adoption again;
+    edited.modified_ms = IMPORTED_NOW_MS;
+    imported_init(&again);
+    assert_int_equal(adoption_add_stored(&again, &edited, &problem), ERR_OK);
+    assert_int_equal(imported_try(&again, slice_of_text(file), &problem), ERR_OK);
+    assert_int_equal(imported_at(&again, 0)->modified_ms, 1700000000000);
+    imported_expect_json(again.report.warnings,
+                         "[\"line 2 differs from a newer version in the channel, which is kept\"]");
+    adoption_release(&again);
+    for (size_t i = 0; i < 3; i++)
+        adoption_release(&versions[i]);
 }
 
 TEST(test_adoption__keeps_the_parents_of_replies)
 {
-    static struct annotation reply;
-    static struct annotation parent;
     struct adoption adoption;
-    adopt(&adoption, &found_hypothesis,
-          "{\"annotations\":[{\"id\":\"b\",\"uri\":\"http://a\",\"text\":\"No\","
-          "\"references\":[\"a\"],\"user\":\"jane\"},"
-          "{\"id\":\"a\",\"uri\":\"http://a\",\"text\":\"Yes?\"}]}");
-    read_item(&adoption, 0, &reply);
-    read_item(&adoption, 1, &parent);
-    assert_true(annotation_id_equal(&reply.replies_to, &parent.id));
-    assert_true(slice_equal(reply.via, slice_of_text("jane")));
-    assert_memory_equal(parent.id.author, author, sizeof author);
+    imported_from(&adoption,
+                  "{\"annotations\":[{\"id\":\"b\",\"uri\":\"http://a\",\"text\":\"No\","
+                  "\"references\":[\"a\"],\"user\":\"jane\"},"
+                  "{\"id\":\"a\",\"uri\":\"http://a\",\"text\":\"Yes?\"}]}",
+                  NULL);
+    struct annotation_id parent = imported_at(&adoption, 1)->id;
+    assert_true(annotation_id_equal(&imported_at(&adoption, 0)->replies_to, &parent));
+    assert_true(slice_equal(imported_at(&adoption, 0)->via, slice_of_text("jane")));
+    assert_memory_equal(parent.author, imported_author, sizeof parent.author);
     adoption_release(&adoption);
 }
 
-TEST(test_adoption__cuts_what_is_too_long)
+TEST(test_adoption__truncates_long_fields_and_says_so)
 {
-    static char file[20000];
-    static struct annotation annotation;
     struct adoption adoption;
-    size_t length = (size_t)snprintf(file, sizeof file, "url,comment,tags\nhttp://a,");
-    for (int i = 0; i < 3000; i++)
-        length += (size_t)snprintf(file + length, sizeof file - length, "\xc3\xa4");
-    length += (size_t)snprintf(file + length, sizeof file - length, ",\"");
+    struct buf file;
+    buf_init(&file, 2 * FOUND_TEXT_BYTES_MAX);
+    buf_append_slice(&file, slice_of_text("url,comment,tags\nhttp://a,"));
+    while (file.length < FOUND_TEXT_BYTES_MAX + 100)
+        buf_append_slice(&file, slice_of_text("\xc3\xa4"));
+    buf_append_slice(&file, slice_of_text(",\""));
     for (int i = 0; i < 20; i++)
-        length += (size_t)snprintf(file + length, sizeof file - length, "%070d,", i);
-    snprintf(file + length, sizeof file - length, "\"\n");
-    adopt(&adoption, &found_table, file);
-    read_item(&adoption, 0, &annotation);
-    assert_in_range(annotation.text.length, ANNOTATION_TEXT_BYTES_MAX - 3,
+        buf_append_format(&file, "%d%070d,", i, 0);
+    buf_append(&file, "\"\n", 3);
+    imported_from(&adoption, (const char *)file.bytes, NULL);
+    assert_in_range(imported_at(&adoption, 0)->text.length, ANNOTATION_TEXT_BYTES_MAX - 3,
                     ANNOTATION_TEXT_BYTES_MAX);
-    assert_int_equal(adoption.shortened, 1);
+    imported_expect_json(adoption.report.warnings,
+                         "[\"line 2 has a long tag, truncated to the limit of 64 bytes\","
+                         "\"line 2 has a long list of tags and folders, truncated to the limit of "
+                         "16 tags\",\"line 2 has a long text, truncated to the limit of 4096 "
+                         "bytes\"]");
     adoption_release(&adoption);
+    buf_release(&file);
 }

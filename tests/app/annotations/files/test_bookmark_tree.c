@@ -51,3 +51,14 @@ TEST(test_bookmark_tree__takes_exports_of_services)
                      "{\"quote\":\"so\",\"text\":\"true\"},{\"quote\":\"and\",\"text\":\"so\"}]}]",
                      "1 link=<http://a> title=<A> quote=<so\nand> text=<true\nso>\n");
 }
+
+TEST(test_bookmark_tree__takes_lists_in_any_form)
+{
+    expect_text_told(&found_bookmark_tree,
+                     "{\"url\":\"http://a\",\"title\":1984,\"note\":null,\"rating\":4}\n"
+                     "{\"url\":\"http://b\",\"note\":\"x\",\"comment\":\"y\"}\n{\"title\":\"C\"}\n",
+                     "1 link=<http://a> title=<1984> rating=4\n2 link=<http://b> text=<x\ny>\n"
+                     "3 title=<C>\n");
+    expect_text_told(&found_bookmark_tree, "[\"http://a\",\"http://b\"]",
+                     "1 link=<http://a>\n2 link=<http://b>\n");
+}

@@ -39,16 +39,16 @@ TEST(test_bookmarks__of_browsers_have_folders)
 TEST(test_bookmarks__have_tags_and_comments)
 {
     // A comment may hold links, code and what only looks like a tag.
-    expect_text_told(
-        &found_bookmarks,
-        HEAD "<DL><p>\n"
-             "<DT><A HREF=\"http://a\" PRIVATE=\"1\" TAGS=\"dev , php 7.x,\">A</A>\n"
-             "<DD>one\n  * two <a href=\"http://no\"><img src=\"x\"></a>\n"
-             "a ---> b, 1 < 2 &lt;br&gt;<br>three\n"
-             "<DT><A HREF=\"http://b\">B</A>\n"
-             "</DL><p>\n",
-        "7 link=<http://a> title=<A> text=<one\n  * two \na ---> b, 1 < 2 <br>\nthree\n"
-        "> tags=<dev,php 7.x> private\n11 link=<http://b> title=<B>\n");
+    expect_text_told(&found_bookmarks,
+                     HEAD "<DL><p>\n"
+                          "<DT><A HREF=\"http://a\" PRIVATE=\"1\" TAGS=\"dev , php 7.x,\">A</A>\n"
+                          "<DD>one\n  * two <a href=\"http://no\"><img src=\"x\"></a>\n"
+                          "a ---> b, 1 < 2 &lt;br&gt;<br>three\n"
+                          "<DT><A HREF=\"http://b\">B</A>\n"
+                          "</DL><p>\n",
+                     "7 link=<http://a> title=<A> text=<one\n  * two (x) (http://no)\na ---> b, "
+                     "1 < 2 <br>\nthree\n"
+                     "> tags=<dev,php 7.x> private\n11 link=<http://b> title=<B>\n");
 }
 
 TEST(test_bookmarks__are_private_in_several_words)
@@ -74,4 +74,51 @@ TEST(test_bookmarks__are_read_without_order)
                      "<!DOCTYPE html>\n<html><body><h1>Unread</h1>\n<ul>\n"
                      "<li><a href=\"http://a\" time_added=\"1700000000\" tags=\"x,y\">A</a></li>\n",
                      "4 link=<http://a> title=<A> tags=<x,y> created=<2023-11-14T22:13:20.000Z>\n");
+}
+
+TEST(test_bookmarks__keep_text_that_resembles_markup)
+{
+    expect_text_told(
+        &found_bookmarks,
+        "<DT><A HREF=\"http://a/?x&copy_id=1&amp;reg=2\">Vec<T> in AT&T</A>\n"
+        "<DD>a<b and c>d, <script>, <A> &check; &#150; &amp;amp; &#55357;&#56832;",
+        "1 link=<http://a/?x&copy_id=1&reg=2> title=<Vec<T> in AT&T> text=<a<b and c>d, "
+        "<script>, <A> \xe2\x9c\x93 \xe2\x80\x93 &amp; \xf0\x9f\x98\x80>\n");
+    expect_text_told(&found_bookmarks, "<ul><li><a href=http://a>A</a>: worth it</li></ul>",
+                     "1 link=<http://a> title=<A> text=<: worth it>\n");
+}
+
+TEST(test_bookmarks__report_entries_that_cannot_be_read)
+{
+    expect_text_told(&found_bookmarks, "<DT><A HREF=\"http://a TAGS=\"x\">A</A>\r<DT>no link\r",
+                     "1 fault=<has a malformed <A> tag; check its quotes>\n"
+                     "2 fault=<has text without a link>\n");
+}
+
+TEST(test_bookmarks__use_the_declared_charset)
+{
+    expect_text_told(
+        &found_bookmarks,
+        "<META CONTENT=\"text/html; charset=ISO-8859-1\"><A HREF=http://a>K\xf6ln \x80</A>",
+        "1 link=<http://a> title=<K\xc3\xb6ln \xe2\x82\xac>\n");
+    expect_text_told(&found_bookmarks, "<meta charset=Shift_JIS><A HREF=http://a>\x93\xfa</A>",
+                     "1 link=<http://a> title=<\xe6\x97\xa5>\n");
+    // The file was saved again as UTF-8 and kept its declaration.
+    expect_text_told(&found_bookmarks, "<meta charset=latin1><A HREF=http://a>K\xc3\xb6ln</A>",
+                     "1 link=<http://a> title=<K\xc3\xb6ln>\n");
+}
+
+// Parsed as one tree, this would overflow the stack or take minutes.
+TEST(test_bookmarks__may_be_nested_deeply)
+{
+    struct buf file;
+    buf_init(&file, 1 << 20);
+    for (int i = 0; i < 30000; i++)
+        buf_append_slice(&file, slice_of_text("<DL>"));
+    buf_append_slice(&file, slice_of_text("<DT><A HREF=http://a>A</A><DD>"));
+    for (int i = 0; i < 30000; i++)
+        buf_append_format(&file, "<b x=%d>", i);
+    buf_append_u8(&file, 'x');
+    expect_told(&found_bookmarks, buf_slice(&file), "1 link=<http://a> title=<A> text=<x>\n");
+    buf_release(&file);
 }

@@ -37,8 +37,10 @@ TEST(test_collection__has_comments_and_ratings)
 
 TEST(test_collection__may_be_cut_off)
 {
-    EXPECT_TOLD("\1\0\0\0\0\0\0\0\2\0\0\0"
-                "\3\0\0\0\x81\x28" HASH "\x89\2\7\x91\1c"
-                "\3\0\0\0\x81",
-                "1 link=<" LINK("c", "7") ">\n");
+    EXPECT_TOLD(
+        "\1\0\0\0\0\0\0\0\2\0\0\0"
+        "\3\0\0\0\x81\x28" HASH "\x89\2\7\x91\1c"
+        "\3\0\0\0\x81",
+        "1 link=<" LINK(
+            "c", "7") ">\n2 fault=<is truncated or corrupt, so it and all later files are lost>\n");
 }

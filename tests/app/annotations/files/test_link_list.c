@@ -22,3 +22,10 @@ TEST(test_link_list__takes_what_stands_behind_a_page)
                      "1 link=<https://a.org/1> title=<One | thing>\n3 link=<https://a.org/2>\n"
                      "4 link=<https://a.org/3> title=<Three>\n5 link=<more>\n");
 }
+
+TEST(test_link_list__may_contain_commas)
+{
+    expect_text_told(&found_link_list, "https://a.org | Bread, butter\nhttps://a.org/1,2\n",
+                     "1 link=<https://a.org> title=<Bread, butter>\n2 link=<https://a.org/1,2>\n");
+    expect_text_told(&found_link_list, "\"https://a.org/1,2\"\n", "1 link=<https://a.org/1,2>\n");
+}

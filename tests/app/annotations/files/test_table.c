@@ -18,7 +18,7 @@ TEST(test_table__takes_what_programs_export)
     expect_text_told(&found_table,
                      "Creation Date,URL,Group,Annotation/Reply Type,Quote,User,Body,Tags,Page\n"
                      "2026-10-30 18:02,http://a,Public,Reply,,jane,Yes,,3\n",
-                     "2 link=<http://a> title=<3> text=<Yes> via=<jane> "
+                     "2 link=<http://a> text=<Yes> via=<jane> "
                      "created=<2026-10-30T18:02:00.000Z>\n");
     // Pocket, Instapaper.
     expect_text_told(&found_table,
@@ -52,8 +52,12 @@ TEST(test_table__takes_what_spreadsheets_make_of_it)
         &found_table,
         "My links;;\r\n;;\r\n URL ;Page-Title; Rating\r\n http://a ;\"A;B\";4\r\n;;\r\n",
         "4 link=<http://a> title=<A;B> rating=4\n");
-    expect_text_told(&found_table, "url,rating\na,4.0\nb,40\nc,\"3,00\"\nd,4.5\n",
-                     "2 link=<a> rating=4\n3 link=<b>\n4 link=<c> rating=3\n5 link=<d>\n");
+    expect_text_told(
+        &found_table, "url,rating\na,4.0\nb,40\nc,\"3,00\"\nd,4.5\n",
+        "2 link=<a> rating=4\n"
+        "3 link=<b> warning=<has the rating 40, which is not between 0 and 5 and is ignored>\n"
+        "4 link=<c> rating=3\n"
+        "5 link=<d> rating=5 warning=<has the rating 4.5 of 5, which is rounded to 5 of 5>\n");
     expect_text_told(&found_table, "title\turl\rA\thttp://a\rB\t",
                      "2 link=<http://a> title=<A>\n"
                      "3 title=<B>\n");
@@ -76,4 +80,32 @@ TEST(test_table__reads_dates_by_what_the_column_shows)
                      "2 link=<http://a> created=<2026-10-30T00:00:00.000Z>\n"
                      "3 link=<http://b> created=<2026-10-30T00:00:00.000Z>\n"
                      "4 link=<http://c> time?=<01/02/2026>\n");
+}
+
+TEST(test_table__reads_ratings_in_any_notation)
+{
+    expect_text_told(&found_table,
+                     "url,rating\na,4/5\nb,6 of 10\nc,80%\nd,\xe2\x98\x85\xe2\x98\x85\xe2\x98\x86\n"
+                     "e,1 star\nf,good\n",
+                     "2 link=<a> rating=4\n3 link=<b> rating=3\n4 link=<c> rating=4\n"
+                     "5 link=<d> rating=2\n6 link=<e> rating=1\n"
+                     "7 link=<f> warning=<has the invalid rating \"good\", which is ignored>\n");
+}
+
+TEST(test_table__keeps_every_text_column)
+{
+    // Diigo.
+    expect_text_told(&found_table,
+                     "title,url,tags,description,comments,annotations\nA,http://a,no_tag,'-d,c,h\n",
+                     "2 link=<http://a> title=<A> quote=<h> text=<'-d\nc>\n");
+    expect_text_told(
+        &found_table,
+        "URL,Name,Category,Folder,Date Added\nhttp://a,A,x,y,2024-03-04t10:00:00.5+23:30\n",
+        "2 link=<http://a> title=<A> tags=<x,y> created=<2024-03-03T10:30:00.500Z>\n");
+}
+
+TEST(test_table__may_have_only_links)
+{
+    expect_text_told(&found_table, "url\nhttp://a/1,2\n\"http://b\"\n",
+                     "2 link=<http://a/1,2>\n3 link=<http://b>\n");
 }

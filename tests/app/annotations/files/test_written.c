@@ -1,4 +1,4 @@
-// A channel as a file of another program: it is read back.
+// The files that `annotate export` writes for other programs.
 
 #include "app/annotations/annotation_jsonld.h"
 #include "json/members.h"
@@ -29,12 +29,22 @@ static void add(json_t *items, const char *link, const char *text, int rating, c
 static void expect_written(const struct found_format *format, const json_t *items, size_t count,
                            const char *expected)
 {
-    struct buf file;
-    buf_init(&file, 1 << 20);
-    assert_int_equal(format->write(&file, slice_of_text("films"), items), count);
-    assert_false(file.overflown);
-    expect_told(format, buf_slice(&file), expected);
-    buf_release(&file);
+    static struct annotation annotation;
+    struct found_output output;
+    struct errmsg problem;
+    found_output_init(&output, slice_of_text("films"));
+    if (format->write_head != NULL)
+        format->write_head(&output);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        assert_int_equal(annotation_from_jsonld(json_array_get(items, i), &annotation, &problem),
+                         ERR_OK);
+        format->write_note(&output, &annotation);
+    }
+    if (format->write_tail != NULL)
+        format->write_tail(&output);
+    assert_int_equal(output.written, count);
+    expect_told(format, buf_slice(&output.bytes), expected);
+    found_output_release(&output);
 }
 
 TEST(test_written__bookmarks_and_tables_have_all)
@@ -44,7 +54,7 @@ TEST(test_written__bookmarks_and_tables_have_all)
     add(items, "http://b", "=1+1", 0, "");
     expect_written(&found_bookmarks, items, 2,
                    "6 link=<https://www.example.org/a%20b?x=1&y=%222%22> title=<A <b> & \"c\"> "
-                   "text=<said\nso\n    > tags=<t> created=<2023-11-14T22:13:20.000Z> "
+                   "text=<said\nso\n    > tags=<t> rating=4 created=<2023-11-14T22:13:20.000Z> "
                    "modified=<2023-11-14T22:13:21.000Z>\n"
                    "9 link=<http://b> title=<=1+1> created=<2023-11-14T22:13:20.000Z> "
                    "modified=<2023-11-14T22:13:22.000Z>\n");

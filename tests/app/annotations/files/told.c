@@ -1,6 +1,5 @@
 #include "told.h"
 
-#include "base/charset.h"
 #include "base/utc_time.h"
 #include "testing.h"
 
@@ -23,8 +22,9 @@ static void tell_time(struct buf *out, const char *name, uint64_t time_ms)
     buf_append_u8(out, '>');
 }
 
-static void tell(void *context, const struct found_note *note)
+static enum err tell(void *context, const struct found_note *note, struct errmsg *problem)
 {
+    (void)problem;
     struct buf *out = context;
     struct cursor tags = cursor_of(buf_slice(&note->tags));
     buf_append_format(out, "%zu", note->place);
@@ -48,34 +48,37 @@ static void tell(void *context, const struct found_note *note)
     tell_text(out, "name", &note->name);
     tell_text(out, "parent", &note->parent);
     tell_text(out, "time?", &note->bad_time);
+    if (note->fault != NULL)
+        buf_append_format(out, " fault=<%s>", note->fault);
+    for (struct cursor in = cursor_of(buf_slice(&note->warnings)); cursor_left(&in) > 0;) {
+        struct slice warning = cursor_counted(&in);
+        buf_append_format(out, " warning=<%.*s>", (int)warning.length, (const char *)warning.bytes);
+    }
     buf_append_u8(out, '\n');
+    return ERR_OK;
 }
 
 void expect_told(const struct found_format *format, struct slice file, const char *expected)
 {
-    struct found_file seen = {.bytes = file};
+    struct found_file seen;
     struct found found;
-    struct buf room;
     struct buf told;
     struct errmsg problem;
     setenv("TZ", "UTC", 1);
-    buf_init(&room, TOLD_BYTES_MAX);
     buf_init(&told, TOLD_BYTES_MAX);
-    if (charset_read(file, &room, &seen.text, &problem) != ERR_OK)
-        seen.text = slice_of(NULL, 0);
-    json_t *json = json_loadb((const char *)seen.text.bytes, seen.text.length, 0, NULL);
-    seen.json = json;
+    if (found_file_open(&seen, file, "input", &problem) != ERR_OK)
+        fail_msg("%s", problem.text);
     assert_ptr_equal(found_format_of(&seen), format);
     found_init(&found, tell, &told);
     format->read(&seen, &found);
+    assert_int_equal(found.error, ERR_OK);
     if (found.elsewhere.length > 0)
         buf_append_format(&told, "more: %.*s\n", (int)found.elsewhere.length,
                           (const char *)found.elsewhere.bytes);
     found_release(&found);
     buf_append_u8(&told, 0);
     assert_string_equal(told.bytes, expected);
-    json_decref(json);
-    buf_release(&room);
+    found_file_close(&seen);
     buf_release(&told);
 }
 

@@ -1,0 +1,86 @@
+#include "app/annotations/cli/import_report.h"
+
+#include "base/utf8.h"
+#include "json/members.h"
+
+enum { LINES_SHOWN_MAX = 10 };
+
+static void print_json(const long long sums[CHANNEL_SUMS], const struct adoption_report *report,
+                       bool is_dry_run)
+{
+    struct slice next = buf_slice(&report->elsewhere);
+    json_t *object = json_pack("{ss,sb}", "status", "success", "dry_run", is_dry_run);
+    for (size_t i = 0; i < CHANNEL_SUMS; i++)
+        members_put(object, channel_sum_names[i], json_integer(sums[i]));
+    members_put_number(object, "left_out", json_array_size(report->left_out));
+    members_put(object, "reasons", json_incref(report->left_out));
+    members_put_number(object, "private", json_array_size(report->private_notes));
+    members_put(object, "private_reasons", json_incref(report->private_notes));
+    members_put(object, "warnings", json_incref(report->warnings));
+    members_put(object, "unused_fields", json_incref(report->unused_fields));
+    members_put(object, "next",
+                next.length > 0 && utf8_is_valid(next) ? members_new_string("", next)
+                                                       : json_null());
+    output_json(object);
+}
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+// Prints nothing for an empty list. The heading is "<count> <noun>s<rest>:".
+static void print_list(const json_t *lines, const char *noun, const char *rest)
+{
+    size_t count = json_array_size(lines);
+    if (count > 0)
+        printf("%zu %s%s%s:\n", count, noun, plural(count), rest);
+    for (size_t i = 0; i < count && i < LINES_SHOWN_MAX; i++) {
+        printf("  ");
+        output_printable(stdout, slice_of_json(json_array_get(lines, i)));
+        putchar('\n');
+    }
+    if (count > LINES_SHOWN_MAX)
+        printf("  and %zu more; --json lists all\n", count - LINES_SHOWN_MAX);
+}
+
+static void print_unused_fields(json_t *fields)
+{
+    const char *name;
+    const json_t *count;
+    const char *before = "fields not imported (number of values): ";
+    json_object_foreach(fields, name, count)
+    {
+        printf("%s", before);
+        output_printable(stdout, slice_of_text(name));
+        printf(" (%lld)", (long long)json_integer_value(count));
+        before = ", ";
+    }
+    if (json_object_size(fields) > 0)
+        putchar('\n');
+}
+
+void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
+                         const struct adoption_report *report)
+{
+    bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
+    size_t count =
+        (size_t)(sums[CHANNEL_CREATED] + sums[CHANNEL_REPLACED] + sums[CHANNEL_UNCHANGED]);
+    if (session->output.json) {
+        print_json(sums, report, is_dry_run);
+        return;
+    }
+    printf("%s %zu annotation%s: %lld created, %lld replaced, %lld unchanged\n",
+           is_dry_run ? "would import" : "imported", count, plural(count), sums[CHANNEL_CREATED],
+           sums[CHANNEL_REPLACED], sums[CHANNEL_UNCHANGED]);
+    print_list(report->left_out, "item", " skipped");
+    print_list(report->private_notes, "private item",
+               " skipped (--with-private publishes them to all readers of the channel)");
+    print_list(report->warnings, "warning", "");
+    print_unused_fields(report->unused_fields);
+    if (report->elsewhere.length > 0) {
+        printf("the document continues at ");
+        output_printable(stdout, buf_slice(&report->elsewhere));
+        printf(": import that URL too\n");
+    }
+}

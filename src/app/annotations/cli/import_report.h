@@ -1,0 +1,13 @@
+// Prints the result of `annotate import`, as text or as JSON.
+#ifndef BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_REPORT_H
+#define BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_REPORT_H
+
+#include "app/annotations/cli/channel_pieces.h"
+#include "app/annotations/files/adoption.h"
+#include "cli/session/command.h"
+
+// The text shows the first lines of each list in `report`. The JSON has all of them.
+void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
+                         const struct adoption_report *report);
+
+#endif

@@ -1,0 +1,140 @@
+#include "app/annotations/files/found_format.h"
+
+#include "app/annotations/files/markup.h"
+#include "base/charset.h"
+#include "base/check.h"
+#include "base/file_type.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "json/members.h"
+
+#include <stdlib.h>
+
+// Selects the bookmarks in Firefox's places.sqlite, the SQLite file that people usually have.
+#define FIREFOX_QUERY                                                                              \
+    "SELECT url, b.title, dateAdded FROM moz_bookmarks b JOIN moz_places p ON p.id = b.fk"
+
+enum {
+    UTF8_GROWTH_MAX = 3,         // bytes of UTF-8 per byte of another encoding
+    WORKING_BYTES = 32 << 20,    // for the current note, one request and its reply
+    OUTPUT_BYTES_MAX = 64 << 20, // between two flushes
+};
+
+static enum err fail_memory(struct errmsg *problem)
+{
+    return errmsg_set(problem, ERR_TOO_LARGE,
+                      "there is not enough memory to import the file: split it into smaller files");
+}
+
+enum err found_check_memory(size_t bytes, struct errmsg *problem)
+{
+    void *volatile probe = malloc(bytes + WORKING_BYTES);
+    bool is_available = probe != NULL;
+    free(probe);
+    return is_available ? ERR_OK : fail_memory(problem);
+}
+
+// Text such as "[Links]" or "{draft}" starts with a bracket too.
+static bool looks_like_json(struct slice text)
+{
+    if (text.length == 0 || (text.bytes[0] != '{' && text.bytes[0] != '['))
+        return false;
+    struct slice rest = charset_trim(slice_of(text.bytes + 1, text.length - 1));
+    return rest.length == 0 || !text_is_letter(rest.bytes[0]) || text_begins(rest, "null");
+}
+
+static enum err fail_json(struct slice before, const json_error_t *error, struct errmsg *problem)
+{
+    size_t line = error->line > 0 ? (size_t)error->line : 1;
+    if (error->text[0] == '\0' || json_error_code(error) == json_error_out_of_memory)
+        return fail_memory(problem);
+    for (size_t i = 0; i < before.length; i++)
+        line += before.bytes[i] == '\n';
+    return errmsg_set(problem, ERR_INVALID, "invalid JSON in line %zu: %.160s", line, error->text);
+}
+
+// Parses one JSON value, or a sequence of them.
+static enum err parse_json(struct found_file *file, struct errmsg *problem)
+{
+    struct slice text = file->text;
+    json_t *values = json_array();
+    enum err e = ERR_OK;
+    for (size_t at = 0; e == ERR_OK && at < text.length;) {
+        json_error_t error;
+        if (text.bytes[at] <= ' ') {
+            at++;
+            continue;
+        }
+        json_t *value =
+            json_loadb((const char *)text.bytes + at, text.length - at,
+                       JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK, &error);
+        if (value == NULL)
+            e = fail_json(slice_of(text.bytes, at), &error, problem);
+        else if (json_array_append_new(values, value) != 0)
+            e = fail_memory(problem);
+        at += (size_t)error.position;
+    }
+    if (e == ERR_OK)
+        file->json = json_incref(json_array_size(values) == 1 ? json_array_get(values, 0) : values);
+    json_decref(values);
+    return e == ERR_OK ? found_check_memory(0, problem) : e;
+}
+
+static enum err decode_text(struct found_file *file, struct errmsg *problem)
+{
+    bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
+    // A file that was saved again as UTF-8 often keeps its old charset declaration.
+    enum err e = is_utf8 ? ERR_OK : found_check_memory(2 * file->room.max, problem);
+    if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
+        e = markup_decode(file->bytes, &file->room, problem);
+        file->text = buf_slice(&file->room);
+        return e;
+    }
+    return e == ERR_OK ? charset_read(file->bytes, &file->room, &file->text, problem) : e;
+}
+
+enum err found_file_open(struct found_file *file, struct slice bytes, const char *path,
+                         struct errmsg *problem)
+{
+    *file = (struct found_file){.bytes = bytes};
+    buf_init(&file->room, UTF8_GROWTH_MAX * bytes.length);
+    if (charset_trim(bytes).length < 2)
+        return errmsg_set(problem, ERR_INVALID, "the file is empty");
+    if (found_collection.knows(file))
+        return ERR_OK;
+    enum err e = file_type_require_text(bytes, path, FIREFOX_QUERY, problem);
+    if (e == ERR_OK)
+        e = decode_text(file, problem);
+    return e == ERR_OK && looks_like_json(charset_trim(file->text)) ? parse_json(file, problem) : e;
+}
+
+void found_file_close(struct found_file *file)
+{
+    json_decref(file->json);
+    buf_release(&file->room);
+}
+
+const struct found_format *found_format_of(const struct found_file *file)
+{
+    static const struct found_format *const json_formats[] = {
+        &found_web_annotations, &found_hypothesis, &found_pinboard, &found_bookmark_tree, NULL};
+    static const struct found_format *const other_formats[] = {
+        &found_collection, &found_bookmarks, &found_table, &found_link_list, NULL};
+    const struct found_format *const *format = file->json != NULL ? json_formats : other_formats;
+    while (*format != NULL && !(*format)->knows(file))
+        format++;
+    return *format;
+}
+
+void found_output_init(struct found_output *output, struct slice channel)
+{
+    *output = (struct found_output){.channel = channel, .held = json_object()};
+    CHECK(output->held != NULL);
+    buf_init(&output->bytes, OUTPUT_BYTES_MAX);
+}
+
+void found_output_release(struct found_output *output)
+{
+    buf_release(&output->bytes);
+    json_decref(output->held);
+}
