@@ -7,18 +7,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-// What threads and the event loop share.
+// State that the resolver threads share with the event loop.
 struct net_names_mail {
     pthread_mutex_t lock;
-    uv_async_t *bell; // NULL once nobody waits for answers any more
+    uv_async_t *bell; // NULL after net_names_close
     struct list answered;
-    unsigned holders; // threads, and the maker while there is a bell
+    unsigned holders; // one per thread, plus one until net_names_close
 };
 
-// While it is looked up its thread reads `host` and writes `status` and `addresses`; all else
-// belongs to the event loop.
+// One host name being resolved. Its thread reads `host` and writes `status` and `addresses`. All
+// other fields belong to the event loop.
 struct name {
-    struct list in_names; // `asked`
+    struct list in_names; // in net_names.asked
     struct list in_mail;
     struct list lookups;
     struct net_names_mail *mail;
@@ -72,7 +72,7 @@ static void on_bell(uv_async_t *bell)
     CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
     list_move_all(&answered, &names->mail->answered);
     CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
-    // Whoever is told may ask again, cancel other lookups, or close all of this.
+    // A callback may start or cancel lookups, or close the resolver.
     while ((node = list_take_first(&answered)) != NULL) {
         struct name *name = LIST_ITEM(node, struct name, in_mail);
         list_remove(&name->in_names);
@@ -99,7 +99,7 @@ void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data)
     names->bell.data = bell_data;
 }
 
-// Signals are for the event loop's thread.
+// The thread starts with all signals blocked, so that only the event loop's thread receives them.
 static int start_thread(struct name *name)
 {
     pthread_attr_t attributes;
@@ -177,7 +177,7 @@ void net_names_close(struct net_names *names, uv_close_cb closed)
 {
     struct list *node;
     struct net_names_mail *mail = names->mail;
-    // From here on a name belongs to its thread.
+    // From here on, each thread frees its own name.
     while ((node = list_take_first(&names->asked)) != NULL)
         CHECK(list_empty(&LIST_ITEM(node, struct name, in_names)->lookups));
     CHECK(pthread_mutex_lock(&mail->lock) == 0);

@@ -1,21 +1,17 @@
-// Looks host names up, each in a thread of its own.
+// Resolves host names asynchronously, using one thread per name.
 //
-// Promise
-//  1. The system's own resolver is asked (getaddrinfo), so that /etc/hosts, mDNS and whatever else
-//     nsswitch.conf names count here as everywhere else on the machine.
-//  2. A name that takes long holds up nothing: no other name, not the event loop, and not the end
-//     of the process, which leaves the thread behind.
-//  3. `found` is called from the event loop, once, unless the lookup was cancelled before; never
-//     from inside net_names_find.
+// Guarantees
+//  1. It calls getaddrinfo, so /etc/hosts, mDNS and other sources in nsswitch.conf apply.
+//  2. A slow lookup delays neither other lookups, nor the event loop, nor process exit.
+//  3. `found` is called once from the event loop, unless the lookup is cancelled first. It is never
+//     called from inside net_names_find.
 //
 // Invariants
-//  1. One thread for a name at a time: whoever asks for the same one meanwhile waits for the same
-//     answer.
-//  2. At most NET_NAMES_MAX threads; past them net_names_find refuses.
-//  3. A thread and its maker share nothing but `struct net_names_mail`, which the last of them
-//     frees.
+//  1. Concurrent lookups of the same name share one thread and one result.
+//  2. There are at most NET_NAMES_MAX threads.
+//  3. Threads share only the reference-counted `struct net_names_mail` with the event loop.
 //
-// It keeps no answer: how long one is good is the system's business.
+// Results are not cached. That is left to the system resolver.
 #ifndef BRUSIO_ADAPTER_NET_NET_NAMES_H
 #define BRUSIO_ADAPTER_NET_NET_NAMES_H
 
@@ -30,17 +26,18 @@
 struct net_names_mail;
 
 struct net_names {
-    uv_async_t bell;   // `data` is its owner's
+    uv_async_t bell; // `data` belongs to the caller
     struct list asked; // names that are being looked up
     unsigned asked_count;
     struct net_names_mail *mail;
 };
 
-// `status` is getaddrinfo's; with 0 there is at least one address in `addresses`, borrowed for the
-// call. Their ports are 0.
+// `status` is the result of getaddrinfo. If it is 0, `addresses` has at least one entry, with port
+// 0. The list is valid only during the call.
 typedef void net_names_found(void *owner, int status, const struct addrinfo *addresses);
 
-// One that asked. Its maker keeps it until it was called or has cancelled.
+// A pending lookup. The caller must keep it alive until `found` is called or the lookup is
+// cancelled.
 struct net_lookup {
     struct list in_name;
     net_names_found *found;
@@ -49,15 +46,15 @@ struct net_lookup {
 
 void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data);
 
-// ERR_BUSY when too many names are being looked up; then `lookup` is as if cancelled.
+// Starts a lookup. Returns ERR_BUSY and leaves `lookup` cancelled if too many are in progress.
 WARN_UNUSED enum err net_names_find(struct net_names *names, const char *host,
                                     struct net_lookup *lookup, net_names_found *found, void *owner);
 
-// Does nothing after `found` was called, or when nothing was asked since net_lookup_init.
+// Cancelling has no effect on a lookup that has completed or was only initialized.
 void net_lookup_init(struct net_lookup *lookup);
 void net_lookup_cancel(struct net_lookup *lookup);
 
-// All lookups must have been cancelled. `closed` is libuv's, for `bell`.
+// All lookups must have been cancelled. libuv calls `closed` when `bell` has been closed.
 void net_names_close(struct net_names *names, uv_close_cb closed);
 
 #endif

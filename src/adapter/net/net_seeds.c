@@ -36,7 +36,7 @@ static void add(struct net_seeds *seeds, const char *text)
 
 void net_seeds_set(struct net_seeds *seeds, const char *text)
 {
-    char one[NET_ADDRESS_TEXT_BYTES + 1]; // one byte more, so that what is too long is seen to be
+    char one[NET_ADDRESS_TEXT_BYTES + 1]; // the extra byte detects an overlong address
     if (strcmp(seeds->text, text) == 0)
         return;
     snprintf(seeds->text, sizeof seeds->text, "%s", text);

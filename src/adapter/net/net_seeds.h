@@ -1,10 +1,11 @@
-// The addresses that this node was given to look for others at: PEER_SEED of port/net.h.
+// The seed addresses (--join) at which this node looks for its cluster. Messages to PEER_SEED
+// (port/net.h) go to them.
 //
 // Invariants
-//  1. Each has a route of its own, which takes whoever answers there.
-//  2. `peer` is who has proven to be there last, 0 for nobody yet.
+//  1. Each seed has its own route, which accepts any authenticated node at that address.
+//  2. `peer` is the node that last authenticated there, or 0 if none has.
 //
-// It does not decide what is sent where.
+// This module does not choose which messages are sent.
 #ifndef BRUSIO_ADAPTER_NET_NET_SEEDS_H
 #define BRUSIO_ADAPTER_NET_NET_SEEDS_H
 
@@ -14,23 +15,23 @@ struct net_seed {
     struct net_address address;
     struct net_route *route;
     uint64_t peer;
-    bool is_self; // this very process answers there: nothing is sent
+    bool is_self; // the address is this node's own, so nothing is sent to it
 };
 
 struct net_seeds {
     struct net_context *context;
-    char text[NET_SEEDS_BYTES_MAX]; // as it was set
+    char text[NET_SEEDS_BYTES_MAX]; // the last argument of net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];
     unsigned count;
 };
 
 void net_seeds_init(struct net_seeds *seeds, struct net_context *context);
 
-// Sets the addresses, separated by commas; the same ones again change nothing, and an empty text
-// leaves none. What is no address is left out, and said.
+// Replaces the seeds with a comma-separated list, unless the list is unchanged. An empty list
+// removes all seeds. Invalid addresses are logged and skipped.
 void net_seeds_set(struct net_seeds *seeds, const char *text);
 
-// Notes who answers at an address, if it is one of these.
+// Records which node answered at `address`, if that address is a seed.
 void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net_address *address);
 
 #endif

@@ -6,7 +6,7 @@
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 
-// One read, and what was left of a record before it.
+// The input buffer holds one socket read plus the unfinished record before it.
 enum { CAME_BYTES_MAX = 1 << 20, OWED_BYTES_MAX = 1 << 16 };
 
 static const char priorities[] =
@@ -19,12 +19,12 @@ struct net_tls {
     gnutls_psk_server_credentials_t acceptor;
     uint8_t secret[NET_PROOF_BYTES];
     struct buf came;
-    size_t opened;   // of what came
-    struct buf *out; // NULL: to be owed
-    struct buf owed; // what the library had to say while it was only to read
+    size_t opened; // bytes of `came` that GnuTLS has consumed
+    struct buf *out; // where GnuTLS writes; if NULL, it writes to `owed`
+    struct buf owed; // records that GnuTLS produced during a read, sent with the next write
 };
 
-// --- what the library asks for
+// --- GnuTLS callbacks
 
 static ssize_t pull(gnutls_transport_ptr_t pointer, void *into, size_t room)
 {
@@ -71,7 +71,7 @@ static int tell_secret(gnutls_session_t session, const char *name, gnutls_datum_
     return 0;
 }
 
-// --- beginning and end
+// --- setup and teardown
 
 static int set_credentials(struct net_tls *tls, enum net_role role)
 {
@@ -134,7 +134,7 @@ void net_tls_free(struct net_tls *tls)
     free(tls);
 }
 
-// --- bytes
+// --- encryption and decryption
 
 uint8_t *net_tls_room(struct net_tls *tls, size_t length)
 {
@@ -143,7 +143,7 @@ uint8_t *net_tls_room(struct net_tls *tls, size_t length)
     size_t before = tls->came.length;
     uint8_t *room = buf_extend(&tls->came, length);
     CHECK(room != NULL);
-    tls->came.length = before; // until net_tls_came
+    tls->came.length = before; // net_tls_came adds the bytes that were actually read
     return room;
 }
 
@@ -169,7 +169,7 @@ enum err net_tls_shake(struct net_tls *tls, struct buf *out)
 enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *length)
 {
     ssize_t result;
-    // To find that out the library takes as long as to open a small record.
+    // Skip GnuTLS when there is no input. An empty call costs as much as decrypting a small record.
     if (tls->opened == tls->came.length && gnutls_record_check_pending(tls->session) == 0)
         return ERR_RETRY;
     do

@@ -1,39 +1,40 @@
-// The bytes of one connection between nodes, sealed by TLS 1.3.
+// TLS 1.3 for one connection between nodes. It works on buffers and performs no I/O.
 //
-// Promise: bytes in, bytes out, no I/O. Both ends have proven that they know the cluster key
-// (net_handshake.h); what seals is made from that key, from both nonces, and from fresh keys of
-// each end, so that who learns the cluster key later reads nothing of what went before.
+// Both ends have already proven that they know the cluster key (net_handshake.h). Session keys are
+// derived from that key, both nonces and an ephemeral key exchange. This gives forward secrecy: a
+// cluster key that is stolen later does not decrypt recorded traffic.
 //
 // Invariants
-//  1. What net_tls_room gave and net_tls_came counted is opened in order, and nothing twice.
-//  2. `came` holds one read at most when net_tls_open has said ERR_RETRY.
+//  1. Received bytes are decrypted in order, and only once.
+//  2. After net_tls_open returns ERR_RETRY, at most one read's worth of input is buffered.
 #ifndef BRUSIO_ADAPTER_NET_NET_TLS_H
 #define BRUSIO_ADAPTER_NET_NET_TLS_H
 
 #include "adapter/net/net_handshake.h"
 
-// The most that one record holds.
+// The maximum plaintext size of a TLS record.
 #define NET_TLS_RECORD_BYTES (16u << 10)
 
 struct net_tls;
 
-// To be ended by net_tls_free. ERR_IO when the library fails.
+// The caller frees the result with net_tls_free. Returns ERR_IO if GnuTLS fails.
 WARN_UNUSED enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out);
-void net_tls_free(struct net_tls *tls); // NULL is fine
+void net_tls_free(struct net_tls *tls); // accepts NULL
 
-// Where `length` more bytes of the other end may be written; net_tls_came tells how many were.
+// net_tls_room returns space for up to `length` received bytes. net_tls_came then records how many
+// were written there.
 uint8_t *net_tls_room(struct net_tls *tls, size_t length);
 void net_tls_came(struct net_tls *tls, size_t length);
 
-// Goes on with the handshake, as far as what came allows; appends what is to be sent to `out`.
-// ERR_RETRY: more has to come.
+// Advances the handshake and appends outgoing bytes to `out`. Returns ERR_RETRY if it needs more
+// input.
 WARN_UNUSED enum err net_tls_shake(struct net_tls *tls, struct buf *out);
 
-// Opens up to `room` bytes, one record at most. ERR_RETRY: there is none that is whole;
-// ERR_INVALID: it was not sealed by the other end.
+// Decrypts up to `room` bytes from one record. Returns ERR_RETRY if no complete record is buffered,
+// and ERR_INVALID if the record fails authentication.
 WARN_UNUSED enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *length);
 
-// Appends the bytes to `out`, sealed.
+// Encrypts `plain` and appends the records to `out`.
 WARN_UNUSED enum err net_tls_seal(struct net_tls *tls, struct slice plain, struct buf *out);
 
 #endif

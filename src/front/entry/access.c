@@ -13,7 +13,7 @@ struct access access_of_permit(const struct cluster_map *map, const struct permi
     return (struct access){.permit = *permit, .epoch = map->epoch};
 }
 
-// By sums, whose bytes say nothing of how much of a guess was right.
+// Compares SHA-256 hashes in constant time, so that timing does not reveal a token's prefix.
 static const struct permit *find_permit(const struct cluster_map *map, struct slice given)
 {
     if (map->permit_count == 0 || given.length == 0)
@@ -60,7 +60,7 @@ bool access_counts(struct access *access, const struct cluster_map *map)
     return true;
 }
 
-// Only keys with the permit' prefix are asked for; false when none of the wanted ones has it.
+// Narrows a listing to the token's prefix. Returns false if the two prefixes have no key in common.
 static bool narrow_listing(struct slice prefix, struct request *request)
 {
     if (slice_begins(request->prefix, prefix))
@@ -76,7 +76,7 @@ static bool has_key(const struct permit *permit, uint32_t keyspace, struct slice
     return permit_has_keyspace(permit, keyspace) && slice_begins(key, permit_prefix(permit));
 }
 
-// Whether all keys that a group is about may be asked for.
+// Whether every key of a transaction is within the token's scope.
 static bool has_group(const struct permit *permit, const struct request *request)
 {
     struct cursor parts = cursor_of(request->value);

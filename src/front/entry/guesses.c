@@ -15,7 +15,7 @@ static struct slice who(const struct sockaddr *address)
     if (address->sa_family != AF_INET6)
         return slice_of(NULL, 0);
     const struct in6_addr *six = &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
-    // One of IPv4 that came to a socket for both.
+    // An IPv4 client of a dual-stack socket.
     if (IN6_IS_ADDR_V4MAPPED(six))
         return slice_of(six->s6_addr + 12, 4);
     return slice_of(six->s6_addr, NETWORK_BYTES);

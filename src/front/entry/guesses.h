@@ -1,7 +1,7 @@
-// Wrong tokens from the same address: how many of late.
+// Limits the rate of failed logins per client address.
 //
-// Promise: after GUESSES_AT_ONCE wrong ones another may be tried each GUESS_US. Memory is fixed:
-// addresses that share a cell count as one, and of IPv6 all that share a network do.
+// An address may fail GUESSES_AT_ONCE times in a burst, and then once every GUESS_US. Memory is
+// fixed: addresses that hash to the same bucket share a limit, and so do IPv6 addresses in one /64.
 #ifndef BRUSIO_FRONT_ENTRY_GUESSES_H
 #define BRUSIO_FRONT_ENTRY_GUESSES_H
 
@@ -13,19 +13,20 @@
 
 struct sockaddr;
 
-// Zeroed: nobody has guessed. `seed` is not known to outsiders.
+// A zeroed value has no failures recorded. `seed` must be secret, so that an attacker cannot choose
+// an address that collides with another one.
 struct guesses {
     uint64_t seed;
-    uint64_t forgotten_us[GUESSES_CELLS]; // when nothing is left of what was guessed
-    uint64_t last[GUESSES_CELLS];         // what guesses_add_new was given, as a hash
+    uint64_t forgotten_us[GUESSES_CELLS]; // when all recorded failures have expired
+    uint64_t last[GUESSES_CELLS]; // hash of the last token in guesses_add_new
 };
 
-// Microseconds until the next may be tried; 0: now.
+// Returns the microseconds until the address may try again, or 0 if it may try now.
 uint64_t guesses_wait_us(const struct guesses *guesses, const struct sockaddr *address,
                          uint64_t now_us);
 void guesses_add(struct guesses *guesses, const struct sockaddr *address, uint64_t now_us);
-// The same, but `given` counts once if it comes again and again: so a program that was told a wrong
-// token does not hold others at its address.
+// Like guesses_add, but ignores a repeat of the same wrong token. A misconfigured program that
+// keeps retrying therefore does not lock out other clients at its address.
 void guesses_add_new(struct guesses *guesses, const struct sockaddr *address, struct slice given,
                      uint64_t now_us);
 

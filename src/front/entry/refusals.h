@@ -1,6 +1,7 @@
-// Says in the log who was refused, without letting them fill it.
+// Logs refused requests with a rate limit, so that a client cannot flood the log.
 //
-// Promise: at most one line each REFUSAL_US, which counts those that got none. No line has a token.
+// At most one line is written every REFUSAL_US. It includes the number of refusals that were not
+// logged. Secrets are never logged.
 #ifndef BRUSIO_FRONT_ENTRY_REFUSALS_H
 #define BRUSIO_FRONT_ENTRY_REFUSALS_H
 
@@ -13,13 +14,13 @@
 
 struct sockaddr;
 
-// Zeroed: nobody has been refused.
+// A zeroed value is ready for use.
 struct refusals {
     uint64_t next_us; // when the next line may be written
     uint64_t unsaid;
 };
 
-// `who` is the name of a token, or NULL for a wrong one; `what` says what was refused, and why.
+// `who` is the token's name, or NULL for an invalid token. `what` is the reason for the refusal.
 void refusals_tell(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
                    const char *who, const char *what);
 

@@ -1,4 +1,4 @@
-// The cluster's token against what a client shows.
+// Stores and compares the root token.
 #ifndef BRUSIO_FRONT_ENTRY_TOKEN_H
 #define BRUSIO_FRONT_ENTRY_TOKEN_H
 
@@ -7,12 +7,12 @@
 
 #define TOKEN_BYTES_MAX 1024
 
-// `token` is not empty. The time that this takes depends on the length of `given` alone, so that
-// answers do not leak how much of a guess was right.
+// Compares in constant time: the duration depends only on the length of `given`, so it does not
+// reveal how much of a guess was right. `token` must not be empty.
 bool token_is(struct slice given, struct slice token);
 
-// Copies the token that a front is given. ERR_INVALID when it is none, or too long: then `out`
-// stays as it was.
+// Copies a token to `out`. Returns ERR_INVALID and leaves `out` unchanged if the token is empty or
+// too long.
 WARN_UNUSED enum err token_take(const char *text, uint8_t out[TOKEN_BYTES_MAX], size_t *length,
                                 struct errmsg *detail);
 

@@ -16,9 +16,9 @@ enum {
     COMMANDS_PER_TURN = 64,
     READ_BYTES = 16 << 10,
     READ_BYTES_MAX = 1 << 20,
-    // Nothing more is carried out for a client that has so much to read.
+    // A client's commands are paused while it has more than this many unread reply bytes.
     UNREAD_BYTES_MAX = 256 << 10,
-    KEPT_BYTES = 1 << 10, // of an empty buffer
+    KEPT_BYTES = 1 << 10, // an empty output buffer keeps at most this capacity
     SPARE_BYTES_MAX = 64 << 10,
     UNREAD_NEWS_BYTES_MAX = 32 << 20
 };
@@ -58,7 +58,7 @@ struct client *client_new(struct resp *resp, enum door_kind kind, int socket)
 void client_outdate(struct client *client)
 {
     int unread = 0;
-    // Nobody knows how many bytes those in the socket are.
+    // With TLS the unread plaintext length is unknown, so disconnect.
     if (client->resp->pipes != NULL) {
         client->stale = SIZE_MAX / 2;
         client_cut(client);
@@ -126,7 +126,7 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
     return text.length == strlen(word) && text_begins(text, word);
 }
 
-// --- the host
+// --- requests to the host
 
 static void on_reply(void *context, const struct reply *reply)
 {
@@ -183,7 +183,7 @@ bool client_keyspace(struct client *client, struct request *request)
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
         return false;
     }
-    // Before all members know what expires, nothing does: there is nothing to keep.
+    // Until all members support expiry, no key has a TTL to keep.
     if (request->keeps_expiry && !cluster_map_speaks(host_map(resp->host), LEVEL_EXPIRY))
         request->keeps_expiry = false;
     if (!database_find(resp->host, client->database, &database) || !database.is_optimistic)
@@ -265,7 +265,7 @@ void client_fail(struct client *client, enum err error)
         writer_error(out, "OOM command not allowed: a replica is out of space");
         break;
     case ERR_UNKNOWN:
-        // None of the words on which clients repeat a command.
+        // Avoid TRYAGAIN and similar prefixes, on which clients retry automatically.
         writer_error(out, "ERR outcome unknown: the command may or may not have taken effect; read "
                           "the key before you repeat it");
         break;
@@ -309,7 +309,7 @@ static void give_back(struct buf *buf, struct spares *spares)
     *buf = (struct buf){.max = buf->max};
 }
 
-// False when nothing has come.
+// Reads from the socket. Returns false if no bytes were available.
 static bool receive(struct client *client)
 {
     size_t bytes = client->reader.missing < READ_BYTES       ? READ_BYTES
@@ -325,8 +325,8 @@ static bool receive(struct client *client)
     client->in.length -= bytes - (got > 0 ? (size_t)got : 0);
     if (client->in.length == 0)
         give_back(&client->in, &client->resp->spares);
-    // Less than there was room for: the system tells when more comes, but not its end again. A pipe
-    // may have more.
+    // After a short read, epoll reports new data, but it does not report a hangup a second time.
+    // TLS returns one record per read, so more may be buffered.
     bool may_have_more = got == (ssize_t)bytes || client->hung_up || client->pipe != NULL;
     client->readable = (got > 0 && may_have_more) || (got < 0 && errno == EINTR);
     client->has_ended |= got == 0;
@@ -369,7 +369,7 @@ static void finish(struct client *client)
     command_reader_next(&client->reader);
 }
 
-// False when there is no whole command.
+// Parses and starts the next command. Returns false if no complete command is buffered.
 static bool begin(struct client *client)
 {
     struct slice left =
@@ -410,7 +410,7 @@ static bool reads_too_little(const struct client *client)
     return client->out.bytes.length - client->sent > UNREAD_BYTES_MAX;
 }
 
-// One thing more; false when it has to wait for something.
+// Advances the client by one step. Returns false if it is blocked.
 static bool go_on(struct client *client)
 {
     client_step *step = client->step;
@@ -445,7 +445,7 @@ void client_run(struct client *client)
     bool more = true;
     borrow(&client->out.bytes, &client->resp->spares);
     client->is_running = true;
-    // A step may take long: after each one others come first.
+    // A continuation step can be slow, so yield to other clients after each one.
     for (unsigned i = 0; more && client->step == NULL && i < COMMANDS_PER_TURN; i++)
         more = go_on(client);
     if (more && client->step != NULL)

@@ -1,5 +1,5 @@
-// CLUSTER, and what goes with it: how clients that find each key's node themselves learn where it
-// is.
+// CLUSTER, READONLY, READWRITE and ASKING: the commands that Redis Cluster clients use to route
+// keys.
 #include "base/address.h"
 #include "front/resp/handlers.h"
 #include "front/resp/routes.h"
@@ -25,7 +25,7 @@ static bool finds_nodes(struct client *client, struct routes *routes)
     return false;
 }
 
-// --- names
+// --- MYID and KEYSLOT
 
 static void write_id(uint64_t store_id, char out[ID_BYTES + 1])
 {
@@ -69,8 +69,8 @@ static void write_route(struct writer *out, const struct routes *routes, const s
         write_node(out, routes, id);
 }
 
-// Goes to the first route from slot `*at` on that belongs to somebody, of `owner` if one is named,
-// and past it; false when there is none.
+// Finds the next slot range from `*at` that belongs to `owner`, or to any node if `owner` is
+// NODE_NONE, and advances `*at` past it. Returns false if there is none.
 static bool next_owned(const struct routes *routes, node_id owner, unsigned *at, struct route *out)
 {
     while (*at < SLOTS) {
@@ -243,7 +243,7 @@ void handle_clustering(struct client *client)
     commands_carry_out_sub(client, "cluster", table);
 }
 
-// --- what such a client says of its connection
+// --- per-connection modes
 
 static void choose_replicas(struct client *client, bool reads_replicas)
 {
@@ -265,7 +265,7 @@ void handle_readwrite(struct client *client)
     choose_replicas(client, false);
 }
 
-// Nobody is ever sent elsewhere by ASK.
+// The server never sends ASK redirections, so ASKING has no effect.
 void handle_asking(struct client *client)
 {
     if (client->finds_nodes)

@@ -1,10 +1,10 @@
-// COMMAND DOCS, as redis-cli reads it for its help and its hints.
+// COMMAND DOCS, which redis-cli uses for its help and hints.
 #include "front/resp/handlers.h"
 
 #include <stdlib.h>
 
 struct doc {
-    const char *name; // in order
+    const char *name; // the table is sorted by name
     const char *group;
     const char *summary;
     const char *arguments;
@@ -107,7 +107,7 @@ static int compare(const void *name, const void *doc)
     return strcmp(name, ((const struct doc *)doc)->name);
 }
 
-// The arguments go as one, whose name is how they are written.
+// All arguments are described as a single one whose name is the usage string.
 static void write_doc(struct writer *out, const char *name)
 {
     static const struct doc none = {NULL, "generic", "See docs/redis.md", ""};

@@ -62,7 +62,7 @@ static enum command_state partial(struct command_reader *reader, size_t missing)
     return COMMAND_PARTIAL;
 }
 
-// --- typed lines
+// --- inline commands
 
 static int escaped(const uint8_t **at, const uint8_t *end)
 {
@@ -79,8 +79,8 @@ static int escaped(const uint8_t **at, const uint8_t *end)
     return letter != NULL ? meant[letter - letters] : next[0];
 }
 
-// The word that begins at `*at`, as redis-cli's users quote it: "a\x00b" or 'a b'. False when a
-// quote does not end, or ends within a word.
+// Reads the word at `*at`, with redis-cli's quoting rules: "a\x00b" or 'a b'. Returns false if a
+// quote is not closed, or is closed in the middle of a word.
 static bool take_word(struct buf *out, const uint8_t **at, const uint8_t *end)
 {
     uint8_t quote = 0;
@@ -117,7 +117,7 @@ static enum command_state read_typed(struct command_reader *reader, struct slice
             return broken(reader, "unbalanced quotes in request");
         add_span(reader, (struct span){begin, reader->typed.length - begin});
     }
-    // Nothing but empty words takes no memory.
+    // `typed` is not allocated if all words are empty.
     reader->arguments.bytes = reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes;
     reader->arguments.spans = reader->spans;
     return COMMAND_WHOLE;
@@ -125,7 +125,7 @@ static enum command_state read_typed(struct command_reader *reader, struct slice
 
 // --- arrays of bulk strings
 
-// The line that begins `length` bytes on, which moves behind it. False when it has not ended yet.
+// Reads the line at offset reader->length and advances past it. Returns false if it is incomplete.
 static bool take_line(struct command_reader *reader, struct slice input, struct slice *line)
 {
     const uint8_t *begin = input.bytes + reader->length;

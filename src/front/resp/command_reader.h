@@ -1,14 +1,13 @@
-// Takes commands off the bytes that a client sends: arrays of bulk strings, and lines as people
-// type them.
+// An incremental parser for Redis requests: RESP arrays of bulk strings, and inline commands.
 //
-// Promise: any bytes, in whatever pieces they come, give the same commands, or the same problem
-// after the same commands. No argument is copied, but for those of typed lines.
+// The result does not depend on how the input is split into reads. Arguments are not copied, except
+// those of inline commands.
 //
 // Invariants
-//  1. What `arguments` names lies within the bytes that were read, or within `typed`.
-//  2. While a client has not shown the token it can announce only what a token needs.
+//  1. `arguments` points into the input or into `typed`.
+//  2. An unauthenticated client can send only commands that are small enough for a login.
 //
-// It knows no command.
+// The parser knows nothing about individual commands.
 #ifndef BRUSIO_FRONT_RESP_COMMAND_READER_H
 #define BRUSIO_FRONT_RESP_COMMAND_READER_H
 
@@ -18,7 +17,7 @@
 #define COMMAND_ARGUMENT_BYTES_MAX (32 << 20)
 #define COMMAND_BYTES_MAX (64u << 20)
 #define COMMAND_LINE_BYTES_MAX (64u << 10)
-// Of clients that have not shown the token.
+// Limits for unauthenticated clients.
 #define STRANGER_ARGUMENTS_MAX 10
 #define STRANGER_ARGUMENT_BYTES_MAX (16 << 10)
 
@@ -27,7 +26,7 @@ struct span {
     size_t length;
 };
 
-// The words of a command, its name among them. Borrows.
+// A command's arguments, starting with its name. The memory is borrowed.
 struct arguments {
     const uint8_t *bytes;
     const struct span *spans;
@@ -40,9 +39,9 @@ static inline struct slice argument(const struct arguments *arguments, size_t i)
 }
 
 enum command_state {
-    COMMAND_WHOLE,   // `arguments` has it (an empty one has none), and it took `length` bytes
-    COMMAND_PARTIAL, // at least `missing` bytes are still to come
-    COMMAND_BROKEN   // `problem` says why: nothing after it can be read
+    COMMAND_WHOLE, // `arguments` is set (it may be empty); the command took `length` bytes
+    COMMAND_PARTIAL, // at least `missing` more bytes are needed
+    COMMAND_BROKEN // a protocol error, described in `problem`; parsing cannot continue
 };
 
 struct command_reader {
@@ -53,23 +52,23 @@ struct command_reader {
 
     struct span *spans; // owned
     size_t span_capacity;
-    struct buf typed; // a typed line's words, without their quotes
-    size_t announced; // arguments; 0 before that is known
-    bool in_argument; // whose length is the last span's
+    struct buf typed; // the unquoted words of an inline command
+    size_t announced; // the argument count in the array header; 0 until it is read
+    bool in_argument; // waiting for the bytes of the last span
 };
 
 void command_reader_init(struct command_reader *reader);
 void command_reader_release(struct command_reader *reader);
 
-// Goes on reading the command that `input` begins with, which has all that it had in the call
-// before, perhaps at another place. To be followed by command_reader_next once it is whole.
+// Continues to parse the command at the start of `input`. The input must begin with the same bytes
+// as in the previous call, but may have moved. After COMMAND_WHOLE, call command_reader_next.
 enum command_state command_reader_read(struct command_reader *reader, struct slice input,
                                        bool is_stranger);
 
-// Forgets the command; the next one begins `length` bytes on.
+// Resets the parser for the next command, which starts `length` bytes into the old input.
 void command_reader_next(struct command_reader *reader);
 
-// Memory that it holds beside the input.
+// Returns the number of bytes that the parser has allocated.
 size_t command_reader_held(const struct command_reader *reader);
 
 #endif

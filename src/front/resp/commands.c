@@ -10,7 +10,7 @@
 
 enum {
     NAME_BYTES_MAX = 32,
-    ECHOED_BYTES_MAX = 128, // of an unknown command, and of its arguments
+    ECHOED_BYTES_MAX = 128, // how much of an unknown command an error message quotes
     REFUSAL_BYTES = 128,
     R = COMMAND_READS,
     W = COMMAND_WRITES,
@@ -108,9 +108,9 @@ const struct command commands[] = {
 };
 const size_t command_count = sizeof commands / sizeof commands[0];
 
-// What Redis has and brusio cannot do with the same meaning yet.
+// Redis commands that brusio does not support, with the reason for each.
 struct refusal {
-    const char *names; // with a blank around each
+    const char *names; // each name is surrounded by spaces
     const char *why;
 };
 
@@ -125,7 +125,7 @@ static int compare(const void *name, const void *entry)
     return strcmp(name, ((const struct command *)entry)->name);
 }
 
-// The argument in lower case, cut where no name is so long.
+// Copies an argument in lowercase, truncated to a length that no command name reaches.
 static void take_name(const struct client *client, size_t i, char out[NAME_BYTES_MAX])
 {
     struct slice text = client_argument(client, i);
@@ -254,7 +254,7 @@ void commands_carry_out(struct client *client)
                      command->name);
     } else if (((command->flags & OPEN) == 0 && !is_allowed(client, command)) ||
                routes_sends_away(client, command)) {
-        is_good = false; // it has heard why
+        is_good = false; // the error reply has been written
     } else if (client_queues(client) && (command->flags & ALWAYS) == 0) {
         transaction_queue(client, command);
     } else {

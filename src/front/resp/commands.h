@@ -1,4 +1,4 @@
-// The commands that there are: who may send them, with how many arguments, and what they do.
+// The command table, and the dispatcher that checks arity and permissions.
 #ifndef BRUSIO_FRONT_RESP_COMMANDS_H
 #define BRUSIO_FRONT_RESP_COMMANDS_H
 
@@ -7,47 +7,47 @@
 enum command_flag {
     COMMAND_WRITES = 1,
     COMMAND_READS = 2,
-    COMMAND_OPEN = 4,    // without the token
-    COMMAND_ALWAYS = 8,  // at once, within a transaction too
-    COMMAND_HEARS = 16,  // from who has subscribed to something and speaks RESP2, too
-    COMMAND_POSTS = 32,  // needs a token that may write, though no key changes
-    COMMAND_ALL = 64,    // about all keyspaces: not for a token that counts for some keys
-    COMMAND_ALONE = 128, // never within a transaction
+    COMMAND_OPEN = 4, // allowed before authentication
+    COMMAND_ALWAYS = 8, // runs immediately inside MULTI instead of being queued
+    COMMAND_HEARS = 16, // allowed while a RESP2 client is subscribed
+    COMMAND_POSTS = 32, // requires the write role, although it changes no key
+    COMMAND_ALL = 64, // spans all keyspaces, so scoped tokens may not use it
+    COMMAND_ALONE = 128, // not allowed inside MULTI
 };
 
 typedef void command_handler(struct client *client);
 
 struct command {
     const char *name; // in lower case
-    int arity;        // with the name; negative: at least so many
+    int arity; // includes the name; -N means at least N
     unsigned flags;
-    int first_key; // 0: it has none
+    int first_key; // 0 if the command has no keys
     int last_key;  // negative: counted from the end
     int key_step;
     command_handler *handle;
 };
 
-// The command that the client has sent; NULL: there is none of this name.
+// Looks up the client's current command. Returns NULL if it is unknown.
 const struct command *commands_find(const struct client *client);
 
-// Whether the client's command is a write that may be one of several in one step.
+// Whether the current command is a write that may be batched with other pipelined writes.
 bool commands_may_join(const struct client *client);
 
-// Carries out the client's command, or answers why not.
+// Executes the client's current command, or replies with an error.
 void commands_carry_out(struct client *client);
 
-// Whether the client's token has the role that the command `name` needs; else answers that it has
-// not. To be asked by handlers that need more than the table says.
+// Whether the client's token has the role `needed`. If not, replies with NOPERM for the command
+// `name`. Handlers call this when a subcommand needs more than the table specifies.
 bool commands_allow(struct client *client, const char *name, enum role needed);
 
 // Logs that the command is outside the scope of the client's token, and replies with NOPERM.
 void commands_refuse_scope(struct client *client);
 
-// Answers the subcommand that argument 1 names, as `table` (up to a NULL name) has it; its arity
-// counts both names.
+// Executes the subcommand in argument 1 from `table`, which ends with a NULL name. The arities in
+// the table include both the command and the subcommand.
 void commands_carry_out_sub(struct client *client, const char *name, const struct command *table);
 
-// All of them, by name.
+// The command table, sorted by name.
 extern const struct command commands[];
 extern const size_t command_count;
 

@@ -1,4 +1,4 @@
-// Commands about the connection itself.
+// Connection commands: AUTH, HELLO, PING, SELECT, CLIENT and related ones.
 #include "base/integer.h"
 #include "front/resp/databases.h"
 #include "front/resp/handlers.h"
@@ -11,9 +11,10 @@
 
 enum { ADDRESS_TEXT_BYTES = INET6_ADDRSTRLEN + 10, LINE_BYTES_MAX = 1024 };
 
-// --- the token
+// --- AUTH
 
-// Nobody guesses the token of a permit, so that its holder need not wait because others guess.
+// Authenticates the client. Named tokens are random and cannot be guessed, so a valid one is
+// accepted even while the address is throttled.
 static bool take_token(struct client *client, size_t user, size_t password)
 {
     struct resp *resp = client->resp;
@@ -56,7 +57,8 @@ void handle_auth(struct client *client)
 
 // --- HELLO
 
-// Keeps what a client calls itself; false when it has answered that it cannot.
+// Validates argument `i` as a client or library name and copies it to `out`. Replies with an error
+// and returns false if it is invalid.
 static bool take_name(struct client *client, size_t i, const char *what,
                       char out[CLIENT_NAME_BYTES_MAX + 1])
 {
@@ -142,9 +144,9 @@ void handle_hello(struct client *client)
     greet(client);
 }
 
-// --- small ones
+// --- PING, ECHO, QUIT, RESET and SELECT
 
-// It reads everything as messages.
+// A subscribed RESP2 client expects every reply in the form of a pub/sub message.
 static void answer_hearer(struct client *client)
 {
     writer_array(&client->out, 2);
@@ -194,7 +196,7 @@ void handle_select(struct client *client)
     const struct host *host = client->resp->host;
     struct database database = {.is_here = true};
     int64_t number = 0;
-    // Clients select 0 while a node begins, too.
+    // SELECT 0 must succeed even while the node is starting, because clients send it on connect.
     if (!integer_read(client_argument(client, 1), &number)) {
         writer_error(&client->out, "ERR value is not an integer or out of range");
     } else if (number != 0 && client->finds_nodes) {
@@ -318,7 +320,7 @@ static void client_setinfo(struct client *client)
         writer_status(&client->out, "OK");
 }
 
-// Nobody is evicted by the age of a key, nor does reading change one.
+// NO-EVICT and NO-TOUCH have no effect: nothing is evicted, and access times are not tracked.
 static void client_agree(struct client *client)
 {
     if (client_argument_is(client, 2, "on") || client_argument_is(client, 2, "off"))

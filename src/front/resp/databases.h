@@ -1,27 +1,28 @@
-// The databases that SELECT chooses among: number n is the keyspace that the cluster map calls n.
+// Maps Redis database numbers to keyspaces. Database n is the keyspace with id n in the cluster
+// map.
 //
-// Invariants
-//  1. A keyspace keeps its number for ever, and no other one gets it. 0 is `default`.
+// A keyspace keeps its id forever, and ids are never reused. Database 0 is `default`.
 #ifndef BRUSIO_FRONT_RESP_DATABASES_H
 #define BRUSIO_FRONT_RESP_DATABASES_H
 
 #include "host/host.h"
 
-// What is counted of those with lower numbers.
+// INFO caches key counts only for databases below this number.
 #define DATABASES_COUNTED 128u
 
 struct database {
     uint32_t number;
     const char *name; // borrowed from the map
     bool is_optimistic;
-    bool has_one_primary; // one node orders all its writes: any keys may be changed in one step
-    bool is_here;         // this node answers for it
+    bool has_one_primary; // one node orders all writes, so a transaction may use any keys
+    bool is_here; // this node can serve the keyspace
 };
 
-// One past the highest number.
+// Returns the highest database number plus one.
 uint32_t databases_end(const struct cluster_map *map);
 
-// False when there is none of this number, or it holds no keys itself (a family).
+// Returns false if there is no such keyspace, or if it is a family of channels and so holds no
+// keys.
 bool database_find(const struct host *host, uint32_t number, struct database *out);
 
 #endif

@@ -5,9 +5,9 @@
 enum {
     TYPE_STRING = 0,
     VERSION = 9,
-    VERSION_NEWEST = 80, // of Valkey, which counts its own from there
+    VERSION_NEWEST = 80, // Valkey's own RDB versions start at 80
     END_BYTES = 10,
-    // The first byte of a length: its upper two bits, or all of it.
+    // Length encodings, selected by the top two bits of the first byte or by the whole byte.
     BITS_14 = 1,
     BYTES_4 = 0x80,
     BYTES_8 = 0x81,
@@ -28,7 +28,7 @@ static void make_table(uint64_t table[256])
     }
 }
 
-// CRC-64 of Jones: reflected, begun with 0.
+// CRC-64/Jones, reflected, with initial value 0.
 static uint64_t sum_of(struct slice bytes)
 {
     static uint64_t table[256];
@@ -92,7 +92,7 @@ static void append_integer(struct buf *value, struct cursor *in, unsigned bytes)
     buf_append(value, text, integer_write(number, text));
 }
 
-// LZF: runs of bytes, and repetitions of what came up to 8 KiB before.
+// Decompresses LZF, which consists of literal runs and back-references of up to 8 KiB.
 static void append_expanded(struct buf *value, struct cursor *in, uint64_t length)
 {
     while (cursor_left(in) > 0 && !in->failed && value->length < length && !value->overflown) {
@@ -136,7 +136,7 @@ enum err dump_read(struct slice bytes, struct buf *value)
     struct cursor end = cursor_of(slice_of(bytes.bytes + bytes.length - END_BYTES, END_BYTES));
     uint64_t version = read_reversed(&end, 2);
     uint64_t sum = read_reversed(&end, 8);
-    // Redis writes 0 where sums are switched off.
+    // Redis writes 0 when checksums are disabled.
     if (version > VERSION_NEWEST ||
         (sum != 0 && sum != sum_of(slice_of(bytes.bytes, bytes.length - 8))))
         return ERR_CORRUPT;

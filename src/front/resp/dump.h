@@ -1,8 +1,7 @@
-// A string as Redis' DUMP gives it: its type, the value as in an RDB file, that format's version
-// and a checksum.
+// The DUMP format for strings: a type byte, the RDB-encoded value, the RDB version and a checksum.
 //
-// Promise: what dump_write makes is read by Redis 5 and later; dump_read takes what any Redis makes
-// of a string, and any other bytes without harm.
+// Redis 5 and later can restore the output of dump_write. dump_read accepts a string from any Redis
+// version, and is safe on arbitrary bytes.
 #ifndef BRUSIO_FRONT_RESP_DUMP_H
 #define BRUSIO_FRONT_RESP_DUMP_H
 
@@ -10,9 +9,8 @@
 
 void dump_write(struct buf *out, struct slice value);
 
-// Appends the value to `value`, which must be empty. ERR_CORRUPT: the checksum is wrong, or the
-// version is newer than all that are known. ERR_INVALID: it is no string. ERR_TOO_LARGE: more than
-// `value` may hold.
+// Decodes a payload into `value`, which must be empty. Returns ERR_CORRUPT for a wrong checksum or
+// an unknown version, ERR_INVALID if it is not a string, and ERR_TOO_LARGE if it does not fit.
 WARN_UNUSED enum err dump_read(struct slice bytes, struct buf *value);
 
 #endif

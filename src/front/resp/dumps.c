@@ -1,4 +1,4 @@
-// DUMP and RESTORE: a value as bytes that Redis reads and writes too.
+// DUMP and RESTORE, in a format that is compatible with Redis.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/resp/dump.h"
@@ -43,7 +43,7 @@ static void respond_restore(struct client *client, unsigned place, const struct 
         client_fail(client, reply->error);
 }
 
-// IDLETIME and FREQ say what only a cache needs.
+// IDLETIME and FREQ are accepted and ignored, because keys are never evicted.
 static bool take_options(struct client *client, struct request *request, bool *is_absolute)
 {
     size_t count = client_argument_count(client);

@@ -1,7 +1,7 @@
 #include "front/resp/glob.h"
 
-// Whether the set that begins behind a '[' at `*at` has the byte; moves behind its ']'. A set that
-// does not end has what it names.
+// Matches `byte` against the character class that starts at `*at`, just after the '[', and advances
+// past the ']'. An unterminated class extends to the end of the pattern.
 static bool set_has(struct slice pattern, size_t *at, uint8_t byte)
 {
     size_t i = *at;
@@ -24,7 +24,7 @@ static bool set_has(struct slice pattern, size_t *at, uint8_t byte)
     return found != negated;
 }
 
-// Whether the part of the pattern at `*at`, which is no star, fits the byte; moves behind it.
+// Matches `byte` against the pattern element at `*at`, which is not '*', and advances past it.
 static bool fits(struct slice pattern, size_t *at, uint8_t byte)
 {
     uint8_t part = pattern.bytes[(*at)++];
@@ -41,8 +41,8 @@ bool glob_matches(struct slice pattern, struct slice text)
 {
     size_t at = 0;
     size_t next = 0;
-    size_t after_star = SIZE_MAX; // of the last star
-    size_t taken = 0;             // by it, up to there
+    size_t after_star = SIZE_MAX; // pattern position after the last '*'
+    size_t taken = 0; // text position up to which that '*' matches
     while (next < text.length) {
         if (at < pattern.length && pattern.bytes[at] == '*') {
             after_star = ++at;

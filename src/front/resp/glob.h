@@ -1,8 +1,6 @@
-// Patterns of keys, as KEYS and SCAN take them: * ? [a-z] [^a-z] and \ before a byte that means
-// itself.
+// Redis glob patterns, as in KEYS and SCAN: *, ?, [a-z], [^a-z] and backslash escapes.
 //
-// Promise: any pattern and text give an answer, in a time that grows with the product of their
-// lengths.
+// Every pattern is valid. Matching takes O(pattern length * text length) time at worst.
 #ifndef BRUSIO_FRONT_RESP_GLOB_H
 #define BRUSIO_FRONT_RESP_GLOB_H
 
@@ -10,7 +8,7 @@
 
 bool glob_matches(struct slice pattern, struct slice text);
 
-// What every text that matches begins with.
+// Returns the pattern's literal prefix, with which every match starts.
 struct slice glob_prefix(struct slice pattern);
 
 #endif

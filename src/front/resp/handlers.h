@@ -1,4 +1,4 @@
-// The handlers of the commands, by the file that has them.
+// Declarations of the command handlers, grouped by source file.
 #ifndef BRUSIO_FRONT_RESP_HANDLERS_H
 #define BRUSIO_FRONT_RESP_HANDLERS_H
 
@@ -73,9 +73,9 @@ command_handler handle_incr;
 command_handler handle_incrby;
 command_handler handle_incrbyfloat;
 command_handler handle_setrange;
-// For a write that tells the former value: it, or null, whether the write was done or not.
+// Replies with the previous value or null, whether or not the write was applied.
 client_respond respond_former;
-// For a write under a condition: 1, or 0 if that was not so.
+// Replies with 1 if a conditional write was applied, and with 0 otherwise.
 client_respond respond_changed;
 
 // lcs.c

@@ -1,4 +1,4 @@
-// INFO: what monitors and clients read of a server, in Redis' names.
+// INFO, with the field names that Redis clients and monitoring tools expect.
 #include "front/resp/handlers.h"
 
 #include <inttypes.h>
@@ -96,12 +96,12 @@ static void info_cluster(struct buf *out, const struct client *client)
     buf_append_format(out, "cluster_enabled:%d\r\n", client->finds_nodes);
 }
 
-// What expires here of a keyspace, as far as it was looked at.
+// A sample of the keys with a TTL that this node stores for one keyspace.
 struct lives {
     uint64_t now_ms;
     uint64_t most;
     uint64_t count;
-    uint64_t left_ms; // of all together
+    uint64_t left_ms; // sum of the remaining TTLs
 };
 
 static bool add_life(void *context, struct slice name, struct slice value)
@@ -119,15 +119,15 @@ static bool add_life(void *context, struct slice name, struct slice value)
 static void append_count(struct buf *out, const struct resp *resp, uint32_t database)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = resp->key_counts[database]; // so many at least
+    uint64_t keys = resp->key_counts[database]; // a lower bound
     struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
-    // An optimistic keyspace has no list of what expires.
+    // Optimistic keyspaces have no expiry index.
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
         expiries_scan(strong->data, database, add_life, &lives) == ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64, lives.count);
-    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // 0: not known
+    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // 0 means unknown
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
 }
 
@@ -185,8 +185,9 @@ static void answer(struct client *client)
     buf_release(&text);
 }
 
-// One page tells how many keys there are, if these are few. Otherwise it is as many as DBSIZE found
-// last, or more than a page. Only of the first CLIENT_ASKED_MAX databases is a page asked for.
+// Updates the cached key count from the first page of a listing. The count is exact if that page is
+// the only one. Otherwise the larger of the page size and the last DBSIZE result is kept. Only the
+// first CLIENT_ASKED_MAX databases are listed.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
     struct cursor in = cursor_of(reply->entries);

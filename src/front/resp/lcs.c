@@ -1,24 +1,24 @@
-// LCS: the longest common subsequence of two values, as Redis finds and tells it.
+// LCS: the longest common subsequence of two values, with the same result and reply as Redis.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/resp/handlers.h"
 
 #include <stdlib.h>
 
-// Of the table of lengths: what is computed in some milliseconds, for others wait.
+// Limits the LCS table, so that the event loop stalls for milliseconds at most.
 enum { CELLS_MAX = 4 << 20, NONE = UINT32_MAX };
 
 struct lcs {
     bool tells_length;
     bool tells_places;
-    bool tells_lengths; // of each match
+    bool tells_lengths; // WITHMATCHLEN
     int64_t least_length;
     struct buf values[2];
     bool has_failed;
-    uint32_t *lengths; // of the first i bytes of one and j of the other, at i * (j_max + 1) + j
+    uint32_t *lengths; // LCS length of the prefixes of i and j bytes, at i * (j_max + 1) + j
 };
 
-// Bytes `first` to `last` of both that are equal.
+// A range of bytes, from `first` to `last` inclusive, that is equal in both values.
 struct match {
     uint32_t first[2];
     uint32_t last[2];
@@ -72,7 +72,7 @@ static bool write_match(const struct lcs *lcs, const struct match *match, struct
     return true;
 }
 
-// From the end to the beginning: the bytes themselves go to `common`, the matches to `matches`.
+// Backtracks through the table. Writes the subsequence to `common` and the ranges to `matches`.
 static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *matches)
 {
     uint32_t i = (uint32_t)lcs->values[0].length;

@@ -1,4 +1,4 @@
-// OBJECT and RANDOMKEY: what tools that look around ask.
+// OBJECT and RANDOMKEY, which key browsers and other inspection tools use.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/resp/handlers.h"
@@ -9,7 +9,7 @@ enum { EMBEDDED_BYTES_MAX = 44, PAGE_KEYS = 32 };
 
 // --- OBJECT
 
-// As Redis would keep the value.
+// Returns the encoding that Redis would choose for this value.
 static const char *encoding_of(struct slice value)
 {
     int64_t number = 0;
@@ -60,8 +60,8 @@ void handle_object(struct client *client)
 // --- RANDOMKEY
 
 struct choice {
-    uint16_t slot; // to be looked at next, and those behind it
-    bool is_again; // from the first on
+    uint16_t slot; // the slot at which the next page starts
+    bool is_again; // the search has wrapped around to slot 0
 };
 
 static void look(struct client *client);
@@ -74,7 +74,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     struct slice chosen = {0};
     bool is_end = reply->cursor.slot == SLOTS;
     (void)place;
-    // Each of the page is as likely as any other.
+    // Reservoir sampling picks each key of the page with equal probability.
     for (uint64_t count = 1; list_entry_next(&in, &entry); count++)
         if (rng_below(&client->resp->rng, count) == 0)
             chosen = entry.key;

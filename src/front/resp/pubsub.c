@@ -1,4 +1,4 @@
-// Messages between clients, and what they are told of keys that change.
+// The pub/sub commands. topics.c delivers the messages and keyspace notifications.
 #include "front/resp/glob.h"
 #include "front/resp/handlers.h"
 
@@ -25,7 +25,7 @@ static void subscribe(struct client *client, enum topic_kind kind, const char *w
     }
 }
 
-// The client's first one of this kind, copied; false when there is none.
+// Copies the name of the client's first subscription of this kind. Returns false if there is none.
 static bool first_of(const struct client *client, enum topic_kind kind, struct buf *name)
 {
     const struct list *all = &client->subscriptions;

@@ -59,7 +59,7 @@ void resp_look_for_revoked(struct resp *resp)
     }
 }
 
-// A socket whose other end has gone has no address any more.
+// Returns the peer's address, or a zeroed address if the peer has already disconnected.
 static struct sockaddr_storage address_of(int socket)
 {
     struct sockaddr_storage address = {0};

@@ -1,4 +1,4 @@
-// What all Redis clients of a node share.
+// State that all Redis connections of a node share.
 #ifndef BRUSIO_FRONT_RESP_RESP_H
 #define BRUSIO_FRONT_RESP_RESP_H
 
@@ -13,35 +13,35 @@
 #include "host/host.h"
 #include "port/pipe.h"
 
-// Clients look at it to see what they can use; some refuse less than 7.
+// The version that INFO and HELLO report. Clients use it to detect features, and some require 7.
 #define REDIS_VERSION "7.2.4"
 
-// How much there was in the last second, or longer if nobody asked anything.
+// Throughput over the last second, or over a longer period if the server was idle.
 struct pace {
-    uint64_t since_us; // the counts below are those of then
+    uint64_t since_us; // when the three totals below were sampled
     uint64_t command_count;
     uint64_t received_count;
     uint64_t sent_count;
-    uint64_t commands; // each second
+    uint64_t commands; // this and the following rates are per second
     uint64_t received_bytes;
     uint64_t sent_bytes;
 };
 
-// Where clients come in.
+// A listening port.
 struct door {
-    int listener; // -1: there is none
+    int listener; // -1 if the port is disabled
     uint16_t port;
-    unsigned newcomers; // so many that come next have waited since before a pause
+    unsigned newcomers; // queued connections that predate the last process pause
 };
 
 enum door_kind {
-    DOOR_ANY,     // for clients that ask any node for everything
-    DOOR_CLUSTER, // for those that find each key's node themselves
+    DOOR_ANY, // --redis: any node serves any key
+    DOOR_CLUSTER, // --redis-cluster: clients route each key to its node
     DOOR_KINDS
 };
 
-// Memory for whoever runs next, so that idle clients need none. Those whose commands are under way
-// keep what these came in.
+// A pool of I/O buffers. A client borrows one only while it is active, so idle clients use no
+// buffer.
 #define RESP_SPARES_MAX 64u
 
 struct spares {
@@ -55,31 +55,31 @@ struct resp {
     size_t token_bytes;
     uint8_t token[TOKEN_BYTES_MAX];
     struct refusals refusals;
-    uint64_t epoch; // of the newest map by which clients' tokens were judged
+    uint64_t epoch; // of the last map that was checked for revoked tokens
     struct door doors[DOOR_KINDS];
-    const struct pipe_ops *pipes; // borrowed; NULL: clients' bytes are as they are
+    const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
     struct rng rng;
-    struct guesses guesses; // of the token
+    struct guesses guesses;
     struct topics topics;
     struct list clients;
-    struct list turns; // clients that can go on
+    struct list turns; // the run queue: clients that can make progress
     unsigned client_count;
     unsigned clients_max;
-    size_t held_bytes; // that all clients hold: what they sent, and answers that they have not read
+    size_t held_bytes; // memory used by all clients' input and unsent replies
     size_t held_bytes_max;
     struct spares spares;
-    uint64_t pauses; // of this process, that clients have heard of
+    uint64_t pauses; // process pauses that have been handled
 
-    uint64_t run_us; // when the last run began
+    uint64_t run_us; // start of the current resp_server_run
     uint64_t began_us;
-    uint64_t connection_count; // since then; the last one's number is its client's id
+    uint64_t connection_count; // total; also the id of the newest client
     uint64_t refused_count;
     uint64_t command_count;
     uint64_t received_bytes;
     uint64_t sent_bytes;
     struct pace pace;
-    uint64_t key_counts[DATABASES_COUNTED]; // when keys were counted last
+    uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
 };
 
 static inline uint64_t resp_now_us(const struct resp *resp)
@@ -87,17 +87,17 @@ static inline uint64_t resp_now_us(const struct resp *resp)
     return resp->clock.ops->now_us(resp->clock.self);
 }
 
-// How many keys a database was found to have.
+// Caches a database's key count for INFO.
 void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 
-// To be called now and then, for `pace`.
+// Updates `pace`. Call it periodically.
 void resp_look_at_pace(struct resp *resp);
 
-// To be called before the host is asked: was this process stopped for longer than its lease? Then
-// no write that had come in by now is carried out (rule 37).
+// Checks whether the process was paused for longer than its lease. If so, writes that were received
+// before the pause ended must not be executed (rule 37). Call it before submitting a write.
 void resp_look_for_pause(struct resp *resp);
 
-// To be called before clients run: whoever has shown a token that was revoked is cut.
+// Disconnects clients whose named token was revoked. Call it before running clients.
 void resp_look_for_revoked(struct resp *resp);
 static inline bool resp_has_new_map(const struct resp *resp)
 {
@@ -105,11 +105,11 @@ static inline bool resp_has_new_map(const struct resp *resp)
     return map != NULL && map->epoch != resp->epoch;
 }
 
-// Wrong tokens from the address of a client's socket: as in guesses.h.
+// Apply the login rate limiter (guesses.h) to the socket's peer address.
 uint64_t resp_guess_wait_us(const struct resp *resp, int socket);
 void resp_add_guess(struct resp *resp, int socket, struct slice given);
 
-// As in refusals.h.
+// Logs a refusal (refusals.h) with the socket's peer address.
 void resp_tell_refusal(struct resp *resp, int socket, const char *who, const char *what);
 
 #endif

@@ -72,7 +72,7 @@ bool routes_shows(const struct routes *routes, uint16_t slot)
            routes_owner(routes, slot) == routes->self;
 }
 
-// Whether this node is to answer, though another one is the slot's primary.
+// Whether a READONLY client may read this slot from the local replica instead of the primary.
 static bool reads_here(const struct client *client, const struct command *command,
                        const struct replica_set *set, node_id self)
 {

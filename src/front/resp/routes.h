@@ -1,51 +1,51 @@
-// Which node a client is sent to that finds each key's node itself: one that came by the port for
-// Redis Cluster. Redis' slots are those of the map (model/slot.h).
+// Slot ownership and MOVED redirections for Redis Cluster clients. Redis hash slots are the same as
+// the slots of the cluster map (model/slot.h).
 //
-// Promise
-//  1. Each slot has one owner as long as a replica of it is up: its primary, if that takes such
-//     clients, and else the node that is asked, which forwards. So nobody is sent where he cannot
-//     go, and every node answers for what it says that it owns.
-//  2. Only clients of that port are sent elsewhere.
+// Guarantees
+//  1. A slot has one owner while any of its replicas is up. The owner is the primary if that has a
+//     Redis Cluster port. Otherwise it is the node being asked, which forwards the requests. A
+//     client is therefore never redirected to a node that it cannot use.
+//  2. Only clients of the Redis Cluster port are redirected.
 #ifndef BRUSIO_FRONT_RESP_ROUTES_H
 #define BRUSIO_FRONT_RESP_ROUTES_H
 
 #include "front/resp/commands.h"
 
-// What the map says of a client's keyspace. Borrows from the map: good until control returns to the
-// event loop.
+// The routing view of a client's keyspace. It points into the cluster map, and is valid until
+// control returns to the event loop.
 struct routes {
     const struct host *host;
     const struct cluster_map *map;       // never NULL
-    const struct map_keyspace *keyspace; // NULL: an optimistic one, which each node answers alone
+    const struct map_keyspace *keyspace; // NULL for an optimistic keyspace, which is served locally
     node_id self;
-    node_set open;   // members that are up, and take such clients
-    node_set owners; // of some slot
+    node_set open; // live members that have a Redis Cluster port
+    node_set owners; // nodes that own at least one slot
 };
 
-// Slots in a row that belong to the same nodes.
+// A range of consecutive slots with the same owner and replicas.
 struct route {
     uint16_t first;
     uint16_t last;
-    node_id owner;     // NODE_NONE: nobody is up
-    node_set replicas; // of those who own no slots, those who read this one
+    node_id owner; // NODE_NONE if no replica is up
+    node_set replicas; // in-sync replicas of the range that own no slots themselves
 };
 
-// False when there is no map yet.
+// Returns false if the node has no cluster map yet.
 WARN_UNUSED bool routes_find(const struct client *client, struct routes *out);
 
 node_id routes_owner(const struct routes *routes, uint16_t slot);
 
-// The slots from `first` on, of which there is one at least.
+// Returns the longest range that starts at slot `first`.
 struct route routes_from(const struct routes *routes, uint16_t first);
 
-// The node whose slots this one reads, if it owns none; or NODE_NONE.
+// If `node` owns no slots, returns an owner whose slots it replicates. Otherwise returns NODE_NONE.
 node_id routes_followed(const struct routes *routes, node_id node);
 
-// Whether the client is told this slot's keys when it goes through all: of several nodes that own
-// slots, each tells its own, so that what they tell adds up.
+// Whether a key scan on this node includes the slot. Each owner reports only its own slots, so that
+// a scan of all owners returns every key once.
 bool routes_shows(const struct routes *routes, uint16_t slot);
 
-// Whether the client was sent to another node with its command.
+// Replies with MOVED and returns true if the command's first key belongs to another node.
 bool routes_sends_away(struct client *client, const struct command *command);
 
 #endif

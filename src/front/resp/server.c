@@ -17,9 +17,9 @@
 
 enum {
     EVENTS_MAX = 256,
-    ACCEPTED_MAX = 64, // in one run
+    ACCEPTED_MAX = 64, // per resp_server_run
     HELD_BYTES_MAX = 256 << 20,
-    // Descriptors for all but these clients: stores, peers, those of HTTP.
+    // File descriptors that are reserved for stores, peers and HTTP clients.
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
     HANDSHAKE_TIMEOUT_S = 10,
@@ -27,8 +27,8 @@ enum {
 
 struct resp_server {
     struct resp resp;
-    int fd;              // of an epoll, which watches the listener and all clients
-    int spare;           // given up for a moment to turn somebody away when no descriptor is left
+    int fd; // an epoll instance that watches the listeners, the timer and all clients
+    int spare; // a reserved descriptor, closed briefly to reject a client after EMFILE
     int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress
     bool timer_is_running;
 };
@@ -67,7 +67,7 @@ static void expire_handshakes(struct resp_server *server)
     run_handshake_timer(server, any_pending);
 }
 
-// --- who comes
+// --- accepting connections
 
 static void turn_away(struct resp *resp, int socket)
 {
@@ -78,7 +78,7 @@ static void turn_away(struct resp *resp, int socket)
     resp->refused_count++;
 }
 
-// False when nobody more waits.
+// Returns false when the accept queue is empty.
 static bool accept_one(struct resp_server *server, enum door_kind kind)
 {
     struct resp *resp = &server->resp;
@@ -117,12 +117,13 @@ static void accept_some(struct resp_server *server, enum door_kind kind)
         any_comes = accept_one(server, kind);
 }
 
-// --- runs
+// --- running clients
 
 static void take_event(struct resp *resp, const struct epoll_event *event)
 {
     struct client *client = event->data.ptr;
-    // A pipe may have to write before it can be read.
+    // A TLS handshake runs inside reads, and may have been waiting for the socket to become
+    // writable.
     client->readable |= (event->events & ~(uint32_t)EPOLLOUT) != 0 || client->pipe != NULL;
     client->hung_up |= (event->events & ~(uint32_t)(EPOLLIN | EPOLLOUT)) != 0;
     client->writable |= (event->events & ~(uint32_t)(EPOLLIN | EPOLLRDHUP)) != 0;
@@ -151,7 +152,7 @@ static void take_events(struct resp_server *server)
         accept_some(server, kind);
 }
 
-// Cuts whoever holds most.
+// Disconnects the client that uses the most memory.
 static void relieve(struct resp *resp)
 {
     struct client *largest = NULL;
@@ -189,7 +190,7 @@ bool resp_server_wants_run(const struct resp_server *server)
            resp_has_new_map(&server->resp);
 }
 
-// --- beginning and end
+// --- setup and teardown
 
 static uint32_t clients_standard(void)
 {
@@ -237,7 +238,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     list_init(&resp->turns);
 }
 
-// Does nothing without an address.
+// Does nothing if `address` is NULL.
 static enum err open_door(struct resp_server *server, enum door_kind kind, const char *address,
                           struct errmsg *detail)
 {

@@ -1,18 +1,17 @@
-// The Redis server of a node: what Redis clients ask in RESP2 or RESP3 is asked of the host, so
-// that any node answers everything.
+// A node's Redis server. It translates RESP2 and RESP3 commands into requests to the host, so any
+// node can serve any key.
 //
-// It owns no thread and no event loop: the caller polls one file descriptor and calls
-// resp_server_run.
+// It has no thread or event loop. The caller polls one file descriptor and calls resp_server_run.
 //
-// Promise
-//  1. Each command is answered once, in order, with a value or an error in Redis' words; an unknown
-//     one too. What is refused changes nothing.
-//  2. Nothing but AUTH, HELLO, QUIT and RESET answers without a token. Whoever has shown one that
-//     is revoked is cut.
-//  3. Memory is bounded: by clients, by the bytes of a command, by what a client has not read, and
-//     by the bytes of all together: past that, whoever holds most is cut.
-//  4. After a pause of the process that outlived its lease, no write that had come in before is
-//     carried out (rule 37).
+// Guarantees
+//  1. Every command gets its reply in order, and errors use Redis's prefixes. A refused command
+//     changes nothing.
+//  2. Only AUTH, HELLO, QUIT and RESET work before authentication. A client is disconnected when
+//     its token is revoked or replaced.
+//  3. The number of clients, the size of a command, each client's unread replies and the total
+//     memory are limited. Above the total, the client that uses the most memory is disconnected.
+//  4. If the process is paused for longer than its lease, writes that it received before resuming
+//     are not executed (rule 37).
 #ifndef BRUSIO_FRONT_RESP_SERVER_H
 #define BRUSIO_FRONT_RESP_SERVER_H
 
@@ -24,25 +23,25 @@
 struct resp_server;
 
 struct resp_server_config {
-    // "host:port", "[address]:port" or ":port" for all addresses; port 0: any free one. For clients
-    // that ask any node for everything, and for those that find each key's node themselves: these
-    // are told of the members that have an entrance (core/node/entrances.h). NULL: for none.
+    // The listen addresses for standalone clients and for Redis Cluster clients, or NULL to disable
+    // one. Each is "host:port", "[address]:port" or ":port" for all interfaces. Port 0 picks a free
+    // port.
     const char *listen_address;
     const char *cluster_address;
     const char *token; // 1 to TOKEN_BYTES_MAX bytes, copied
-    struct host *host; // borrowed; it may answer what it owes after the server was closed
+    struct host *host; // borrowed; its pending replies may arrive after the server is closed
     struct clock clock;
-    const struct pipe_ops *pipes; // borrowed: how clients are read and written; NULL: plainly
-    uint32_t clients_max;  // 0: as many as the system lets this process have, to RESP_CLIENTS_MAX
-    size_t held_bytes_max; // of all commands and answers together; 0: 256 MiB
+    const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
+    uint32_t clients_max; // 0: derived from the open file limit, up to RESP_CLIENTS_MAX
+    size_t held_bytes_max; // memory limit for all commands and replies; 0: 256 MiB
 };
 
-// Gives a server that listens, to be ended by resp_server_close. ERR_INVALID (config) or
-// ERR_NETWORK (the address), both with detail.
+// Starts listening. The caller closes the server with resp_server_close. Returns ERR_INVALID for a
+// bad configuration, and ERR_NETWORK if it cannot listen.
 WARN_UNUSED enum err resp_server_open(const struct resp_server_config *config,
                                       struct resp_server **out, struct errmsg *detail);
 
-// Closes all connections. NULL is fine.
+// Closes all connections and frees the server. Accepts NULL.
 void resp_server_close(struct resp_server *server);
 
 // Sets the root token. If it changed, clients that authenticated with the old one are disconnected.
@@ -50,14 +49,14 @@ void resp_server_close(struct resp_server *server);
 WARN_UNUSED enum err resp_server_set_token(struct resp_server *server, const char *token,
                                            struct errmsg *detail);
 
-// To be polled for readability; it stays the same.
+// Returns the descriptor to poll for readability. It never changes.
 int resp_server_fd(const struct resp_server *server);
 
-// Does for each client what can be done without waiting, for a bounded time. To be called when the
-// descriptor is readable, and while resp_server_wants_run.
+// Serves all ready clients for a bounded time, without blocking. Call it when the descriptor is
+// readable, and while resp_server_wants_run returns true.
 void resp_server_run(struct resp_server *server);
 
-// Must it run before the caller waits again?
+// Whether work is pending, so that the caller must call resp_server_run before it blocks.
 bool resp_server_wants_run(const struct resp_server *server);
 
 #endif

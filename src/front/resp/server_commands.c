@@ -1,4 +1,4 @@
-// Commands about the server: what it can do, how it is set up, what time it is.
+// Server commands: COMMAND, CONFIG, TIME, WAIT and related ones.
 #include "base/integer.h"
 #include "front/resp/glob.h"
 #include "front/resp/handlers.h"
@@ -157,7 +157,7 @@ void handle_config(struct client *client)
     commands_carry_out_sub(client, "config", table);
 }
 
-// --- what there is nothing of
+// --- features that brusio lacks, which report empty results
 
 static void answer_none(struct client *client)
 {
@@ -199,7 +199,7 @@ void handle_slowlog(struct client *client)
     commands_carry_out_sub(client, "slowlog", table);
 }
 
-// --- others
+// --- TIME and WAIT
 
 void handle_time(struct client *client)
 {
@@ -213,8 +213,8 @@ void handle_time(struct client *client)
     writer_text(&client->out, text);
 }
 
-// So many other nodes that are up surely have whatever was acknowledged: there is nothing to wait
-// for.
+// Replication is synchronous, so WAIT never blocks. It replies with the number of other live
+// replicas that are guaranteed to have every acknowledged write.
 void handle_wait(struct client *client)
 {
     struct request request = {0};
@@ -234,7 +234,7 @@ void handle_wait(struct client *client)
         return;
     const struct cluster_map *map = host_map(client->resp->host);
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, request.keyspace);
-    unsigned least = keyspace == NULL ? 0 : NODES_MAX; // an optimistic one's waits for nobody
+    unsigned least = keyspace == NULL ? 0 : NODES_MAX; // optimistic writes wait for no replica
     for (unsigned i = 0; keyspace != NULL && i < keyspace->set_count; i++) {
         unsigned count = node_set_count(keyspace->sets[i].in_sync & cluster_map_live(map));
         least = count < least ? count : least;

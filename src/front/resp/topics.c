@@ -27,7 +27,7 @@ void topics_release(struct topics *topics)
     }
 }
 
-// --- who hears what
+// --- subscriptions
 
 static bool is_named(const struct table_node *node, const void *name)
 {
@@ -72,7 +72,8 @@ static size_t bytes_of(const struct topic *topic)
     return sizeof *topic + topic->name_length + sizeof(struct subscription);
 }
 
-// What came before is not for who comes now. A node that has not begun is followed once it has.
+// Starts to follow the host's messages and change feed from their current ends, so that a new
+// subscriber gets no old events. topics_run calls this again if the node had not started yet.
 static void follow(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
@@ -160,9 +161,9 @@ unsigned topics_count_hearers(const struct resp *resp, struct slice channel)
     return count;
 }
 
-// --- telling
+// --- delivery
 
-// The same words for who speaks RESP2 and who speaks RESP3.
+// Delivers a message to a topic's subscribers. It is encoded once for RESP2 and once for RESP3.
 static void tell(const struct topic *topic, struct slice channel, struct slice text)
 {
     struct writer words[2];
@@ -185,7 +186,8 @@ static void tell(const struct topic *topic, struct slice channel, struct slice t
     buf_release(&words[1].bytes);
 }
 
-// `is_general`: patterns that do not name such channels hear of it too.
+// Delivers a message to the channel and to matching patterns. Unless `is_general` is set, only
+// patterns that start with "__key" are considered.
 static void tell_all(const struct topics *topics, struct slice channel, struct slice text,
                      bool is_general)
 {
@@ -201,7 +203,7 @@ static void tell_all(const struct topics *topics, struct slice channel, struct s
     }
 }
 
-// All kinds of events (A), or some; on which channels; and those that nobody has but by name.
+// The valid letters of notify-keyspace-events, in the order in which CONFIG GET reports them.
 static const char LETTERS[] = "Ag$lshzxetdKEmn";
 
 bool topics_set_notices(struct topics *topics, struct slice letters)

@@ -1,12 +1,11 @@
-// Who hears what at this node: channels, patterns of channels, and who has subscribed to them.
+// This node's pub/sub subscriptions. A topic is a channel or a channel pattern.
 //
-// Promise
-//  1. What comes is told to each subscriber once for its channel and once for each pattern of its
-//     that fits, in the order in which it came to this node, and never amid an answer.
-//  2. Who is so slow that something is lost, is cut off, and so hears of it.
+// Guarantees
+//  1. A subscriber gets each message once per matching subscription, in the order in which this
+//     node received the messages, and never in the middle of a reply.
+//  2. A subscriber that falls too far behind is disconnected, so it never loses messages silently.
 //
-// Invariants
-//  1. A topic is there while somebody has subscribed to it.
+// A topic exists only while it has subscribers.
 #ifndef BRUSIO_FRONT_RESP_TOPICS_H
 #define BRUSIO_FRONT_RESP_TOPICS_H
 
@@ -41,18 +40,18 @@ struct subscription {
     struct topic *topic;
 };
 
-// What changes in keyspaces is told on channels too, as Redis does:
+// Keyspace notifications use the same channels as in Redis:
 //
-//     __keyspace@<database>__:<key>     the event: set, del, expired
-//     __keyevent@<database>__:<event>   the key
+//     __keyspace@<database>__:<key>     the message is the event: set, del or expired
+//     __keyevent@<database>__:<event>   the message is the key
 //
-// Patterns that do not begin with "__key" hear only of what the setting notify-keyspace-events
-// names by its letters.
+// A pattern that does not start with "__key" receives only the notifications that
+// notify-keyspace-events enables.
 #define NOTICES_BYTES_MAX 16
 
 struct topics {
     struct table tables[TOPIC_KINDS];
-    uint64_t told_posts; // numbers of the last that were told
+    uint64_t told_posts; // sequence numbers of the last delivered message and change
     uint64_t told_commits;
     char notices[NOTICES_BYTES_MAX + 1];
 };
@@ -62,32 +61,33 @@ static inline const struct topic *topic_of_node(const struct table_node *node)
     return (const struct topic *)(const void *)((const char *)node - offsetof(struct topic, node));
 }
 
-// How many have subscribed to it.
+// Returns the number of subscribers.
 unsigned topic_count(const struct topic *topic);
 
 void topics_init(struct topics *topics);
-// All clients have ended.
+// All clients must have disconnected.
 void topics_release(struct topics *topics);
 
-// Each tells whether that was news. The first subscriber makes the node keep what comes.
+// Both return false if nothing changed. The first subscription makes the node start buffering
+// events.
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name);
 bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name);
-// Ends all that the client has.
+// Removes all of the client's subscriptions.
 void topics_forget(struct client *client);
 
-// How many would hear what is published there.
+// Returns the number of subscriptions on this node that match `channel`, including patterns.
 unsigned topics_count_hearers(const struct resp *resp, struct slice channel);
 
-// NULL when nobody has subscribed to it.
+// Returns NULL if the topic has no subscribers.
 const struct topic *topics_find(const struct topics *topics, enum topic_kind kind,
                                 struct slice name);
 
-// Takes the letters of notify-keyspace-events; false when there is another one among them.
+// Sets notify-keyspace-events. Returns false if it contains an invalid letter.
 bool topics_set_notices(struct topics *topics, struct slice letters);
 
-// Tells what has come.
+// Delivers pending messages and keyspace notifications.
 void topics_run(struct resp *resp);
-// Whether there is something to tell.
+// Whether topics_run has work to do.
 bool topics_have_news(const struct resp *resp);
 
 #endif

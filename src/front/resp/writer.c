@@ -13,7 +13,7 @@ void writer_init(struct writer *writer)
     writer->version = RESP2;
 }
 
-// A kind of answer and its number, as in "$5".
+// Appends a type byte and a number, such as "$5".
 static void append_head(struct writer *writer, char kind, int64_t number)
 {
     char text[1 + INTEGER_TEXT_BYTES_MAX + 2];

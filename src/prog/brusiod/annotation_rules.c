@@ -23,7 +23,8 @@ static void find(struct slice key, struct slice value, struct space_labels *out)
         return;
     for (size_t i = 0; i < annotation.keys.count; i++)
         out->items[out->count++] = link_key_head(&annotation.keys.items[i]);
-    // Its own author is what the key begins with.
+    // A restored annotation is also indexed by its original signer. Its current author needs no
+    // index entry, because the key starts with it.
     if (annotation.proof.length > 0 && annotation_proof_read(annotation.proof, &proof) == ERR_OK)
         out->items[out->count++] =
             annotation_author_head(slice_of(proof.id.author, sizeof proof.id.author));

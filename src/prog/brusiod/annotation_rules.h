@@ -1,13 +1,14 @@
-// What signed keyspaces hold: annotations, found by what their links name.
+// Validation and indexing rules for signed keyspaces, which hold annotations.
 #ifndef BRUSIO_PROG_BRUSIOD_ANNOTATION_RULES_H
 #define BRUSIO_PROG_BRUSIOD_ANNOTATION_RULES_H
 
 #include "core/space/space.h"
 
-// As far as a header tells.
+// Whether the operation's key and value sizes are possible for an annotation.
 bool annotation_rules_fit(const struct operation *header);
 
-// A label for each key of the link (link.h); what is no annotation has none.
+// Produces a secondary index key for each key of the annotation's link (link.h). A value that is
+// not an annotation is not indexed.
 extern const struct space_labelling annotation_rules_labelling;
 
 #endif

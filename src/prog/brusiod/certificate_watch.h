@@ -1,4 +1,4 @@
-// Says in the log, once a day, that the certificate ends soon.
+// Logs a daily warning when the TLS certificate is about to expire or has expired.
 #ifndef BRUSIO_PROG_BRUSIOD_CERTIFICATE_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_CERTIFICATE_WATCH_H
 
@@ -7,10 +7,10 @@
 #define CERTIFICATE_SOON_DAYS 21
 
 struct certificate_watch {
-    int64_t look_s; // not before
+    int64_t look_s; // time of the next check
 };
 
-// In each turn of the loop, with the time of day.
+// Call it in every iteration of the event loop, with the wall-clock time.
 void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms);
 
 #endif

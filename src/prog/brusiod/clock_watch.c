@@ -37,7 +37,7 @@ static const char *put_jump(int64_t jump_ms, char text[LINE_BYTES])
     return text;
 }
 
-// The line that is to be logged now; NULL for none. Borrows `text`.
+// Returns the message to log now, or NULL. The message may be written to `text`.
 static const char *judge(struct clock_watch *watch, const struct clocks *clocks, uint64_t now_us,
                          char text[LINE_BYTES])
 {

@@ -1,19 +1,19 @@
-// Says in the log when the time of day of this machine cannot be right, and when it is again.
+// Logs when the system clock disagrees with other nodes.
 //
-// Promise: one line when that begins, with what to do, and one when it ends; one line for a jump of
-// a clock that cannot be compared with any other.
+// It writes one line when the skew is detected and one when it ends. If there is no other node to
+// compare with, it writes one line for each jump of the clock.
 #ifndef BRUSIO_PROG_BRUSIOD_CLOCK_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_CLOCK_WATCH_H
 
 #include "host/host.h"
 
 struct clock_watch {
-    uint64_t look_ms; // not before
-    bool is_wrong;    // and that was said
-    int64_t jump_ms;  // the last one that was seen
+    uint64_t look_ms; // time of the next check
+    bool is_wrong; // a skew has been logged and has not ended
+    int64_t jump_ms; // the last clock jump that was seen
 };
 
-// In each turn of the loop.
+// Call it in every iteration of the event loop.
 void clock_watch_look(struct clock_watch *watch, const struct host *host, uint64_t now_ms);
 
 #endif

@@ -12,7 +12,7 @@ bool option_refuse(const char *option, const char *why)
     return false;
 }
 
-// The address with what may be left out of it.
+// Expands the short forms that `use` allows into a full HOST:PORT.
 static void complete(enum address_use use, const char *text, char out[NET_ADDRESS_TEXT_BYTES])
 {
     const char *colon = strrchr(text, ':');
@@ -76,7 +76,7 @@ static bool add_one(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
 
 bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text)
 {
-    char one[ADDRESS_BYTES_MAX + 2]; // one byte more, so that what is too long is seen to be
+    char one[ADDRESS_BYTES_MAX + 2]; // the extra byte detects an overlong address
     for (;; text++) {
         text += strspn(text, " \t");
         size_t length = strcspn(text, ", \t");

@@ -1,7 +1,7 @@
-// The addresses on the command line of brusiod.
+// Validates the addresses in brusiod's options.
 //
-// Promise: what is taken can be listened at or connected to, as far as its text tells; anything
-// else is refused at once, with a sentence on standard error that says how to write it.
+// Only the syntax is checked. An invalid address is rejected at startup, with a message on standard
+// error that shows the expected form.
 #ifndef BRUSIO_PROG_BRUSIOD_DAEMON_ADDRESSES_H
 #define BRUSIO_PROG_BRUSIOD_DAEMON_ADDRESSES_H
 
@@ -9,24 +9,23 @@
 #include "port/net.h"
 
 enum address_use {
-    ADDRESS_OF_NODE,     // HOST:PORT and nothing else
-    ADDRESS_FOR_CLIENTS, // to listen at: also :PORT, for every address of the machine
-    ADDRESS_CLIENTS_USE  // what they connect to: the port of HTTP may be left out
+    ADDRESS_OF_NODE, // HOST:PORT only
+    ADDRESS_FOR_CLIENTS, // a listen address; :PORT means all interfaces
+    ADDRESS_CLIENTS_USE // an advertised HTTP address; the port is optional
 };
 
-// Says on standard error what is wrong with an option. False.
+// Prints an error about an option to standard error. Always returns false.
 bool option_refuse(const char *option, const char *why);
 
 bool address_is_good(enum address_use use, const char *option, const char *text);
 
-// Writes where clients reach what listens at `listen`, a good one: there; or, if that is every
-// address of the machine, at its port of the first of `others` that names a host. These may be
-// NULL.
+// Derives the advertised address from the valid listen address `listen`. If that is a wildcard, its
+// port is combined with the first specific host in `others`, whose entries may be NULL.
 void address_reach(const char *listen, const char *const *others, size_t count,
                    char out[NET_ADDRESS_TEXT_BYTES]);
 
-// Adds the addresses of one --join, separated by commas, to those of earlier ones (`seeds`, as the
-// port takes them). False when one is no address to connect to, or is one too many.
+// Appends the comma-separated addresses of one --join to `seeds`. Returns false if an address is
+// invalid or there are too many.
 bool addresses_add(char seeds[NET_SEEDS_BYTES_MAX], const char *text);
 
 #endif

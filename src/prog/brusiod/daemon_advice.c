@@ -5,12 +5,13 @@
 
 #include <stdio.h>
 
-// A store at the brink is full and not full many times.
+// A nearly full store changes state often, so the warning stays in effect for at least this long.
 enum { FULL_MS = 10 * 1000 };
 
 enum { ALONE_MS = 5 * 1000, ADDRESSES_BYTES_MAX = 1024 };
 
-// Where the map has the others, as far as there is room.
+// Writes the peer addresses of the other members, as many as fit, and returns the number of
+// members.
 static unsigned list_others(const struct cluster_map *map, uint64_t store_id,
                             char text[ADDRESSES_BYTES_MAX])
 {

@@ -1,4 +1,4 @@
-// What an operator is told when a node does not get on: once for each reason, and what to do.
+// Log messages that explain why a node is stuck and what the operator can do. Each is logged once.
 #ifndef BRUSIO_PROG_BRUSIOD_DAEMON_ADVICE_H
 #define BRUSIO_PROG_BRUSIOD_DAEMON_ADVICE_H
 
@@ -6,25 +6,25 @@
 #include "host/host.h"
 
 struct daemon_advice {
-    bool is_new; // the directory held no node before
+    bool is_new; // the data directory was empty at startup
     uint64_t begun_ms;
     bool is_alone_told;
-    uint64_t full_told_ms; // 0: there was room since
+    uint64_t full_told_ms; // when "store is full" was logged; 0 if the store is not full
 };
 
-// To be asked in each turn of the loop until the node serves. `met`: it has reached another node.
+// Warns if the node cannot find its cluster. Call it in every iteration of the event loop until the
+// node serves requests. `met` is true once it has connected to another node.
 void daemon_advise(struct daemon_advice *advice, const struct daemon_options *options,
                    const struct host *host, bool met, uint64_t now_ms);
 
-// To be asked now and then: says what is full when users' writes are refused for it, and when they
-// no longer are.
+// Logs when writes start or stop being refused for lack of space. Call it periodically.
 void daemon_advise_on_room(struct daemon_advice *advice, const struct host *host, uint64_t now_ms);
 
-// Once a new node serves: another member, down, at the same address is most likely what this one
-// was before its directory was empty.
+// Call it when the node starts serving. It warns if a new node has the address of a member that is
+// down, which usually means that the member's data directory was lost or is not mounted.
 void daemon_advise_on_twin(const struct daemon_advice *advice, const struct host *host);
 
-// What to do about what has ended the node (host_failure), to follow its sentence.
+// Returns advice for a fatal error from host_failure, to be logged after the error's description.
 const char *daemon_advise_after(enum err failure);
 
 #endif

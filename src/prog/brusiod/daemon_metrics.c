@@ -26,7 +26,7 @@ static double resident_bytes(void)
     return (double)resident * (double)sysconf(_SC_PAGESIZE);
 }
 
-// Under the names that all exporters use.
+// Uses the standard Prometheus names for process metrics.
 static void append_process(struct buf *out)
 {
     struct rusage usage;

@@ -1,5 +1,5 @@
-// What a node measures outside of its core, for /metrics: its process, its disk, its log, its
-// connections to other nodes.
+// Metrics for /metrics that come from outside the core: the process, disk, WAL and peer
+// connections.
 #ifndef BRUSIO_PROG_BRUSIOD_DAEMON_METRICS_H
 #define BRUSIO_PROG_BRUSIOD_DAEMON_METRICS_H
 

@@ -1,8 +1,8 @@
-// Settings that were changed while the daemon runs.
+// Reloads the settings on SIGHUP.
 //
-// Promise: after SIGHUP all settings are read again. The token, the rates, the delay of repairs and
-// the log's level count from then on; of others that changed the log says that they wait for a
-// start. If anything is wrong with them, all stay as they were.
+// The root token, TLS certificate, rate limits, repair delay, log level and log format apply
+// immediately. For any other changed setting, the log says that it needs a restart. If a setting or
+// file is invalid, nothing changes.
 #ifndef BRUSIO_PROG_BRUSIOD_RELOAD_H
 #define BRUSIO_PROG_BRUSIOD_RELOAD_H
 
@@ -10,7 +10,7 @@
 #include "front/http/server.h"
 #include "front/resp/server.h"
 
-// `running` is what the daemon was started with; `redis` may be NULL.
+// `running` holds the options that the daemon started with. `redis` may be NULL.
 void reload(const struct daemon_options *running, struct host *host, struct http_server *http,
             struct resp_server *redis);
 

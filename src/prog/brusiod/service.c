@@ -21,7 +21,7 @@ void service_tell(const char *state)
     if (length == 0 || length >= sizeof address.sun_path)
         return;
     memcpy(address.sun_path, path, length);
-    if (path[0] == '@') // an abstract one
+    if (path[0] == '@') // a socket in the abstract namespace
         address.sun_path[0] = '\0';
     int file = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);

@@ -1,15 +1,15 @@
-// What the process tells systemd, or whoever else started it: sd_notify(3) without its library.
+// Sends status notifications to systemd. This implements sd_notify(3) without linking libsystemd.
 //
-// Does nothing when nobody asked for it, by the variables NOTIFY_SOCKET and WATCHDOG_USEC.
+// Nothing is sent unless NOTIFY_SOCKET is set.
 #ifndef BRUSIO_PROG_BRUSIOD_SERVICE_H
 #define BRUSIO_PROG_BRUSIOD_SERVICE_H
 
 #include <stdint.h>
 
-// `state` as "READY=1"; several are separated by line ends.
+// `state` holds newline-separated assignments, such as "READY=1".
 void service_tell(const char *state);
 
-// How often "WATCHDOG=1" is to be told; 0: never.
+// Returns the interval at which to send "WATCHDOG=1", or 0 if the watchdog is disabled.
 uint64_t service_watchdog_ms(void);
 
 #endif

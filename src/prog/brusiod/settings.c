@@ -27,7 +27,7 @@ static bool add(struct settings *settings, struct setting setting)
     return true;
 }
 
-// --- flags, and options whose value may be left out
+// --- flags, and options whose value is optional
 
 static bool is_one_of(const char *value, const char *const words[4])
 {
@@ -47,7 +47,9 @@ static bool is_no(const struct option_spec *spec, const char *value)
     return is_one_of(value, words) && (is_flag || strcmp(value, "0") != 0);
 }
 
-// A flag or such an option with `yes` is one without a value.
+// Validates the value of a flag, or of an option whose value is optional. A synonym of "yes" is
+// replaced by NULL, as if no value had been given. Returns false if the value is invalid or
+// missing.
 static bool take_yes(const struct option_spec *spec, const char **value)
 {
     static const char *const words[4] = {"yes", "true", "on", "1"};
@@ -66,7 +68,7 @@ static bool take_yes(const struct option_spec *spec, const char **value)
 
 // --- the command line
 
-// After getopt_long has said what is wrong with `word`.
+// Suggests a similar option after getopt_long has rejected `word`.
 static void tell_nearest_option(const struct settings_table *table, const char *word)
 {
     if (strncmp(word, "--", 2) != 0)
@@ -85,7 +87,7 @@ static bool read_arguments(struct settings *settings, int count, char **argument
     int option;
     CHECK(table->count <= OPTIONS_MAX);
     option_spec_list(table->specs, table->count, list);
-    optind = 0; // as it was before any call
+    optind = 0; // resets getopt, because a reload parses the arguments again
     while ((option = getopt_long(count, arguments, "", list, NULL)) != -1) {
         if (option == '?') {
             tell_nearest_option(table, arguments[optind - 1]);
@@ -93,7 +95,7 @@ static bool read_arguments(struct settings *settings, int count, char **argument
         }
         const struct option_spec *spec = &table->specs[option];
         const char *value = optarg;
-        // An optional value may also be a word of its own.
+        // Accept an optional value as a separate argument too, as in `--beacon 5099`.
         if (value == NULL && spec->value_name != NULL && optind < count &&
             isdigit((unsigned char)arguments[optind][0]))
             value = arguments[optind++];
@@ -127,12 +129,12 @@ static void write_variable(const struct settings_table *table, size_t option,
     }
 }
 
-// Others may set variables with the same beginning, so these are no errors.
+// Warns about a probable typo. It is not an error, because other software may use the same prefix.
 static void tell_misspelt(const struct settings_table *table, const char *variable)
 {
     char names[OPTIONS_MAX][NAME_BYTES_MAX];
     struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
-    nearest.slips = 3; // not a third of a name that begins like all others
+    nearest.slips = 3; // the default limit is too lax for names with a common prefix
     for (size_t i = 0; i <= table->shared_count; i++) {
         size_t option = i < table->shared_count ? i : table->config;
         write_variable(table, option, names[i]);
@@ -181,7 +183,7 @@ static bool bad_line(const struct settings *settings, unsigned line, const char 
     return false;
 }
 
-// Appends the whole file to `out`, or says why it cannot be read.
+// Reads the whole file into `out`.
 static enum err read_bytes(const char *path, struct buf *out, struct errmsg *why)
 {
     FILE *file = fopen(path, "re");
@@ -315,7 +317,7 @@ static char *cut_value(char **text, bool is_list)
     return quotes != NULL ? value : trim(value);
 }
 
-// As the table writes it.
+// Normalizes a name to the spelling in the option table.
 static char *clean_name(char *name)
 {
     name = trim(name);
@@ -419,7 +421,7 @@ static bool read_file(struct settings *settings)
     return true;
 }
 
-// --- all of them
+// --- combining the sources
 
 bool settings_read(const struct settings_table *table, int count, char **arguments,
                    struct settings *out)

@@ -1,15 +1,17 @@
-// The settings of a daemon: from its command line, its environment, and a file.
+// Reads a daemon's settings from its command line, its environment and a settings file.
 //
-// Promise: of each option the strongest source that names it counts, and that one alone: the
-// command line, then the environment, then the file. What is wrong is said on standard error, with
-// its line or variable, and the option that was probably meant.
+// For each option, only the highest-priority source that sets it is used: flags override
+// environment variables, which override the file. Errors go to standard error with the line or
+// variable, and with a suggestion for a misspelled name.
 //
-// The file has a line for each option, named as on the command line: `http = :5000`. Blanks, the
-// case of a name, quotes around a value, `--` before a name and comments behind `#` are as people
-// write them; it may have been saved in UTF-16. A flag stands alone, or with `yes` or `no`.
-// Of the variable `PREFIX_HTTP` the same is true; an empty one is none.
+// The file has one `name = value` line per option, such as `http = :5000`. It may be UTF-8 or
+// UTF-16. Names ignore case and a leading `--`. Values may be quoted. A comment starts with `#`,
+// `;` or `// ` at the start of a line or after a blank. A flag stands alone or has the value `yes`
+// or `no`. A list option takes several values, separated by blanks or commas.
 //
-// It does not know what the options mean.
+// Environment variables are named like PREFIX_HTTP. An empty variable is ignored.
+//
+// This module does not interpret the options.
 #ifndef BRUSIO_PROG_BRUSIOD_SETTINGS_H
 #define BRUSIO_PROG_BRUSIOD_SETTINGS_H
 
@@ -22,50 +24,51 @@ enum { SETTINGS_MAX = 1024, SETTINGS_FILE_BYTES_MAX = 1 << 20 };
 struct settings_table {
     const struct option_spec *specs;
     size_t count;
-    size_t shared_count; // the first ones, which may also stand in the environment and the file
-    size_t config;       // the option that names the file; not one of these
-    size_t alone;        // this one and the next ones need no others, such as --help
+    size_t shared_count; // options below this index may also be set in the environment or the file
+    size_t config; // index of the option that names the file; not below shared_count
+    size_t alone; // index of the first standalone option, such as --help
     uint64_t lists;      // bit mask of the options that accept several values
-    const char *program; // its name, for messages
-    const char *prefix;  // of its variables, such as "BRUSIOD_"
+    const char *program; // program name for messages
+    const char *prefix; // prefix of the environment variables, such as "BRUSIOD_"
 };
 
 enum settings_source { SETTINGS_OF_FILE, SETTINGS_OF_ENVIRONMENT, SETTINGS_OF_COMMAND_LINE };
 
 struct setting {
     size_t option;
-    const char *value; // NULL: none was given
+    const char *value; // NULL if no value was given
     enum settings_source source;
-    unsigned line; // of the file
+    unsigned line; // line number in the settings file
 };
 
 struct settings {
     const struct settings_table *table;
     int argument_count;
     char **arguments; // borrowed
-    const char *path; // of the file; NULL: there is none
-    char *text;       // of the file, cut into words; owned
+    const char *path; // path of the settings file, or NULL
+    char *text; // owned contents of the file, split in place
     struct setting items[SETTINGS_MAX];
     size_t count;
 };
 
-// Reads all sources. False when something is wrong. Text borrows from `arguments`, the environment
-// and `out`.
+// Reads all sources. Returns false after printing an error. The resulting strings point into
+// `arguments`, the environment and `out`.
 bool settings_read(const struct settings_table *table, int count, char **arguments,
                    struct settings *out);
 void settings_release(struct settings *settings);
 
-// The settings that count, one after another in the order in which they were given; `*at` begins
-// with 0. NULL after the last one.
+// Iterates over the effective settings in the order in which they were given. Start with `*at` at
+// 0. Returns NULL at the end.
 const struct setting *settings_next(const struct settings *settings, size_t *at);
 
-// Whether the option was told the same in both.
+// Whether `option` has the same effective values in `a` and `b`.
 bool settings_agree(const struct settings *a, const struct settings *b, size_t option);
 
-// Says on standard error where a setting stands that is not on the command line.
+// Prints the line or variable that a setting came from to standard error. Prints nothing for a
+// flag.
 void settings_tell_place(const struct settings *settings, const struct setting *setting);
 
-// Prints what counts as such a file, each line with its source.
+// Prints the effective settings in the file's format, each with its source in a comment.
 void settings_print(const struct settings *settings);
 
 #endif

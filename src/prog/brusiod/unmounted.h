@@ -1,15 +1,14 @@
-// Disks that should be there and are not.
+// Detects a data directory whose disk is not mounted.
 //
-// Promise: a directory below a place of /etc/fstab where nothing is mounted is told from an empty
-// one, so that no new node is made on the disk underneath in the place of the one that is missing.
-// Places that are not mounted by themselves (noauto) do not count.
+// Such a directory looks empty, and brusiod would create a new node on the file system underneath.
+// The check compares /etc/fstab with the current mounts, and ignores `noauto` entries.
 #ifndef BRUSIO_PROG_BRUSIOD_UNMOUNTED_H
 #define BRUSIO_PROG_BRUSIOD_UNMOUNTED_H
 
 #include "base/err.h"
 
-// For a directory that exists and holds no node: ERR_UNAVAILABLE, with detail, when its disk is not
-// mounted. What cannot be read is taken to be in order.
+// Checks an existing directory that contains no node data. Returns ERR_UNAVAILABLE if it is below a
+// mount point that is not mounted. Returns ERR_OK if the mount tables cannot be read.
 WARN_UNUSED enum err unmounted_check(const char *directory, struct errmsg *detail);
 
 #endif

@@ -30,7 +30,7 @@ enum {
     TAG_RATING = 0x040F,
 };
 
-// --- questions
+// --- requests
 
 static void append_md5_hex(struct buf *out, struct slice bytes)
 {
@@ -57,7 +57,7 @@ void ec_ask_login(struct buf *out)
     ec_packet_end(out);
 }
 
-// The salt counts as text: hexadecimal digits in upper case, without zeros before them.
+// aMule hashes the salt as text: uppercase hexadecimal digits without leading zeros.
 void ec_answer_salt(struct buf *out, struct ec_tags salt, const char password[EC_PASSWORD_DIGITS])
 {
     struct ec_tag tag;
@@ -103,7 +103,7 @@ void ec_set_opinion(struct buf *out, const uint8_t hash[ED2K_HASH_BYTES], struct
     ec_packet_end(out);
 }
 
-// --- answers
+// --- responses
 
 struct slice ec_refusal(struct ec_tags tags)
 {

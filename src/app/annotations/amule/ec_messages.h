@@ -1,7 +1,7 @@
-// What is said to an aMule over External Connections, and what it answers.
+// Requests and responses of aMule's External Connections (EC) protocol.
 //
-// Logging in takes two steps: ec_ask_login is answered by EC_SALT, and ec_answer_salt by
-// EC_LOGGED_IN, or EC_REFUSED to either. After that each packet has one answer.
+// A login takes two round trips. aMule answers ec_ask_login with EC_SALT, and ec_answer_salt with
+// EC_LOGGED_IN. It may answer either with EC_REFUSED. Every later request gets one response.
 #ifndef BRUSIO_APP_ANNOTATIONS_AMULE_EC_MESSAGES_H
 #define BRUSIO_APP_ANNOTATIONS_AMULE_EC_MESSAGES_H
 
@@ -17,7 +17,7 @@ enum ec_operation {
     EC_SALT = 0x4F,
 };
 
-// MD5 of the password in hexadecimal digits of lower case, as aMule's own configuration has it.
+// The password hash is its MD5 in lowercase hexadecimal, as stored in amule.conf.
 #define EC_PASSWORD_DIGITS 32
 void ec_hash_password(struct slice password, char out[EC_PASSWORD_DIGITS + 1]);
 
@@ -28,10 +28,11 @@ void ec_ask_shared(struct buf *out);
 void ec_set_opinion(struct buf *out, const uint8_t hash[ED2K_HASH_BYTES], struct slice comment,
                     uint64_t rating);
 
-// The reason of EC_REFUSED, or nothing. Borrows from the packet.
+// Returns the reason in an EC_REFUSED packet, or an empty slice. It points into the packet.
 struct slice ec_refusal(struct ec_tags tags);
 
-// Adds the files of EC_DOWNLOADS or EC_SHARED. ERR_INVALID when the packet is damaged.
+// Adds the files of an EC_DOWNLOADS or EC_SHARED packet to `files`. Returns ERR_INVALID if the
+// packet is malformed.
 WARN_UNUSED enum err ec_read_files(uint8_t operation, struct ec_tags tags, json_t *files);
 
 #endif

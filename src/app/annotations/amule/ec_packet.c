@@ -1,7 +1,7 @@
 #include "app/annotations/amule/ec_packet.h"
 
 enum {
-    FLAGS = 0x20, // a plain body
+    FLAGS = 0x20, // no compression or encryption
     FLAGS_UNDERSTOOD = 0x20,
     COUNT_PLACE = EC_HEAD_BYTES + 1,
     HASH_BYTES = 16,
@@ -29,7 +29,7 @@ enum err ec_body_read(struct slice body, uint8_t *operation, struct ec_tags *tag
     return tags->in.failed ? ERR_INVALID : ERR_OK;
 }
 
-// The head of a tag; how many bytes follow, and how many children are among them.
+// Reads a tag's header. Returns the length of its contents, which include `child_count` children.
 static size_t read_head(struct cursor *in, struct ec_tag *tag, uint16_t *child_count)
 {
     uint16_t name = cursor_u16_be(in);
@@ -110,7 +110,7 @@ void ec_packet_end(struct buf *out)
     put_at(out, 4, (uint32_t)(out->length - EC_HEAD_BYTES), 4);
 }
 
-// A tag without children; its value follows.
+// Writes the header of a tag that has no children. The caller appends the value.
 static void put_head(struct buf *out, uint16_t name, uint8_t type, size_t length)
 {
     if (!out->overflown)

@@ -1,15 +1,14 @@
-// Packets of aMule's External Connections, protocol 0x0204, as 2.3 to 3.1 speak it.
+// Packet encoding of aMule's External Connections protocol 0x0204, used by aMule 2.3 to 3.1.
 //
-// A packet is a head of 8 bytes (flags, and the length of what follows), an operation, and tags. A
-// tag has a name, a type and a value, and may hold other tags. All numbers have their greatest byte
-// first.
+// A packet has an 8-byte header (flags and body length), an opcode and tags. A tag has a name, a
+// type and a value, and may contain child tags. Integers are big-endian.
 //
-// Promise: reading is total over any bytes: it gives tags or a failure, never a read outside. What
-// is written has no flag set that asks for anything, so answers are neither compressed nor sealed.
+// The reader accepts arbitrary bytes and never reads out of bounds. The writer requests no optional
+// features, so responses are neither compressed nor encrypted.
 //
 // Invariants
-//  1. The value and the children of a tag that was read borrow from the packet.
-//  2. The tags of a packet are read to its end: a count above 65,535 does not fit in its field.
+//  1. A tag's value and children point into the packet.
+//  2. Tags are read up to the end of the packet, because the 16-bit tag count can overflow.
 #ifndef BRUSIO_APP_ANNOTATIONS_AMULE_EC_PACKET_H
 #define BRUSIO_APP_ANNOTATIONS_AMULE_EC_PACKET_H
 
@@ -17,8 +16,8 @@
 
 enum { EC_HEAD_BYTES = 8, EC_BODY_BYTES_MAX = 64 * 1024 * 1024 };
 
-// What follows a head. ERR_INVALID when this is none that answers what we write; ERR_TOO_LARGE past
-// EC_BODY_BYTES_MAX.
+// Reads the body length from a header. Returns ERR_INVALID for unsupported flags or an empty body,
+// and ERR_TOO_LARGE above EC_BODY_BYTES_MAX.
 WARN_UNUSED enum err ec_head_read(const uint8_t head[EC_HEAD_BYTES], size_t *body_bytes);
 
 // --- reading
@@ -34,22 +33,24 @@ struct ec_tag {
     struct slice value;
 };
 
-// The tags of a body, which is borrowed. ERR_INVALID when not even an operation is there.
+// Reads the opcode and sets `tags` to point into `body`. Returns ERR_INVALID if the body is too
+// short.
 WARN_UNUSED enum err ec_body_read(struct slice body, uint8_t *operation, struct ec_tags *tags);
 
-// The next tag; false at the end, or where the bytes are none: then tags->in.failed.
+// Reads the next tag. Returns false at the end, or on malformed input, which also sets
+// tags->in.failed.
 bool ec_tags_next(struct ec_tags *tags, struct ec_tag *tag);
 
-// The first tag with this name; false when there is none.
+// Finds the first tag with this name. Returns false if there is none.
 bool ec_tags_find(struct ec_tags tags, uint16_t name, struct ec_tag *tag);
 
-// The value as a number of 1 to 8 bytes, 0 when it is none; as a text, without the closing zero.
+// Return a tag's value as an integer (0 for other types), or as text without the terminating NUL.
 uint64_t ec_tag_number(const struct ec_tag *tag);
 struct slice ec_tag_text(const struct ec_tag *tag);
 
 // --- writing: ec_packet_begin, the tags, ec_packet_end
 
-void ec_packet_begin(struct buf *out, uint8_t operation); // `out` is empty
+void ec_packet_begin(struct buf *out, uint8_t operation); // `out` must be empty
 void ec_packet_end(struct buf *out);
 
 void ec_put_number(struct buf *out, uint16_t name, uint64_t number);

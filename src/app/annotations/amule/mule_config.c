@@ -5,7 +5,7 @@
 
 enum { PORT = 4712, REST_PORT = 4713, PORT_MAX = 65535 };
 
-// Takes the first line off the text.
+// Removes the first line from `text` and returns it, trimmed.
 static struct slice take_line(struct slice *text)
 {
     const uint8_t *end = memchr(text->bytes, '\n', text->length);

@@ -1,18 +1,18 @@
-// What aMule's own configuration (amule.conf) says of how programs reach it.
+// Reads the remote-access settings from aMule's configuration file, amule.conf.
 //
-// Promise: total over any bytes; what it does not say is aMule's default.
+// The parser accepts arbitrary bytes. Missing or invalid settings get aMule's defaults.
 #ifndef BRUSIO_APP_ANNOTATIONS_AMULE_MULE_CONFIG_H
 #define BRUSIO_APP_ANNOTATIONS_AMULE_MULE_CONFIG_H
 
 #include "base/slice.h"
 
 struct mule_config {
-    bool takes_connections; // External Connections are allowed
-    uint64_t port;          // of these
-    struct slice address;   // where it listens for them; borrowed, nothing for all addresses
-    struct slice password;  // MD5 in hexadecimal digits; borrowed, nothing for none
-    bool has_rest;          // it runs amuleapi
-    bool needs_rest;        // it takes logins that we cannot make
+    bool takes_connections; // External Connections (EC) are enabled
+    uint64_t port; // the EC port
+    struct slice address; // the EC listen address; borrowed, empty for all interfaces
+    struct slice password; // MD5 of the EC password in hexadecimal; borrowed, empty if not set
+    bool has_rest; // amuleapi, the REST server, is enabled
+    bool needs_rest; // EC uses a newer login scheme that brusio does not support
     uint64_t rest_port;
     struct slice rest_address; // the address that amuleapi binds to; borrowed, empty if not set
 };

@@ -9,7 +9,7 @@
 
 enum { LINK_ROOM_BYTES = 256 * 1024, IDENTITY_ROOM_BYTES = ED2K_IDENTITY_BYTES_MAX + 1 };
 
-// Gives the text as a JSON string; a byte that is of no character becomes '?'.
+// Returns the text as a new JSON string, with invalid UTF-8 replaced by '?'.
 static json_t *mended(struct slice text)
 {
     char *copy = memory_new(text.length + 1);

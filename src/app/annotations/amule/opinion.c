@@ -11,9 +11,9 @@
 
 enum { RATING_POOR = 2, LONG_SEQUENCE = 4, TEXT_ROOM_BYTES = 1024 * 1024 };
 
-// --- what aMule can hold
+// --- converting a note for aMule
 
-// Gives a text on one line, without control characters and blanks at its ends.
+// Returns a new, trimmed JSON string in which control characters are replaced by spaces.
 static json_t *one_line(struct slice text)
 {
     struct buf line;
@@ -50,7 +50,7 @@ static struct slice first_line(struct slice text)
     return slice_of(text.bytes, end != NULL ? (size_t)(end - text.bytes) : text.length);
 }
 
-// How many characters aMule takes it for: where its text is UTF-16, one of 4 bytes is two.
+// Counts UTF-16 code units, which is how aMule measures a comment on some platforms.
 static size_t count_characters(struct slice text)
 {
     size_t count = 0;
@@ -61,10 +61,11 @@ static size_t count_characters(struct slice text)
     return count;
 }
 
-// As much of a line as aMule takes. A letter with its accents, or a family of emoji, is not cut.
+// Truncates a line to aMule's limit at a grapheme boundary, so that an accented letter or an emoji
+// sequence is never split.
 static struct slice cut(struct slice line)
 {
-    char *begins = memory_zeroed(line.length + 1, 1); // where a reader sees a new character
+    char *begins = memory_zeroed(line.length + 1, 1); // marks the start of each grapheme
     size_t end = 0;
     u8_grapheme_breaks(line.bytes, line.length, begins);
     for (size_t at = 1; at <= line.length; at++) {
@@ -127,7 +128,7 @@ json_t *opinion_of_note(const json_t *note)
     return escaped;
 }
 
-// --- both sides
+// --- merging changes
 
 static bool is_same(const char *name, const json_t *a, const json_t *b)
 {
@@ -148,7 +149,7 @@ enum opinion_change opinion_compare(const char *name, const json_t *mule, const 
     bool note_changed = !is_same(name, note, note_then);
     if (is_same(name, mule, note) || (!mule_changed && !note_changed))
         return OPINION_SAME;
-    // What was taken away on one side and changed on the other stays.
+    // If one side deleted the field and the other edited it, the edit wins.
     if (mule_changed && note_changed && !is_same(name, mule, NULL) && !is_same(name, note, NULL))
         return OPINION_OF_BOTH;
     if (mule_changed && note_changed)

@@ -1,4 +1,4 @@
-// The command that brings a channel and an aMule in step, once or for as long as one likes.
+// `brusio amule sync`: synchronizes a channel with aMule, once or continuously.
 #include "app/annotations/cli/annotate_commands.h"
 #include "app/annotations/cli/mule_report.h"
 #include "app/annotations/cli/mule_sync.h"
@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// A run that takes long is made more seldom.
+// --watch pauses for at least PAUSE_MS, and for at least PAUSE_RUNS times the duration of the last
+// run.
 enum { PAUSE_MS = 2000, PAUSE_RUNS = 20 };
 
 static bool is_passing(enum err e)
@@ -18,7 +19,7 @@ static bool is_passing(enum err e)
            e == ERR_CUT_OFF || e == ERR_UNKNOWN || e == ERR_UNDECIDED || e == ERR_RETRY;
 }
 
-// One run, with a new connection if the last one is lost.
+// Synchronizes once. After a transient error it reconnects to aMule and retries once.
 static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *detail)
 {
     enum err e = mule_sync_run(sync, news, detail);
@@ -29,7 +30,8 @@ static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *det
     return e == ERR_OK ? mule_sync_run(sync, news, detail) : e;
 }
 
-// Until Ctrl-C. An aMule or node that is gone for a while is waited for, and that is said once.
+// Repeats until interrupted. If aMule or the node is unreachable, it reports that once and keeps
+// trying.
 static enum err watch(const struct session *session, struct mule_sync *sync,
                       struct mule_report *report, struct errmsg *detail)
 {

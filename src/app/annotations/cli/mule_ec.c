@@ -1,4 +1,4 @@
-// aMule by External Connections.
+// The External Connections transport for aMule.
 #include "app/annotations/cli/mule.h"
 
 #include "app/annotations/amule/ec_messages.h"
@@ -7,7 +7,7 @@
 
 enum { QUESTION_BYTES_MAX = 64 * 1024, REASON_SHOWN = 200, TRIES = 4 };
 
-// An answer; its tags borrow from the body.
+// A response. `tags` points into `body`.
 struct packet {
     struct buf body;
     uint8_t operation;
@@ -46,7 +46,7 @@ static enum err receive(struct mule *mule, struct packet *answer, struct errmsg 
     return e;
 }
 
-// Sends a question, which is emptied.
+// Sends the request in `question`, clears that buffer, and reads the response.
 static enum err exchange(struct mule *mule, struct buf *question, struct packet *answer,
                          struct errmsg *detail)
 {
@@ -103,7 +103,7 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     return e;
 }
 
-// aMule 2.3.3 closes one of some hundred connections for no reason: then it is asked again.
+// aMule 2.3.3 occasionally closes a new connection for no reason, so this retries.
 static enum err open_ec(struct mule *mule, struct errmsg *detail)
 {
     enum err e = ERR_NETWORK;

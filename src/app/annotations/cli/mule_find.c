@@ -1,4 +1,4 @@
-// Where the aMule is that a run means, and how to log in there.
+// Determines the address and password of the aMule to synchronize with.
 #include "app/annotations/amule/mule_config.h"
 #include "app/annotations/cli/annotate_commands.h"
 #include "app/annotations/cli/mule.h"
@@ -36,7 +36,7 @@ static enum err set_address(struct mule_place *place, const char *address, struc
                : errmsg_set(detail, ERR_INVALID, "the address of aMule is too long");
 }
 
-// What was typed for a password, if there is one.
+// Reads the password from --amule-password-file or BRUSIO_AMULE_PASSWORD, if either is set.
 static enum err read_password(const struct session *session, struct mule_place *place,
                               struct errmsg *detail)
 {
@@ -71,7 +71,7 @@ static void write_address(const char *scheme, struct slice bound, uint64_t port,
              (int)host.length, (const char *)host.bytes, needs_brackets ? "]" : "", port);
 }
 
-// The aMule that uses this configuration.
+// Chooses the transport and address from amule.conf.
 static enum err use_config(struct mule_place *place, const struct mule_config *config,
                            const char *path, struct errmsg *detail)
 {
@@ -93,7 +93,7 @@ static enum err use_config(struct mule_place *place, const struct mule_config *c
     return set_address(place, address, detail);
 }
 
-// The directory that --amule-dir names, or aMule's usual one.
+// Returns the path of amule.conf in --amule-dir, or in ~/.aMule by default.
 static enum err config_path(const struct session *session, char path[FILE_PATH_BYTES_MAX],
                             struct errmsg *detail)
 {
@@ -136,7 +136,8 @@ enum err mule_find(const struct session *session, struct mule_place *place, stru
     bool has_directory = options_have(&session->options, OPTION_AMULE_DIR);
     *place = (struct mule_place){.address = ""};
     enum err e = read_password(session, place, detail);
-    // The password of the aMule here is not shown to one elsewhere.
+    // Never send the local aMule's password hash to another address, unless --amule-dir asks for
+    // it.
     if (e == ERR_OK && (address == NULL || has_directory))
         e = read_config(session, place, detail);
     if (e == ERR_OK && address != NULL)

@@ -15,7 +15,7 @@
 
 enum { MEMORY_BYTES_MAX = 256 * 1024 * 1024, NAME_BYTES = 8 };
 
-// Makes the directories that a path goes through.
+// Creates the parent directories of `path`.
 static enum err make_way(const char *path, struct errmsg *detail)
 {
     char part[FILE_PATH_BYTES_MAX];

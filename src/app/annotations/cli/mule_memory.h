@@ -1,10 +1,9 @@
-// What an aMule and a channel said of each file when they were last brought in step: without it,
-// nobody could tell who changed something since.
+// The sync state: each file's opinion in aMule and in the channel at the last synchronization. It
+// is the base of the three-way merge that determines which side has changed.
 //
-// As JSON, by the file's identity: {"amule": <opinion>, "note": <opinion>} (opinion.h). It is kept
-// in a file of the user's state directory ($XDG_STATE_HOME, or ~/.local/state).
-//
-// Promise: one process at a time has it. The file is replaced whole or not at all.
+// It is a JSON object that maps a file's identity to {"amule": <opinion>, "note": <opinion>}
+// (opinion.h), stored under $XDG_STATE_HOME or ~/.local/state. A lock limits it to one process, and
+// the file is replaced atomically.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_MULE_MEMORY_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_MULE_MEMORY_H
 
@@ -18,15 +17,15 @@ struct mule_memory {
     json_t *files;
 };
 
-// `names` is what it is about: an aMule, a channel, an author. ERR_LOCKED when another process has
-// it, ERR_CORRUPT, ERR_IO. To be released in any case.
+// Locks and loads the state for `names`: the aMule address, the channel and the author. Returns
+// ERR_LOCKED if another process holds it, ERR_CORRUPT or ERR_IO. Release it even on failure.
 WARN_UNUSED enum err mule_memory_open(struct mule_memory *memory, const char *const names[3],
                                       struct errmsg *detail);
 void mule_memory_release(struct mule_memory *memory);
 
 WARN_UNUSED enum err mule_memory_save(const struct mule_memory *memory, struct errmsg *detail);
 
-// What `side` ("amule" or "note") said of a file; NULL for nothing.
+// Returns the saved opinion of `side` ("amule" or "note") for a file, or NULL. It is borrowed.
 const json_t *mule_memory_of(const struct mule_memory *memory, const char *identity,
                              const char *side);
 

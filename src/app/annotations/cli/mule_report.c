@@ -16,7 +16,7 @@ void mule_report_release(struct mule_report *report)
     json_decref(report->told);
 }
 
-// Whether a note is as it was told before; it counts as told from now on.
+// Returns whether this version of the note was already reported, and marks it as reported.
 static bool was_told(struct mule_report *report, const json_t *note)
 {
     const char *id = json_string_value(json_object_get(note, "id"));
@@ -27,7 +27,7 @@ static bool was_told(struct mule_report *report, const json_t *note)
     return false;
 }
 
-// Gives what is new on a file, warnings first.
+// Returns a new array of the file's unreported notes, warnings first.
 static json_t *news_of(struct mule_report *report, const json_t *thread)
 {
     json_t *warnings = json_array();
@@ -50,7 +50,7 @@ static json_int_t count_warnings(const json_t *thread)
     return count;
 }
 
-// Gives the files that something new is said of, those with a warning first.
+// Returns a new array of the files that have unreported notes, those with warnings first.
 static json_t *gather(struct mule_report *report, const struct mule_sync *sync)
 {
     json_t *warned = json_array();
@@ -75,7 +75,7 @@ static json_t *gather(struct mule_report *report, const struct mule_sync *sync)
     return warned;
 }
 
-// --- for people
+// --- text output
 
 static void print_file(const struct output *output, const json_t *file)
 {

@@ -1,7 +1,6 @@
-// What a run with an aMule found and did, for people and as JSON.
+// Prints the results of an aMule synchronization as text or JSON.
 //
-// Files with a warning come first, and so do warnings among the notes of a file. Notes that were
-// told before, and have not changed, are not told again.
+// Files and notes with warnings come first. A note is printed again only if it has changed.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_MULE_REPORT_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_MULE_REPORT_H
 
@@ -9,7 +8,7 @@
 
 struct mule_report {
     const struct output *output; // borrowed
-    json_t *told;                // the version of each note, by its id
+    json_t *told; // the last printed version of each note, by id
     bool begun;
 };
 

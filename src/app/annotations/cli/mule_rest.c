@@ -1,4 +1,4 @@
-// aMule by the REST interface of amuleapi, as of version 1 of it.
+// The REST transport for aMule, which uses version 1 of the amuleapi API.
 #include "app/annotations/cli/mule.h"
 
 #include "app/annotations/amule/mule_files.h"
@@ -141,7 +141,8 @@ static enum err open_rest(struct mule *mule, struct errmsg *detail)
     return e == ERR_OK ? log_in(mule, detail) : e;
 }
 
-// Only what is said of one file has its comment. A file that is shared no more is left out.
+// Fetches a file's comment and rating, which the list omits. A file that is no longer shared is
+// marked as not shared.
 static enum err read_opinion(struct mule *mule, const struct ed2k *ed2k, struct mule_file *file,
                              json_t **answer, struct errmsg *detail)
 {

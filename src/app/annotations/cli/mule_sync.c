@@ -10,13 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-// So many are not taken away by hand between two runs, with nothing left.
+// If one side had at least this many opinions and now has none, it was reset rather than edited.
 enum { LOST_MIN = 3 };
 
 // --- notes
 
-// The notes on a file, of all channels or, with `own`, of the user in the channel. The newest come
-// first.
+// Fetches a file's notes, newest first: from all channels, or with `own` only the user's notes in
+// the synchronized channel.
 static enum err ask_notes(struct mule_sync *sync, const char *identity, bool own, json_t **notes,
                           bool *more, struct errmsg *detail)
 {
@@ -42,7 +42,7 @@ static bool is_text(const json_t *object, const char *name, const char *text)
     return value != NULL && strcmp(value, text) == 0;
 }
 
-// The note that stands against aMule's comment, borrowed; NULL for none.
+// Returns the note that corresponds to aMule's comment (borrowed), or NULL.
 static json_t *own_among(const struct mule_sync *sync, const json_t *notes)
 {
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -54,7 +54,8 @@ static json_t *own_among(const struct mule_sync *sync, const json_t *notes)
     return NULL;
 }
 
-// Looks at a file's thread; gives the user's own note, or NULL.
+// Fetches a file's notes into sync->threads. Sets `own` to a new reference to the user's note, or
+// NULL.
 static enum err look(struct mule_sync *sync, const char *identity, json_t **own,
                      struct errmsg *detail)
 {
@@ -108,7 +109,8 @@ static enum err ask_about(struct mule_sync *sync, enum method method, const json
     return e;
 }
 
-// Changes the user's note to what aMule says; without one (NULL) writes it.
+// Applies aMule's comment or rating to the user's note. Creates the note if `own` is NULL, and
+// deletes it if it becomes empty.
 static enum err write_note(struct mule_sync *sync, const json_t *file, const json_t *own,
                            bool comment, bool rating, struct errmsg *detail)
 {
@@ -141,14 +143,15 @@ static void tell(struct mule_sync *sync, const char *identity, const char *done,
     members_append(sync->events, event);
 }
 
-// Whether an error is one of this note, so that the others can go on.
+// Whether an error concerns only this note, so that the run can continue with other files.
 static bool is_of_note(enum err e)
 {
     return e == ERR_INVALID || e == ERR_TOO_LARGE || e == ERR_MISMATCH || e == ERR_NOT_FOUND ||
            e == ERR_EXISTS;
 }
 
-// What aMule is to say: the members that the note has changed are the note's.
+// Returns the merged opinion: the selected fields come from the note (`said`), the others from
+// aMule.
 static json_t *wanted(const json_t *file, const json_t *said, bool comment, bool rating)
 {
     return json_pack("{sO,sO}", "comment", json_object_get(comment ? said : file, "comment"),
@@ -160,7 +163,7 @@ static bool goes_to_amule(enum opinion_change change)
     return change == OPINION_OF_NOTE || change == OPINION_OF_BOTH;
 }
 
-// Writes what aMule has changed to the note, and gives what that says then.
+// Applies aMule's changes to the note, and replaces `said` with the note's resulting opinion.
 static enum err take_from_amule(struct mule_sync *sync, const char *identity, const json_t *file,
                                 const json_t *own, bool comment, bool rating, json_t **said,
                                 struct errmsg *detail)
@@ -181,8 +184,8 @@ static enum err take_from_amule(struct mule_sync *sync, const char *identity, co
     return e;
 }
 
-// Compares a file's two sides, and writes what has changed. What was said to aMule is added to
-// `asked`, to be looked at again.
+// Merges one file's changes in both directions. Writes to aMule are recorded in `asked`, so that
+// they can be verified afterwards.
 static enum err step(struct mule_sync *sync, const char *identity, json_t *file, const json_t *own,
                      json_t *asked, struct errmsg *detail)
 {
@@ -216,7 +219,8 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
 
 // --- all files
 
-// Forgets what was compared when one side has lost all of it: a new aMule, or a new cluster.
+// Clears the sync state if one side has lost all its opinions, as with a new aMule or a new
+// cluster. The other side's opinions are then restored instead of being deleted.
 static void forget_lost(struct mule_sync *sync, json_t *owns)
 {
     const char *identity;
@@ -258,7 +262,7 @@ static enum err look_at_all(struct mule_sync *sync, json_t *owns, struct errmsg 
     return e;
 }
 
-// Whether aMule has taken what it was told of a file; then what it has now is remembered.
+// Verifies that aMule accepted a write. If it did, its current opinion is saved in the sync state.
 static void check_taken(struct mule_sync *sync, const char *identity, const json_t *asked,
                         const json_t *now)
 {
@@ -337,7 +341,8 @@ enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail
     json_object_clear(sync->threads);
     *news = true;
     e = run_all(sync, detail);
-    // The list that was read last may have changes that nobody has compared.
+    // The file list that was read last may contain unmerged changes, so force a full comparison in
+    // the next run.
     if (e != ERR_OK || json_array_size(sync->events) > 0) {
         json_decref(sync->server);
         sync->server = NULL;

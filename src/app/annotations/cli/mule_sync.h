@@ -1,14 +1,13 @@
-// Brings the notes of a channel and the comments of an aMule in step, file by file.
+// Two-way synchronization between a channel's notes and aMule's comments.
 //
-// Of each file that aMule shares, its comment and rating stand against the note that the user of
-// the node changed last, among those in the channel that answer nothing. What was changed on one
-// side since the last run is written to the other. If both were changed, the note is kept, and what
-// aMule said is told; what was only taken away on one side comes back from the other.
+// Each shared file's comment and rating correspond to the user's most recently changed note on that
+// file in the channel, excluding replies. A change on one side is copied to the other. If both
+// sides changed, the note wins and aMule's value is reported. An edit wins over a deletion.
 //
-// Promise: run again, it changes nothing. A note that is longer than aMule's comment loses nothing
-// (opinion.h). If one side has lost all of several at once, it gets them back.
+// A second run changes nothing. A note that is too long for aMule loses no text (opinion.h). If one
+// side loses all of its several entries at once, they are restored from the other.
 //
-// It tells of the notes of others, and does not write them to aMule, which has no place for them.
+// Other people's notes are reported but not written to aMule, which has no place for them.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_MULE_SYNC_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_MULE_SYNC_H
 
@@ -20,24 +19,25 @@ struct mule_sync {
     const char *channel;   // borrowed
     struct mule mule;      // open
     struct mule_memory memory;
-    char *author;    // the user of the node
-    json_t *server;  // its channels, when it was last looked at
-    json_t *files;   // as mule_files.h has them
-    json_t *threads; // the notes on each file that has any, by its identity
-    // What was done, until somebody clears it: {"file": <identity>, "done": "to_amule",
-    // "from_amule", "both_changed" or "refused", "amule": <opinion>, "note": <opinion>, "reason":
-    // of a refusal}
+    char *author; // the node's author id
+    json_t *server; // the node's channel list at the last run, to detect changes
+    json_t *files; // aMule's files (mule_files.h)
+    json_t *threads; // the notes on each file that has any, keyed by identity
+    // The changes made since the caller last cleared this array. Each has the members "file"
+    // (identity), "done" ("to_amule", "from_amule", "both_changed" or "refused"), "amule" and
+    // "note" (opinions), and for a refusal "reason".
     json_t *events;
 };
 
-// Asks who the user is, and what was compared last. To be released in any case.
+// Fetches the author id, loads the sync state and connects to aMule. Release `sync` even on
+// failure.
 WARN_UNUSED enum err mule_sync_begin(struct mule_sync *sync, struct client *client,
                                      const char *channel, const struct mule_place *place,
                                      struct errmsg *detail);
 void mule_sync_release(struct mule_sync *sync);
 
-// One run; `news` is false when neither side has changed since the last one, and nothing was done.
-// ERR_RETRY when interrupted: what was done then is kept.
+// Synchronizes once. Sets `news` to false if neither side has changed since the last run. Returns
+// ERR_RETRY if interrupted; changes that were already made are kept.
 WARN_UNUSED enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail);
 
 #endif

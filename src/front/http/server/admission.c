@@ -19,7 +19,7 @@ static void log_refusal(struct exchange *exchange, const char *who, const char *
     refusals_tell(&front->refusals, front_now_us(front), exchange_address(exchange), who, what);
 }
 
-// --- whose token
+// --- authentication
 
 static void refuse_stranger(struct exchange *exchange, bool has_token)
 {
@@ -30,8 +30,8 @@ static void refuse_stranger(struct exchange *exchange, bool has_token)
     exchange->answer.authenticate = true;
 }
 
-// Answers whoever has neither a token nor a session, or changes something with a session from
-// elsewhere than the page.
+// Authenticates by bearer token or session cookie. Sets an error response and returns false if both
+// are missing or invalid, or if a write with a cookie does not come from the web page.
 static bool find_caller(struct exchange *exchange)
 {
     struct front *front = exchange->front;
@@ -53,7 +53,7 @@ static bool find_caller(struct exchange *exchange)
     return false;
 }
 
-// --- what it is good for
+// --- authorization
 
 static enum role needed_role(const struct exchange *exchange)
 {
@@ -70,7 +70,7 @@ static bool has_role(struct exchange *exchange)
     char what[WHAT_BYTES];
     if (role_includes(role, needed))
         return true;
-    // The path's own part, without any key.
+    // Log only the route's pattern, because the full path may contain a key.
     snprintf(what, sizeof what, "%s%s requires the role %s, but the token has %s",
              exchange->route->path, exchange->route->suffix != NULL ? exchange->route->suffix : "",
              role_name(needed), role_name(role));
@@ -81,7 +81,7 @@ static bool has_role(struct exchange *exchange)
     return false;
 }
 
-// Whether the token counts for all that the route shows and changes.
+// Whether the token's scope covers everything that the route can read or change.
 static bool has_reach(struct exchange *exchange)
 {
     const struct route *route = exchange->route;
@@ -103,7 +103,7 @@ static bool has_reach(struct exchange *exchange)
     return false;
 }
 
-// --- what else can be wrong by now
+// --- other checks that need only the headers
 
 static bool has_header(const struct exchange *exchange, const char *name)
 {

@@ -8,16 +8,16 @@
 
 enum { RENDERED_BYTES_BESIDES = 512 };
 
-// What the worker is given, and gives back. It holds copies, or what was moved to it.
+// The input and output of one job. It owns all of its data, so the worker thread shares nothing.
 struct errand {
     struct job job;
-    struct exchange *exchange; // not looked at by the worker
-    struct buf in;             // a body, or an encoded reply
-    // Of a body.
+    struct exchange *exchange; // never accessed by the worker
+    struct buf in; // a request body, or an encoded reply
+    // Used when parsing a request.
     struct parsed parsed;
-    // Of an answer.
+    // Used when rendering a response.
     aside_render *render;
-    uint32_t conflicts; // of the reply
+    uint32_t conflicts; // copied from the reply, whose encoding omits it
     uint8_t key[KEY_BYTES_MAX];
     size_t key_bytes;
     struct buf out;
@@ -47,7 +47,7 @@ static struct errand *new_errand(struct exchange *exchange, void (*work)(struct 
     return errand;
 }
 
-// --- bodies
+// --- parsing requests
 
 static void parse(struct job *job)
 {
@@ -97,7 +97,7 @@ enum err aside_fields(struct exchange *exchange, json_t **out, struct errmsg *pr
     return parsed->error;
 }
 
-// --- answers
+// --- rendering responses
 
 static void render(struct job *job)
 {

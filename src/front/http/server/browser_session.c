@@ -45,7 +45,7 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     buf_release(&message);
 }
 
-// The time before the dot; 0 when there is none.
+// Returns the expiry time before the first dot, or 0 if it is malformed.
 static uint64_t end_of(struct slice value)
 {
     uint64_t end_s = 0;
@@ -59,7 +59,8 @@ static uint64_t end_of(struct slice value)
     return 0;
 }
 
-// Whose session it says that it is: what stands between the time and the code, if anything does.
+// Looks up the token that the cookie claims to belong to. A cookie without a name claims the root
+// token. The caller still has to verify the HMAC.
 static bool find_access(const struct cluster_map *map, struct slice value, struct access *out)
 {
     const uint8_t *first = memchr(value.bytes, '.', value.length);

@@ -1,22 +1,21 @@
-// A browser's session: a cookie that stands for the token.
+// Browser sessions: a signed cookie that is accepted in place of a token.
 //
-// Promise
-//  1. It counts at every node that has the same token and cluster, also after a start, until its
-//     time is over or the token changes, or the permit is revoked with which it was begun: no node
-//     keeps anything of it.
-//  2. It holds no token. Who has stolen one can act as its browser, and try guesses of a token that
-//     is short; so it is HttpOnly, and only as long as needed.
+// Guarantees
+//  1. Sessions are stateless. A cookie is valid at every node of the cluster, also after a restart,
+//     until it expires, the root token changes, or its named token is revoked.
+//  2. The cookie contains no token. A thief could still use it, or guess a weak root token offline,
+//     so it is HttpOnly and expires.
 //
-// Its name holds the cluster's, for all ports of a host share their cookies. What it is:
+// Browsers share cookies between all ports of a host, so the name includes the cluster id:
 //
-//     brusio-<cluster, 8 digits>=<expiry, seconds since 1970>.<HMAC by the token of both>
+//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<HMAC>
+//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token name>.<HMAC>
 //
-// and of a permit
+// The HMAC is keyed with the root token. It covers the cluster id and the expiry, and in the second
+// form also the named token's name and hash.
 //
-//     brusio-<cluster, 8 digits>=<expiry>.<name>.<HMAC by the cluster's token of these and its sum>
-//
-// Other sites on the same host are of the same site to a browser, so that SameSite does not keep
-// them out: whoever changes something with a cookie shows by a header that it is the page.
+// SameSite does not block other servers on the same host. To prevent CSRF, a write that uses the
+// cookie must also send the header X-Brusio-Page.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_BROWSER_SESSION_H
 #define BRUSIO_FRONT_HTTP_SERVER_BROWSER_SESSION_H
 
@@ -24,17 +23,18 @@
 
 #define BROWSER_SESSION_DAYS 30u
 
-// Whether the exchange's cookie counts; then `out` is whose it is.
+// Whether the request has a valid session cookie. If so, sets `out` to the session's permissions.
 bool browser_session_counts(const struct exchange *exchange, struct access *out);
 
-// Was a cookie sent that may count, once this node knows its cluster?
+// Whether the request has a session cookie that cannot be verified until this node has a cluster
+// map.
 bool browser_session_is_early(const struct exchange *exchange);
 
-// Whether the header is there that only a page of this node can send.
+// Whether the request has the X-Brusio-Page header, which a cross-origin page cannot send.
 bool browser_session_is_of_page(const struct exchange *exchange);
 
-// Sets the cookie with the answer, from now on, and gives its end in milliseconds since 1970; or
-// removes it. `map` is the front's.
+// browser_session_begin adds a new cookie to the response and returns its expiry in Unix
+// milliseconds. browser_session_end deletes the cookie. `map` is the current cluster map.
 uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
                                const struct access *access);
 void browser_session_end(struct exchange *exchange, const struct cluster_map *map);

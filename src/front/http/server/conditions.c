@@ -5,20 +5,20 @@
 
 #include <stdlib.h>
 
-// So often a write looks again when somebody else was faster.
+// How often a conditional write is attempted when concurrent writes keep changing the key.
 enum { TRIES_MAX = 16 };
 
-// What one of the two headers says, all its lines together.
+// The combined contents of all If-Match lines, or of all If-None-Match lines.
 struct wanted {
     bool is_there;
     bool any; // `*`
     bool malformed;
-    unsigned count;          // of tags
-    struct entity_tag first; // of them
-    // The version that is looked for, if there is one.
+    unsigned count; // number of tags
+    struct entity_tag first; // the first tag
+    // If `looks` is set, the tags are compared with `present`, the key's current version.
     bool looks;
     struct entity_tag present;
-    bool weakly; // weak tags count too
+    bool weakly; // weak tags can match too
     bool any_form;
     bool found;
 };
@@ -35,7 +35,7 @@ static bool read_line(void *context, struct slice name, struct slice line)
     struct wanted *wanted = context;
     struct entity_tag tag;
     (void)name;
-    wanted->malformed |= wanted->any; // beside `*` nothing stands
+    wanted->malformed |= wanted->any; // `*` must be the only entry
     wanted->is_there = true;
     if (slice_equal(line, slice_of_text("*"))) {
         wanted->malformed |= wanted->count > 0;
@@ -55,7 +55,7 @@ static bool read_line(void *context, struct slice name, struct slice line)
 static const char IF_MATCH[] = "If-Match";
 static const char IF_NONE_MATCH[] = "If-None-Match";
 
-// Reads the header. Does it name the version that there is (`present` NULL: there is none)?
+// Parses a header and checks whether it matches `present`, which is NULL if the key does not exist.
 static struct wanted find(const struct exchange *exchange, const char *name,
                           const struct entity_tag *present, bool any_form)
 {
@@ -97,7 +97,7 @@ bool conditions_settle(struct exchange *exchange, struct stamp stamp, uint64_t f
     return true;
 }
 
-// --- writes that look first
+// --- writes that must read the key first
 
 struct careful {
     struct request request;
@@ -118,7 +118,8 @@ static void on_written(struct exchange *exchange, const struct reply *reply)
         careful->respond(exchange, &(struct reply){.error = ERR_RETRY});
 }
 
-// They do not hold. But the write may have been done before, and then it is answered as it was.
+// Called when the preconditions fail. A write with an idempotency key may be a retry of one that
+// succeeded, so it is submitted with an impossible version to obtain the stored reply.
 static void refuse(struct exchange *exchange, struct stamp present)
 {
     const struct careful *careful = exchange->work;
@@ -128,7 +129,7 @@ static void refuse(struct exchange *exchange, struct stamp present)
     }
     struct request request = careful->request;
     request.condition = CONDITION_STAMP;
-    request.expected = (struct stamp){.counter = UINT64_MAX, .id = UINT64_MAX}; // nobody's
+    request.expected = (struct stamp){.counter = UINT64_MAX, .id = UINT64_MAX}; // never matches
     exchange_ask(exchange, &request, careful->respond);
 }
 

@@ -1,27 +1,27 @@
-// Conditional requests for a key (RFC 9110 section 13): If-Match and If-None-Match, with any lists
-// of tags, in any number of lines.
+// Conditional requests for a key (RFC 9110 section 13): If-Match and If-None-Match, with any number
+// of tags and header lines.
 //
-// Promise: a condition that a client set is never passed over, since that would overwrite what it
-// meant to protect. Tags that are weak, or not ours, name no version to If-Match. Reads hold a tag
-// against the very form that is asked for, the bytes or JSON; writes take the tag of either.
+// A precondition is never ignored, because that could overwrite the data it was meant to protect.
+// Weak or foreign tags never satisfy If-Match. A read compares the tag of the requested
+// representation (raw or JSON), while a write accepts the tag of either.
 //
-// A write whose conditions one compare-and-set does not say reads the key first, and then writes on
-// exactly what it saw; if that has moved it looks again.
+// If one compare-and-set cannot express the preconditions, the write reads the key, evaluates them,
+// and then does a compare-and-set on that version. It retries if the key changed in between.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_CONDITIONS_H
 #define BRUSIO_FRONT_HTTP_SERVER_CONDITIONS_H
 
 #include "front/http/server/exchange.h"
 
-// Whether both headers can be read; otherwise it answers 400.
+// Validates both headers. Responds with 400 and returns false if one is malformed.
 bool conditions_take(struct exchange *exchange);
 
-// For a read that has found this version, before it answers: says its tag (`form`: of JSON, or 0
-// of the bytes), and makes a 200 a 304 if the client has it. False, and answered with 412, when it
-// is not the one that was asked for.
+// Evaluates the preconditions of a read that found version `stamp`. `form` identifies the JSON
+// representation, or is 0 for raw bytes. Sets the ETag, and turns a 200 into a 304 if If-None-Match
+// matches. Responds with 412 and returns false if If-Match fails.
 bool conditions_settle(struct exchange *exchange, struct stamp stamp, uint64_t form);
 
-// Asks for a put or delete under the exchange's conditions; `request` has none yet. True when the
-// value has to stay where it is until the exchange ends, the body being kept.
+// Submits a put or delete under the request's preconditions. `request` must have no condition yet.
+// Returns true if its value must stay valid until the exchange ends. The body is then kept.
 bool conditions_ask(struct exchange *exchange, const struct request *request,
                     exchange_respond *respond);
 

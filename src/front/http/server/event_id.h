@@ -1,10 +1,11 @@
-// The ids of events, by which a reader that comes back says where it was: "<node>.<run>-<number>".
+// Ids of server-sent events, in the form "<node>.<run>-<number>". A client that reconnects sends
+// its last id to resume the stream.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_EVENT_ID_H
 #define BRUSIO_FRONT_HTTP_SERVER_EVENT_ID_H
 
 #include "front/http/server/exchange.h"
 
-// Who counts the events: one process.
+// Identifies one run of one node. Event numbers are meaningful only within a run.
 struct event_run {
     uint64_t store_id;
     uint64_t incarnation;
@@ -12,14 +13,15 @@ struct event_run {
 
 struct event_run event_run_of(const struct host *host);
 
-// Appends the line of an id.
+// Appends the "id:" line of an event.
 void event_id_append(struct buf *out, const struct event_run *run, uint64_t number);
 
-// Where a reader was, by the id that it gives, to `told`: `last` without one. False when it has
-// missed something: `told` is `last` then.
+// Sets `told` to the event number in `text`, or to `last` if `text` is empty. If the id is
+// malformed or from another run, the client may have missed events: it sets `told` to `last` and
+// returns false.
 bool event_id_read(struct slice text, const struct event_run *run, uint64_t last, uint64_t *told);
 
-// The same by its Last-Event-ID.
+// Applies event_id_read to the request's Last-Event-ID header.
 bool event_id_resume(const struct exchange *exchange, const struct event_run *run, uint64_t last,
                      uint64_t *told);
 

@@ -13,7 +13,7 @@ static bool is_named(struct slice name, const char *as, size_t length)
     return name.length == length && strncasecmp((const char *)name.bytes, as, length) == 0;
 }
 
-// Of each header here its length alone says whether it may be one of these.
+// Runs for every header. The lengths of the four names differ, so most comparisons are skipped.
 static bool look_at(void *context, struct slice name, struct slice value)
 {
     static const char length[] = "Content-Length", coding[] = "Transfer-Encoding";

@@ -1,15 +1,15 @@
-// How long a request's body is, said in one way only (RFC 9112 section 6.3).
+// Rejects requests whose body length is ambiguous (RFC 9112 section 6.3).
 //
-// The HTTP library takes the first of several answers to that. What stands before this node, or
-// behind the client, may take another one, and then the rest of a body is read as a request that
-// nobody meant: so what is said twice is refused, and the connection ends.
+// The HTTP library uses the first of several length headers, but a proxy might use another. Part of
+// the body would then be read as a new request (request smuggling). Such a request is therefore
+// refused and its connection is closed.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_FRAMING_H
 #define BRUSIO_FRONT_HTTP_SERVER_FRAMING_H
 
 #include "front/http/server/exchange.h"
 
-// False, and answered, when it is said twice, or in a way that this server does not know. In the
-// same look at the headers it notes which of them later parts need not look for.
+// Sets an error response and returns false if the length is ambiguous or the transfer coding is
+// unsupported. It also sets `has_length` and `has_conditions`, to save later header lookups.
 bool framing_check(struct exchange *exchange);
 
 #endif

@@ -33,7 +33,7 @@ bool intake_pass(struct exchange *exchange, enum gate_kind kind, size_t bytes)
     return false;
 }
 
-// Somebody may have room now.
+// Schedules intake_run, because a waiting request may fit now.
 static void look_again(struct front *front)
 {
     for (int i = 0; i < GATE_COUNT; i++)

@@ -1,29 +1,29 @@
-// Large bodies wait here for their turn instead of being refused: first unread in the socket, until
-// there is memory for all of the body; then whole, until the node works on less.
+// Admission queues for large request bodies. A body first waits unread in the socket until there is
+// memory for all of it. It then waits again until the node has capacity to process it.
 //
-// Promise
+// Guarantees
 //  1. A body of up to FRONT_SMALL_BYTES never waits.
-//  2. At each gate the others pass in the order in which they came, at most `bytes_max` at once, or
-//     one that is larger, alone.
-//  3. Whoever waits for too long is answered that the node is busy; nothing was done.
+//  2. Each queue is first in, first out. It admits at most `bytes_max` at a time, or a single body
+//     that is larger.
+//  3. A request that waits too long gets a "busy" response and has no effect.
 //
-// A body counts at both gates until nobody works on it any more, also when its caller has left.
+// A body is counted against both limits until its processing ends, even if the client disconnects.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_INTAKE_H
 #define BRUSIO_FRONT_HTTP_SERVER_INTAKE_H
 
 #include "front/http/server/exchange.h"
 
-// May the exchange go on with a body of `bytes`? Otherwise its connection is suspended, and the
-// library calls again for the same piece, or end, once it may, or once it was answered.
+// Returns true if a body of `bytes` is admitted now. Otherwise it suspends the connection. The HTTP
+// library repeats its callback once the request has been admitted or has timed out.
 WARN_UNUSED bool intake_pass(struct exchange *exchange, enum gate_kind kind, size_t bytes);
 
-// The body is complete, and has no more than `bytes`.
+// Reduces the memory reservation to `bytes` once the body's actual size is known.
 void intake_shrink(struct exchange *exchange, size_t bytes);
 
-// Nobody works on the body any more.
+// Releases the request's reservations in both queues.
 void intake_leave(struct exchange *exchange);
 
-// Lets those pass for whom there is room now.
+// Admits the waiting requests that now fit.
 void intake_run(struct front *front);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/utc_time.h"
 #include "front/http/server/json_text.h"
 
-// Seconds, as digits; 0 for what is none, or too long a time.
+// Parses a number of seconds. Returns 0 if it is malformed or above the limit.
 static uint64_t read_ttl(struct slice text)
 {
     uint64_t seconds = 0;

@@ -1,17 +1,17 @@
-// How long what is put lives: as clients ask for it, and as they are told.
+// Parses TTLs in requests and formats expiry times in responses.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_LIFETIME_H
 #define BRUSIO_FRONT_HTTP_SERVER_LIFETIME_H
 
 #include "front/http/server/exchange.h"
 
-// The argument `ttl` of a put, in milliseconds; 0 without one. False when it has answered what is
-// wrong with it.
+// Reads the query parameter `ttl` of a put as milliseconds, or 0 if it is absent. Responds with 400
+// and returns false if it is invalid.
 bool lifetime_take(struct exchange *exchange, const struct request *request, uint64_t *ttl_ms);
 
-// Appends until when something is to be read, as date and time.
+// Appends an expiry time as a UTC timestamp.
 void lifetime_append(struct buf *out, uint64_t expiry_ms);
 
-// Appends the JSON member that says it, with a comma before; nothing for 0, which is for ever.
+// Appends a comma and the JSON member "expires". Appends nothing if `expiry_ms` is 0 (no expiry).
 void lifetime_append_member(struct buf *out, uint64_t expiry_ms);
 
 #endif

@@ -1,4 +1,4 @@
-// Nodes of the cluster map in JSON.
+// Converts node ids and addresses to JSON. The caller owns each result.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_NODE_JSON_H
 #define BRUSIO_FRONT_HTTP_SERVER_NODE_JSON_H
 
@@ -6,13 +6,13 @@
 
 #include <jansson.h>
 
-// Gives a node's id; null for NODE_NONE.
+// Returns the id as a number, or null for NODE_NONE.
 json_t *node_to_json(node_id node);
 
-// Gives the list of ids, ascending.
+// Returns the ids as an ascending array.
 json_t *nodes_to_json(node_set nodes);
 
-// Gives an address, which a peer may have made up: what is not UTF-8 in it becomes '?'.
+// Returns the address as a string. A peer can send any bytes, so invalid UTF-8 is replaced by '?'.
 json_t *address_to_json(const char *address);
 
 #endif

@@ -1,7 +1,7 @@
-// How an application of the server tells its news to followers (news.h).
+// Callbacks through which an application publishes events to the server's streams (news.h).
 //
-// Promise: nothing is called before the first reader follows; then all is called from the server's
-// thread, `end` once, when the server closes.
+// No callback runs before the first stream opens. All of them run on the server's thread. `end` is
+// called once, when the server closes.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_REPORTER_H
 #define BRUSIO_FRONT_HTTP_SERVER_REPORTER_H
 
@@ -10,10 +10,10 @@
 struct front;
 
 struct reporter {
-    void *(*begin)(struct front *front); // gives the report that the others take; borrows the front
+    void *(*begin)(struct front *front); // returns the state that is passed to the other callbacks
     bool (*is_due)(const void *report);
-    void (*run)(void *report); // tells some of what is new
-    void (*end)(void *report); // the host may still owe it replies, and answers them after that
+    void (*run)(void *report); // publishes a batch of new events
+    void (*end)(void *report); // replies from the host may still arrive after this call
 };
 
 #endif

@@ -12,8 +12,8 @@
 struct worker {
     pthread_t thread;
     int fd;
-    size_t out;            // jobs that were given and not handed back; of the loop's thread
-    pthread_mutex_t mutex; // guards what follows
+    size_t out; // jobs not yet completed; used by the event loop only
+    pthread_mutex_t mutex; // protects the fields below
     pthread_cond_t given;
     struct list waiting;
     struct list ended;
@@ -26,7 +26,7 @@ static struct job *take_first(struct list *jobs)
     return link == NULL ? NULL : LIST_ITEM(link, struct job, link);
 }
 
-// The next job; NULL when the worker is to end.
+// Blocks until there is a job. Returns NULL when the worker is stopping.
 static struct job *await_job(struct worker *worker)
 {
     pthread_mutex_lock(&worker->mutex);

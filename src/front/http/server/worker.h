@@ -1,13 +1,11 @@
-// A thread beside that of the event loop, for work on bytes that takes long: reading and writing
-// large JSON. The loop goes on meanwhile.
+// A background thread for CPU-heavy work that would stall the event loop, such as large JSON.
 //
-// Promise: jobs are worked on one after the other, in the order in which they were given; each is
-// handed back on the loop's thread by worker_collect.
+// Jobs run one at a time in submission order. worker_collect calls their `done` callbacks on the
+// event loop's thread.
 //
 // Invariants
-//  1. From worker_give until its `done` a job, and all that it names, belongs to the worker: no
-//     other thread looks at it.
-//  2. Each job that was given is handed back once.
+//  1. From worker_give until `done`, only the worker may access a job and the data it points to.
+//  2. `done` is called exactly once for every job.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_WORKER_H
 #define BRUSIO_FRONT_HTTP_SERVER_WORKER_H
 
@@ -18,21 +16,20 @@ struct worker;
 
 struct job {
     struct list link;
-    void (*work)(struct job *job); // on the worker's thread
-    void (*done)(struct job *job); // on the loop's thread; the job is its own again
+    void (*work)(struct job *job); // runs on the worker thread
+    void (*done)(struct job *job); // runs on the event loop, which owns the job again
 };
 
-// Gives a worker to be ended by worker_free, or ERR_IO with detail.
+// Starts a worker, which the caller frees with worker_free. Returns ERR_IO on failure.
 WARN_UNUSED enum err worker_new(struct worker **out, struct errmsg *detail);
 
-// Waits for the job in hand; what was not begun is handed back without having been worked on. NULL
-// is fine.
+// Waits for the running job. Jobs that have not started get `done` without `work`. Accepts NULL.
 void worker_free(struct worker *worker);
 
-// Borrows the job until its `done`.
+// Submits a job, which must stay alive until its `done` is called.
 void worker_give(struct worker *worker, struct job *job);
 
-// Readable while there is something to collect.
+// Returns a descriptor that is readable while finished jobs wait for worker_collect.
 int worker_fd(const struct worker *worker);
 void worker_collect(struct worker *worker);
 
