@@ -155,7 +155,7 @@ static void on_room(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
         *out = uv_buf_init(NULL, 0);
     else
         *out = uv_buf_init((char *)(connection->tls != NULL
-                                        ? net_tls_room(connection->tls, length)
+                                        ? net_tls_reserve(connection->tls, length)
                                         : net_frames_room(&connection->input, length)),
                            (unsigned)length);
 }
@@ -196,7 +196,7 @@ static void shake(struct net_connection *connection)
 {
     struct buf answer;
     buf_init(&answer, NET_TLS_RECORD_BYTES);
-    enum err e = net_tls_shake(connection->tls, &answer);
+    enum err e = net_tls_handshake(connection->tls, &answer);
     bool written = write_at_once(connection, &answer);
     buf_release(&answer);
     if (e != ERR_OK && e != ERR_RETRY)
@@ -268,9 +268,9 @@ static void take_sealed(struct net_connection *connection)
         shake(connection);
     while (!connection->closing && connection->is_ready) {
         size_t length;
-        enum err e =
-            net_tls_open(connection->tls, net_frames_room(&connection->input, NET_TLS_RECORD_BYTES),
-                         NET_TLS_RECORD_BYTES, &length);
+        enum err e = net_tls_decrypt(connection->tls,
+                                     net_frames_room(&connection->input, NET_TLS_RECORD_BYTES),
+                                     NET_TLS_RECORD_BYTES, &length);
         if (e == ERR_RETRY)
             return;
         if (e != ERR_OK) {
@@ -309,7 +309,7 @@ static void on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *room)
     if (connection->is_ready && connection->lane == NET_LANE_BULK)
         connection->read_left -= (size_t)length;
     if (connection->tls != NULL) {
-        net_tls_came(connection->tls, (size_t)length);
+        net_tls_received(connection->tls, (size_t)length);
         take_sealed(connection);
         return;
     }

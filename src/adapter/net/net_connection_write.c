@@ -117,8 +117,8 @@ static void write_filled(struct net_connection *connection)
     connection->writing = true;
 
     if (connection->tls != NULL &&
-        net_tls_seal(connection->tls, buf_slice(&connection->sending.bytes), &connection->sealed) !=
-            ERR_OK) {
+        net_tls_encrypt(connection->tls, buf_slice(&connection->sending.bytes),
+                        &connection->sealed) != ERR_OK) {
         net_connection_lose(connection, ERR_IO, "TLS encryption failed");
         return;
     }

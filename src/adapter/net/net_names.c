@@ -12,7 +12,7 @@ struct net_names_mail {
     pthread_mutex_t lock;
     uv_async_t *bell; // NULL after net_names_close
     struct list answered;
-    unsigned holders; // one per thread, plus one until net_names_close
+    unsigned references; // one per thread, plus one until net_names_close
 };
 
 // One host name being resolved. Its thread reads `host` and writes `status` and `addresses`. All
@@ -34,11 +34,11 @@ static void name_free(struct name *name)
     free(name);
 }
 
-static void let_go(struct net_names_mail *mail)
+static void unlock_and_release(struct net_names_mail *mail)
 {
-    unsigned holders = --mail->holders;
+    unsigned references = --mail->references;
     CHECK(pthread_mutex_unlock(&mail->lock) == 0);
-    if (holders > 0)
+    if (references > 0)
         return;
     CHECK(pthread_mutex_destroy(&mail->lock) == 0);
     free(mail);
@@ -59,7 +59,7 @@ static void *run(void *context)
     } else {
         name_free(name);
     }
-    let_go(mail);
+    unlock_and_release(mail);
     return NULL;
 }
 
@@ -91,7 +91,7 @@ void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data)
     CHECK(pthread_mutex_init(&mail->lock, NULL) == 0);
     list_init(&mail->answered);
     mail->bell = &names->bell;
-    mail->holders = 1;
+    mail->references = 1;
     list_init(&names->asked);
     names->asked_count = 0;
     names->mail = mail;
@@ -125,11 +125,11 @@ static struct name *name_new(struct net_names *names, const char *host)
     list_init(&name->lookups);
     name->mail = names->mail;
     CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
-    names->mail->holders++;
+    names->mail->references++;
     CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
     if (start_thread(name) != 0) {
         CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
-        let_go(names->mail);
+        unlock_and_release(names->mail);
         name_free(name);
         return NULL;
     }
@@ -184,6 +184,6 @@ void net_names_close(struct net_names *names, uv_close_cb closed)
     mail->bell = NULL;
     while ((node = list_take_first(&mail->answered)) != NULL)
         name_free(LIST_ITEM(node, struct name, in_mail));
-    let_go(mail);
+    unlock_and_release(mail);
     uv_close((uv_handle_t *)&names->bell, closed);
 }

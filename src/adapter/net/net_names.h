@@ -26,7 +26,7 @@
 struct net_names_mail;
 
 struct net_names {
-    uv_async_t bell; // `data` belongs to the caller
+    uv_async_t bell;   // `data` belongs to the caller
     struct list asked; // names that are being looked up
     unsigned asked_count;
     struct net_names_mail *mail;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 // The input buffer holds one socket read plus the unfinished record before it.
-enum { CAME_BYTES_MAX = 1 << 20, OWED_BYTES_MAX = 1 << 16 };
+enum { INPUT_BYTES_MAX = 1 << 20, PENDING_BYTES_MAX = 1 << 16 };
 
 static const char priorities[] =
     "NONE:+VERS-TLS1.3:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:+AEAD:+ECDHE-PSK:+DHE-PSK:"
@@ -18,10 +18,10 @@ struct net_tls {
     gnutls_psk_client_credentials_t initiator;
     gnutls_psk_server_credentials_t acceptor;
     uint8_t secret[NET_PROOF_BYTES];
-    struct buf came;
-    size_t opened; // bytes of `came` that GnuTLS has consumed
-    struct buf *out; // where GnuTLS writes; if NULL, it writes to `owed`
-    struct buf owed; // records that GnuTLS produced during a read, sent with the next write
+    struct buf input;
+    size_t consumed;    // bytes of `input` that GnuTLS has consumed
+    struct buf *out;    // where GnuTLS writes; if NULL, it writes to `pending`
+    struct buf pending; // records that GnuTLS produced during a read, sent with the next write
 };
 
 // --- GnuTLS callbacks
@@ -29,14 +29,14 @@ struct net_tls {
 static ssize_t pull(gnutls_transport_ptr_t pointer, void *into, size_t room)
 {
     struct net_tls *tls = pointer;
-    size_t left = tls->came.length - tls->opened;
+    size_t left = tls->input.length - tls->consumed;
     size_t length = left < room ? left : room;
     if (length == 0) {
         gnutls_transport_set_errno(tls->session, EAGAIN);
         return -1;
     }
-    memcpy(into, tls->came.bytes + tls->opened, length);
-    tls->opened += length;
+    memcpy(into, tls->input.bytes + tls->consumed, length);
+    tls->consumed += length;
     return (ssize_t)length;
 }
 
@@ -44,13 +44,13 @@ static int pull_waits(gnutls_transport_ptr_t pointer, unsigned ms)
 {
     const struct net_tls *tls = pointer;
     (void)ms;
-    return tls->came.length > tls->opened;
+    return tls->input.length > tls->consumed;
 }
 
 static ssize_t push(gnutls_transport_ptr_t pointer, const giovec_t *pieces, int count)
 {
     struct net_tls *tls = pointer;
-    struct buf *out = tls->out != NULL ? tls->out : &tls->owed;
+    struct buf *out = tls->out != NULL ? tls->out : &tls->pending;
     ssize_t length = 0;
     for (int i = 0; i < count; i++) {
         buf_append(out, pieces[i].iov_base, pieces[i].iov_len);
@@ -59,7 +59,7 @@ static ssize_t push(gnutls_transport_ptr_t pointer, const giovec_t *pieces, int 
     return length;
 }
 
-static int tell_secret(gnutls_session_t session, const char *name, gnutls_datum_t *out)
+static int provide_secret(gnutls_session_t session, const char *name, gnutls_datum_t *out)
 {
     const struct net_tls *tls = gnutls_session_get_ptr(session);
     (void)name;
@@ -88,7 +88,7 @@ static int set_credentials(struct net_tls *tls, enum net_role role)
     failed = gnutls_psk_allocate_server_credentials(&tls->acceptor);
     if (failed != 0)
         return failed;
-    gnutls_psk_set_server_credentials_function(tls->acceptor, tell_secret);
+    gnutls_psk_set_server_credentials_function(tls->acceptor, provide_secret);
     return gnutls_credentials_set(tls->session, GNUTLS_CRD_PSK, tls->acceptor);
 }
 
@@ -96,8 +96,8 @@ enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out
 {
     unsigned side = handshake->role == NET_INITIATOR ? GNUTLS_CLIENT : GNUTLS_SERVER;
     struct net_tls *tls = memory_zeroed(1, sizeof *tls);
-    buf_init(&tls->came, CAME_BYTES_MAX);
-    buf_init(&tls->owed, OWED_BYTES_MAX);
+    buf_init(&tls->input, INPUT_BYTES_MAX);
+    buf_init(&tls->pending, PENDING_BYTES_MAX);
     enum err error = net_handshake_secret(handshake, tls->secret);
     if (error == ERR_OK && (gnutls_init(&tls->session, side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL |
                                                            GNUTLS_NO_TICKETS) != 0 ||
@@ -128,32 +128,32 @@ void net_tls_free(struct net_tls *tls)
         gnutls_psk_free_client_credentials(tls->initiator);
     if (tls->acceptor != NULL)
         gnutls_psk_free_server_credentials(tls->acceptor);
-    buf_release(&tls->came);
-    buf_release(&tls->owed);
+    buf_release(&tls->input);
+    buf_release(&tls->pending);
     gnutls_memset(tls->secret, 0, sizeof tls->secret);
     free(tls);
 }
 
 // --- encryption and decryption
 
-uint8_t *net_tls_room(struct net_tls *tls, size_t length)
+uint8_t *net_tls_reserve(struct net_tls *tls, size_t length)
 {
-    buf_consume(&tls->came, tls->opened);
-    tls->opened = 0;
-    size_t before = tls->came.length;
-    uint8_t *room = buf_extend(&tls->came, length);
+    buf_consume(&tls->input, tls->consumed);
+    tls->consumed = 0;
+    size_t before = tls->input.length;
+    uint8_t *room = buf_extend(&tls->input, length);
     CHECK(room != NULL);
-    tls->came.length = before; // net_tls_came adds the bytes that were actually read
+    tls->input.length = before; // net_tls_received adds the bytes that were actually read
     return room;
 }
 
-void net_tls_came(struct net_tls *tls, size_t length)
+void net_tls_received(struct net_tls *tls, size_t length)
 {
-    CHECK(length <= tls->came.capacity - tls->came.length);
-    tls->came.length += length;
+    CHECK(length <= tls->input.capacity - tls->input.length);
+    tls->input.length += length;
 }
 
-enum err net_tls_shake(struct net_tls *tls, struct buf *out)
+enum err net_tls_handshake(struct net_tls *tls, struct buf *out)
 {
     tls->out = out;
     int result;
@@ -166,11 +166,11 @@ enum err net_tls_shake(struct net_tls *tls, struct buf *out)
     return result == 0 ? ERR_OK : ERR_DENIED;
 }
 
-enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *length)
+enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room, size_t *length)
 {
     ssize_t result;
     // Skip GnuTLS when there is no input. An empty call costs as much as decrypting a small record.
-    if (tls->opened == tls->came.length && gnutls_record_check_pending(tls->session) == 0)
+    if (tls->consumed == tls->input.length && gnutls_record_check_pending(tls->session) == 0)
         return ERR_RETRY;
     do
         result = gnutls_record_recv(tls->session, into, room);
@@ -183,12 +183,12 @@ enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *l
     return ERR_OK;
 }
 
-enum err net_tls_seal(struct net_tls *tls, struct slice plain, struct buf *out)
+enum err net_tls_encrypt(struct net_tls *tls, struct slice plain, struct buf *out)
 {
     tls->out = out;
-    ssize_t sent = tls->owed.overflown ? GNUTLS_E_PUSH_ERROR : 0;
-    buf_append_slice(out, buf_slice(&tls->owed));
-    buf_clear(&tls->owed);
+    ssize_t sent = tls->pending.overflown ? GNUTLS_E_PUSH_ERROR : 0;
+    buf_append_slice(out, buf_slice(&tls->pending));
+    buf_clear(&tls->pending);
     while (plain.length > 0 && sent >= 0) {
         sent = gnutls_record_send(tls->session, plain.bytes, plain.length);
         if (sent > 0)

@@ -6,7 +6,7 @@
 //
 // Invariants
 //  1. Received bytes are decrypted in order, and only once.
-//  2. After net_tls_open returns ERR_RETRY, at most one read's worth of input is buffered.
+//  2. After net_tls_decrypt returns ERR_RETRY, at most one read's worth of input is buffered.
 #ifndef BRUSIO_ADAPTER_NET_NET_TLS_H
 #define BRUSIO_ADAPTER_NET_NET_TLS_H
 
@@ -21,20 +21,21 @@ struct net_tls;
 WARN_UNUSED enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out);
 void net_tls_free(struct net_tls *tls); // accepts NULL
 
-// net_tls_room returns space for up to `length` received bytes. net_tls_came then records how many
-// were written there.
-uint8_t *net_tls_room(struct net_tls *tls, size_t length);
-void net_tls_came(struct net_tls *tls, size_t length);
+// net_tls_reserve returns space for up to `length` received bytes. net_tls_received then records
+// how many were written there.
+uint8_t *net_tls_reserve(struct net_tls *tls, size_t length);
+void net_tls_received(struct net_tls *tls, size_t length);
 
 // Advances the handshake and appends outgoing bytes to `out`. Returns ERR_RETRY if it needs more
 // input.
-WARN_UNUSED enum err net_tls_shake(struct net_tls *tls, struct buf *out);
+WARN_UNUSED enum err net_tls_handshake(struct net_tls *tls, struct buf *out);
 
 // Decrypts up to `room` bytes from one record. Returns ERR_RETRY if no complete record is buffered,
 // and ERR_INVALID if the record fails authentication.
-WARN_UNUSED enum err net_tls_open(struct net_tls *tls, uint8_t *into, size_t room, size_t *length);
+WARN_UNUSED enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room,
+                                     size_t *length);
 
 // Encrypts `plain` and appends the records to `out`.
-WARN_UNUSED enum err net_tls_seal(struct net_tls *tls, struct slice plain, struct buf *out);
+WARN_UNUSED enum err net_tls_encrypt(struct net_tls *tls, struct slice plain, struct buf *out);
 
 #endif

@@ -3,7 +3,7 @@
 #include "front/entry/token.h"
 #include "model/group.h"
 
-struct access access_of_cluster(void)
+struct access access_of_root(void)
 {
     return (struct access){.permit = {.role = ROLE_ADMIN}};
 }
@@ -32,7 +32,7 @@ enum err access_find(struct slice given, struct slice root, const struct cluster
 {
     struct slice start = slice_of_text(ACCESS_TOKEN_START);
     if (token_is(given, root)) {
-        *out = access_of_cluster();
+        *out = access_of_root();
         return ERR_OK;
     }
     if (map == NULL)
@@ -49,7 +49,7 @@ bool access_is_root(const struct access *access)
     return access->permit.role == ROLE_ADMIN && access->permit.name[0] == '\0';
 }
 
-bool access_counts(struct access *access, const struct cluster_map *map)
+bool access_is_valid(struct access *access, const struct cluster_map *map)
 {
     if (access->permit.name[0] == '\0' || map == NULL || map->epoch == access->epoch)
         return true;

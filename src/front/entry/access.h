@@ -22,7 +22,7 @@ struct access {
 };
 
 // Returns the permissions of the root token.
-struct access access_of_cluster(void);
+struct access access_of_root(void);
 
 // Returns the permissions of a named token that is in `map`.
 struct access access_of_permit(const struct cluster_map *map, const struct permit *permit);
@@ -37,7 +37,7 @@ WARN_UNUSED enum err access_find(struct slice given, struct slice root,
 bool access_is_root(const struct access *access);
 
 // Returns false if `map` shows that the named token was revoked. Call it for every new map.
-bool access_counts(struct access *access, const struct cluster_map *map);
+bool access_is_valid(struct access *access, const struct cluster_map *map);
 
 // Applies the token's scope to a request. Returns the request itself, or a copy in `copy` (a
 // listing is narrowed to the token's prefix), or NULL if the request is outside the scope.

@@ -16,18 +16,18 @@ static void write_address(const struct sockaddr *address, char out[INET6_ADDRSTR
         snprintf(out, INET6_ADDRSTRLEN, "an unknown address");
 }
 
-void refusals_tell(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
-                   const char *who, const char *what)
+void refusals_log(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
+                  const char *who, const char *what)
 {
     char host[INET6_ADDRSTRLEN];
     char others[64] = "";
     if (now_us < refusals->next_us) {
-        refusals->unsaid++;
+        refusals->suppressed++;
         return;
     }
-    if (refusals->unsaid > 0)
+    if (refusals->suppressed > 0)
         snprintf(others, sizeof others, "; %" PRIu64 " more refusals were not logged",
-                 refusals->unsaid);
+                 refusals->suppressed);
     write_address(address, host);
     if (who != NULL)
         log_line(LOG_WARNING, "refused %s with the token \"%s\": %s%s", host, who, what, others);

@@ -17,11 +17,11 @@ struct sockaddr;
 // A zeroed value is ready for use.
 struct refusals {
     uint64_t next_us; // when the next line may be written
-    uint64_t unsaid;
+    uint64_t suppressed;
 };
 
 // `who` is the token's name, or NULL for an invalid token. `what` is the reason for the refusal.
-void refusals_tell(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
-                   const char *who, const char *what);
+void refusals_log(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
+                  const char *who, const char *what);
 
 #endif

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "front/http/server/admission.h"
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "front/http/admin/cluster_news.h"
 #include "front/http/server/framing.h"
 #include "front/http/server/intake.h"
@@ -163,12 +163,12 @@ static bool is_kept(const struct exchange *exchange, size_t bytes)
 static bool may_take(struct exchange *exchange, size_t bytes)
 {
     size_t come = exchange->body.length + bytes;
-    if (come <= FRONT_SMALL_BYTES || exchange->passed_bytes[GATE_MEMORY] > 0 ||
+    if (come <= FRONT_SMALL_BYTES || exchange->passed_bytes[INTAKE_MEMORY] > 0 ||
         !is_kept(exchange, bytes))
         return true;
     size_t announced = exchange_announced_bytes(exchange);
     size_t limit = body_bytes_max(exchange);
-    return intake_pass(exchange, GATE_MEMORY,
+    return intake_pass(exchange, INTAKE_MEMORY,
                        announced >= come && announced <= limit ? announced : limit);
 }
 
@@ -195,9 +195,10 @@ static enum MHD_Result finish(struct exchange *exchange)
     intake_shrink(exchange, exchange->body.length);
     if (!exchange_is_answered(exchange))
         (void)admission_recheck(exchange);
-    if (!exchange_is_answered(exchange) && !intake_pass(exchange, GATE_WORK, exchange->body.length))
+    if (!exchange_is_answered(exchange) &&
+        !intake_pass(exchange, INTAKE_WORK, exchange->body.length))
         return MHD_YES;
-    if (!exchange_is_answered(exchange) && !aside_parse(exchange))
+    if (!exchange_is_answered(exchange) && !offload_parse(exchange))
         exchange->route->handlers[exchange->method](exchange);
     if (exchange_is_answered(exchange))
         return exchange_send(exchange) ? MHD_YES : MHD_NO;
@@ -316,7 +317,7 @@ enum err http_server_set_token(struct http_server *server, const char *token, st
     if (error != ERR_OK)
         return error;
     server->front.token = slice_of(server->token, length);
-    server->front.guesses.seed = hash64(server->front.token, 0);
+    server->front.login_limiter.seed = hash64(server->front.token, 0);
     server->front.token_generation++;
     stream_end_revoked(&server->front);
     return ERR_OK;
@@ -349,8 +350,8 @@ static void set_limits(struct front *front, const struct http_server_config *con
     front->value_bytes_max =
         config->value_bytes_max > 0 ? config->value_bytes_max : VALUE_BYTES_MAX;
     front->held_bytes_max = config->held_bytes_max > 0 ? config->held_bytes_max : HELD_BYTES_MAX;
-    front->gates[GATE_MEMORY].bytes_max = front->held_bytes_max / BODIES_PARTS;
-    front->gates[GATE_WORK].bytes_max =
+    front->intake_queues[INTAKE_MEMORY].bytes_max = front->held_bytes_max / BODIES_PARTS;
+    front->intake_queues[INTAKE_WORK].bytes_max =
         config->intake_bytes_max > 0 ? config->intake_bytes_max : INTAKE_BYTES_MAX;
     uint32_t connections_max =
         config->connections_max > 0 ? config->connections_max : connections_standard();

@@ -23,13 +23,13 @@ enum {
     UNREAD_NEWS_BYTES_MAX = 32 << 20
 };
 
-struct client *client_new(struct resp *resp, enum door_kind kind, int socket)
+struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
 {
-    struct door *door = &resp->doors[kind];
+    struct resp_port *port = &resp->ports[kind];
     struct client *client = memory_zeroed(1, sizeof *client);
     client->resp = resp;
     client->socket = socket;
-    client->finds_nodes = kind == DOOR_CLUSTER;
+    client->finds_nodes = kind == PORT_CLUSTER;
     if (resp->pipes != NULL) {
         client->pipe = resp->pipes->begin(socket);
         client->is_broken = client->pipe == NULL;
@@ -48,8 +48,8 @@ struct client *client_new(struct resp *resp, enum door_kind kind, int socket)
         client->questions[i].client = client;
     list_append(&resp->clients, &client->link);
     resp->client_count++;
-    if (door->newcomers > 0) {
-        door->newcomers--;
+    if (port->stale_backlog > 0) {
+        port->stale_backlog--;
         client_outdate(client);
     }
     return client;
@@ -61,7 +61,7 @@ void client_outdate(struct client *client)
     // With TLS the unread plaintext length is unknown, so disconnect.
     if (client->resp->pipes != NULL) {
         client->stale = SIZE_MAX / 2;
-        client_cut(client);
+        client_disconnect(client);
         return;
     }
     (void)ioctl(client->socket, FIONREAD, &unread);
@@ -97,27 +97,27 @@ void client_end(struct client *client)
         free(client);
 }
 
-static void stand_in_line(struct client *client)
+static void schedule(struct client *client)
 {
     if (!client->is_running && list_empty(&client->turn))
         list_append(&client->resp->turns, &client->turn);
 }
 
-void client_cut(struct client *client)
+void client_disconnect(struct client *client)
 {
     client->is_broken = true;
-    stand_in_line(client);
+    schedule(client);
 }
 
-void client_tell(struct client *client, struct slice bytes)
+void client_push(struct client *client, struct slice bytes)
 {
     struct buf *out = client->under_way ? &client->news : &client->out.bytes;
     size_t unread = client->out.bytes.length - client->sent + client->news.length;
     if (unread + bytes.length > UNREAD_NEWS_BYTES_MAX)
-        client_cut(client);
+        client_disconnect(client);
     else
         buf_append_slice(out, bytes);
-    stand_in_line(client);
+    schedule(client);
 }
 
 bool client_argument_is(const struct client *client, size_t i, const char *word)
@@ -141,7 +141,7 @@ static void on_reply(void *context, const struct reply *reply)
     }
     client->respond(client, (unsigned)(question - client->questions), reply);
     if (client->asked == 0)
-        stand_in_line(client);
+        schedule(client);
 }
 
 void client_ask(struct client *client, unsigned place, const struct request *request,
@@ -159,8 +159,8 @@ void client_ask(struct client *client, unsigned place, const struct request *req
     struct request room;
     const struct request *allowed = access_narrow(&client->access, request, &room);
     if (allowed == NULL) {
-        resp_tell_refusal(client->resp, client->socket, access_name(&client->access),
-                          REFUSAL_OUT_OF_SCOPE);
+        resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                         REFUSAL_OUT_OF_SCOPE);
         on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
     } else if (writes && client->stale > 0) {
         on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});
@@ -390,12 +390,12 @@ static bool begin(struct client *client)
     client->under_way = true;
     if (client_argument_count(client) > 0) {
         client->resp->command_count++;
-        commands_carry_out(client);
+        commands_execute(client);
     }
     return true;
 }
 
-static void move_up(struct client *client)
+static void compact_input(struct client *client)
 {
     if (client->under_way)
         return;
@@ -405,16 +405,16 @@ static void move_up(struct client *client)
         give_back(&client->in, &client->resp->spares);
 }
 
-static bool reads_too_little(const struct client *client)
+static bool output_is_full(const struct client *client)
 {
     return client->out.bytes.length - client->sent > UNREAD_BYTES_MAX;
 }
 
 // Advances the client by one step. Returns false if it is blocked.
-static bool go_on(struct client *client)
+static bool advance(struct client *client)
 {
     client_step *step = client->step;
-    if (client->asked > 0 || client->ends || reads_too_little(client))
+    if (client->asked > 0 || client->ends || output_is_full(client))
         return false;
     if (step != NULL) {
         client->step = NULL;
@@ -427,7 +427,7 @@ static bool go_on(struct client *client)
         return false;
     if (begin(client))
         return true;
-    move_up(client);
+    compact_input(client);
     return receive(client);
 }
 
@@ -447,11 +447,11 @@ void client_run(struct client *client)
     client->is_running = true;
     // A continuation step can be slow, so yield to other clients after each one.
     for (unsigned i = 0; more && client->step == NULL && i < COMMANDS_PER_TURN; i++)
-        more = go_on(client);
+        more = advance(client);
     if (more && client->step != NULL)
-        more = go_on(client);
+        more = advance(client);
     client->is_running = false;
-    more |= reads_too_little(client);
+    more |= output_is_full(client);
     send_out(client);
     bool waits = client->asked > 0 || client->step != NULL || more;
     bool is_sent = client->out.bytes.length == 0;
@@ -460,7 +460,7 @@ void client_run(struct client *client)
         return;
     }
     count_held(client);
-    if (more && client->asked == 0 && !client->ends && !reads_too_little(client) &&
+    if (more && client->asked == 0 && !client->ends && !output_is_full(client) &&
         list_empty(&client->turn))
         list_append(&client->resp->turns, &client->turn);
 }

@@ -36,13 +36,13 @@ struct question {
 
 struct client {
     struct resp *resp; // borrowed
-    struct list link; // in resp->clients
-    struct list turn; // in the run queue, resp->turns
-    int socket; // -1 after disconnecting
-    void *pipe; // the TLS session (resp->pipes); NULL for plain TCP
+    struct list link;  // in resp->clients
+    struct list turn;  // in the run queue, resp->turns
+    int socket;        // -1 after disconnecting
+    void *pipe;        // the TLS session (resp->pipes); NULL for plain TCP
     uint64_t id;
     uint64_t since_us;
-    uint64_t active_us; // when the last command started
+    uint64_t active_us;           // when the last command started
     const struct command *recent; // the last command, cached to speed up lookup; or NULL
     char name[CLIENT_NAME_BYTES_MAX + 1];
     char library[CLIENT_NAME_BYTES_MAX + 1];
@@ -52,12 +52,12 @@ struct client {
     struct access access;
     // The client uses the Redis Cluster port, and routes each key to its node (routes.h).
     bool finds_nodes;
-    bool reads_replicas; // READONLY: reads may be served by a replica
-    uint32_t database; // chosen with SELECT
-    bool ends; // close the connection after sending the pending output
+    bool reads_replicas;             // READONLY: reads may be served by a replica
+    uint32_t database;               // chosen with SELECT
+    bool ends;                       // close the connection after sending the pending output
     struct transaction *transaction; // owned; NULL outside a transaction
-    unsigned singles; // number of upcoming commands that must not be batched
-    struct buf watched; // guards for the watched keys (model/group.h)
+    unsigned singles;                // number of upcoming commands that must not be batched
+    struct buf watched;              // guards for the watched keys (model/group.h)
     unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
 
     struct buf in;
@@ -65,14 +65,14 @@ struct client {
     size_t stale; // bytes after `taken` that arrived before a process pause ended
     struct command_reader reader;
     struct writer out;
-    size_t sent; // bytes of `out` that have been sent
+    size_t sent;     // bytes of `out` that have been sent
     struct buf news; // push messages that wait for the current command to finish
-    size_t held; // this client's share of resp->held_bytes
-    bool readable; // the socket may have data to read
-    bool writable; // the socket may accept more data
-    bool hung_up; // epoll has reported a hangup or error
-    bool has_ended; // a read has returned end-of-file
-    bool is_broken; // the connection has failed and will be closed
+    size_t held;     // this client's share of resp->held_bytes
+    bool readable;   // the socket may have data to read
+    bool writable;   // the socket may accept more data
+    bool hung_up;    // epoll has reported a hangup or error
+    bool has_ended;  // a read has returned end-of-file
+    bool is_broken;  // the connection has failed and will be closed
     bool is_running; // client_run is in progress
 
     struct list subscriptions;
@@ -90,7 +90,7 @@ struct client {
 
 // Takes ownership of the socket. After client_end, the client frees itself once no host replies are
 // outstanding.
-struct client *client_new(struct resp *resp, enum door_kind kind, int socket);
+struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
 void client_end(struct client *client);
 
 // Marks all input received so far as stale. Call it after a process pause.
@@ -100,9 +100,9 @@ void client_outdate(struct client *client);
 void client_run(struct client *client);
 
 // Queues a push message. A client with too many unread messages is disconnected.
-void client_tell(struct client *client, struct slice bytes);
+void client_push(struct client *client, struct slice bytes);
 // Disconnects the client the next time it runs.
-void client_cut(struct client *client);
+void client_disconnect(struct client *client);
 
 // Returns argument `i` of the current command. Argument 0 is the command name.
 static inline struct slice client_argument(const struct client *client, size_t i)
@@ -117,7 +117,7 @@ static inline size_t client_argument_count(const struct client *client)
 
 // Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push
 // messages, so most commands are then forbidden.
-static inline bool client_only_hears(const struct client *client)
+static inline bool client_is_subscriber(const struct client *client)
 {
     return client->out.version == RESP2 && !list_empty(&client->subscriptions);
 }

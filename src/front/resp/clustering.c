@@ -240,7 +240,7 @@ void handle_clustering(struct client *client)
         {.name = "slots", .arity = 2, .handle = cluster_slots},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "cluster", table);
+    commands_execute_sub(client, "cluster", table);
 }
 
 // --- per-connection modes

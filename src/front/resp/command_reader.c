@@ -103,7 +103,7 @@ static bool take_word(struct buf *out, const uint8_t **at, const uint8_t *end)
     return quote == 0;
 }
 
-static enum command_state read_typed(struct command_reader *reader, struct slice line)
+static enum command_state read_inline(struct command_reader *reader, struct slice line)
 {
     const uint8_t *at = line.bytes;
     const uint8_t *end = line.bytes + line.length;
@@ -141,20 +141,20 @@ static bool take_line(struct command_reader *reader, struct slice input, struct 
 }
 
 static enum command_state read_head(struct command_reader *reader, struct slice line,
-                                    bool is_stranger)
+                                    bool is_unauthenticated)
 {
     int64_t count = 0;
     if (!integer_read(slice_of(line.bytes + 1, line.length - 1), &count) ||
         count > COMMAND_ARGUMENTS_MAX)
         return broken(reader, "invalid multibulk length");
-    if (is_stranger && count > STRANGER_ARGUMENTS_MAX)
+    if (is_unauthenticated && count > UNAUTHENTICATED_ARGUMENTS_MAX)
         return broken(reader, "unauthenticated multibulk length");
     reader->announced = count > 0 ? (size_t)count : 0;
     return reader->announced > 0 ? COMMAND_PARTIAL : COMMAND_WHOLE;
 }
 
 static enum command_state read_length(struct command_reader *reader, struct slice line,
-                                      bool is_stranger)
+                                      bool is_unauthenticated)
 {
     int64_t length = 0;
     if (line.length == 0 || line.bytes[0] != '$')
@@ -162,7 +162,7 @@ static enum command_state read_length(struct command_reader *reader, struct slic
     if (!integer_read(slice_of(line.bytes + 1, line.length - 1), &length) || length < 0 ||
         length > COMMAND_ARGUMENT_BYTES_MAX)
         return broken(reader, "invalid bulk length");
-    if (is_stranger && length > STRANGER_ARGUMENT_BYTES_MAX)
+    if (is_unauthenticated && length > UNAUTHENTICATED_ARGUMENT_BYTES_MAX)
         return broken(reader, "unauthenticated bulk length");
     if (reader->length + (size_t)length > COMMAND_BYTES_MAX)
         return broken(reader, "too big a request");
@@ -172,7 +172,7 @@ static enum command_state read_length(struct command_reader *reader, struct slic
 }
 
 static enum command_state read_arguments(struct command_reader *reader, struct slice input,
-                                         bool is_stranger)
+                                         bool is_unauthenticated)
 {
     while (reader->in_argument || reader->arguments.count < reader->announced) {
         struct slice line;
@@ -187,7 +187,7 @@ static enum command_state read_arguments(struct command_reader *reader, struct s
             return input.length - reader->length > COMMAND_LINE_BYTES_MAX
                        ? broken(reader, "too big bulk count string")
                        : partial(reader, 1);
-        } else if (read_length(reader, line, is_stranger) == COMMAND_BROKEN) {
+        } else if (read_length(reader, line, is_unauthenticated) == COMMAND_BROKEN) {
             return COMMAND_BROKEN;
         }
     }
@@ -197,18 +197,18 @@ static enum command_state read_arguments(struct command_reader *reader, struct s
 }
 
 enum command_state command_reader_read(struct command_reader *reader, struct slice input,
-                                       bool is_stranger)
+                                       bool is_unauthenticated)
 {
     struct slice line;
     if (reader->announced > 0)
-        return read_arguments(reader, input, is_stranger);
+        return read_arguments(reader, input, is_unauthenticated);
     if (!take_line(reader, input, &line))
         return input.length > COMMAND_LINE_BYTES_MAX ? broken(reader, "too big inline request")
                                                      : partial(reader, 1);
     if (line.length > COMMAND_LINE_BYTES_MAX)
         return broken(reader, "too big inline request");
     if (line.length == 0 || line.bytes[0] != '*')
-        return read_typed(reader, line);
-    enum command_state state = read_head(reader, line, is_stranger);
-    return state == COMMAND_PARTIAL ? read_arguments(reader, input, is_stranger) : state;
+        return read_inline(reader, line);
+    enum command_state state = read_head(reader, line, is_unauthenticated);
+    return state == COMMAND_PARTIAL ? read_arguments(reader, input, is_unauthenticated) : state;
 }

@@ -18,8 +18,8 @@
 #define COMMAND_BYTES_MAX (64u << 20)
 #define COMMAND_LINE_BYTES_MAX (64u << 10)
 // Limits for unauthenticated clients.
-#define STRANGER_ARGUMENTS_MAX 10
-#define STRANGER_ARGUMENT_BYTES_MAX (16 << 10)
+#define UNAUTHENTICATED_ARGUMENTS_MAX 10
+#define UNAUTHENTICATED_ARGUMENT_BYTES_MAX (16 << 10)
 
 struct span {
     size_t at;
@@ -39,9 +39,9 @@ static inline struct slice argument(const struct arguments *arguments, size_t i)
 }
 
 enum command_state {
-    COMMAND_WHOLE, // `arguments` is set (it may be empty); the command took `length` bytes
+    COMMAND_WHOLE,   // `arguments` is set (it may be empty); the command took `length` bytes
     COMMAND_PARTIAL, // at least `missing` more bytes are needed
-    COMMAND_BROKEN // a protocol error, described in `problem`; parsing cannot continue
+    COMMAND_BROKEN   // a protocol error, described in `problem`; parsing cannot continue
 };
 
 struct command_reader {
@@ -63,7 +63,7 @@ void command_reader_release(struct command_reader *reader);
 // Continues to parse the command at the start of `input`. The input must begin with the same bytes
 // as in the previous call, but may have moved. After COMMAND_WHOLE, call command_reader_next.
 enum command_state command_reader_read(struct command_reader *reader, struct slice input,
-                                       bool is_stranger);
+                                       bool is_unauthenticated);
 
 // Resets the parser for the next command, which starts `length` bytes into the old input.
 void command_reader_next(struct command_reader *reader);

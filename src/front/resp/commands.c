@@ -16,7 +16,7 @@ enum {
     W = COMMAND_WRITES,
     OPEN = COMMAND_OPEN,
     ALWAYS = COMMAND_ALWAYS,
-    HEARS = COMMAND_HEARS,
+    SUB = COMMAND_SUBSCRIBER,
     POSTS = COMMAND_POSTS,
     ALL = COMMAND_ALL,
     ALONE = COMMAND_ALONE,
@@ -71,20 +71,20 @@ const struct command commands[] = {
     {"pexpire", -3, W, 1, 1, 1, handle_pexpire},
     {"pexpireat", -3, W, 1, 1, 1, handle_pexpireat},
     {"pexpiretime", 2, R, 1, 1, 1, handle_pexpiretime},
-    {"ping", -1, HEARS, 0, 0, 0, handle_ping},
+    {"ping", -1, SUB, 0, 0, 0, handle_ping},
     {"psetex", 4, W, 1, 1, 1, handle_psetex},
-    {"psubscribe", -2, HEARS | ALONE | ALL, 0, 0, 0, handle_psubscribe},
+    {"psubscribe", -2, SUB | ALONE | ALL, 0, 0, 0, handle_psubscribe},
     {"pttl", 2, R, 1, 1, 1, handle_pttl},
     {"publish", 3, POSTS | ALL, 0, 0, 0, handle_publish},
     {"pubsub", -2, ALL, 0, 0, 0, handle_pubsub},
-    {"punsubscribe", -1, HEARS | ALONE, 0, 0, 0, handle_punsubscribe},
-    {"quit", -1, OPEN | ALWAYS | HEARS, 0, 0, 0, handle_quit},
+    {"punsubscribe", -1, SUB | ALONE, 0, 0, 0, handle_punsubscribe},
+    {"quit", -1, OPEN | ALWAYS | SUB, 0, 0, 0, handle_quit},
     {"randomkey", 1, R | ALONE, 0, 0, 0, handle_randomkey},
     {"readonly", 1, 0, 0, 0, 0, handle_readonly},
     {"readwrite", 1, 0, 0, 0, 0, handle_readwrite},
     {"rename", 3, W, 1, 2, 1, handle_rename},
     {"renamenx", 3, W, 1, 2, 1, handle_renamenx},
-    {"reset", 1, OPEN | ALWAYS | HEARS, 0, 0, 0, handle_reset},
+    {"reset", 1, OPEN | ALWAYS | SUB, 0, 0, 0, handle_reset},
     {"restore", -4, W, 1, 1, 1, handle_restore},
     {"scan", -2, R | ALONE, 0, 0, 0, handle_scan},
     {"select", 2, ALONE, 0, 0, 0, handle_select},
@@ -94,14 +94,14 @@ const struct command commands[] = {
     {"setrange", 4, W, 1, 1, 1, handle_setrange},
     {"slowlog", -2, 0, 0, 0, 0, handle_slowlog},
     {"strlen", 2, R, 1, 1, 1, handle_strlen},
-    {"subscribe", -2, HEARS | ALONE | ALL, 0, 0, 0, handle_subscribe_to},
+    {"subscribe", -2, SUB | ALONE | ALL, 0, 0, 0, handle_subscribe_to},
     {"substr", 4, R, 1, 1, 1, handle_getrange},
     {"time", 1, 0, 0, 0, 0, handle_time},
     {"touch", -2, R, 1, -1, 1, handle_exists},
     {"ttl", 2, R, 1, 1, 1, handle_ttl},
     {"type", 2, R, 1, 1, 1, handle_type},
     {"unlink", -2, W, 1, -1, 1, handle_del},
-    {"unsubscribe", -1, HEARS | ALONE, 0, 0, 0, handle_unsubscribe_from},
+    {"unsubscribe", -1, SUB | ALONE, 0, 0, 0, handle_unsubscribe_from},
     {"unwatch", 1, 0, 0, 0, 0, handle_unwatch},
     {"wait", 3, 0, 0, 0, 0, handle_wait},
     {"watch", -2, ALWAYS, 1, -1, 1, handle_watch_keys},
@@ -177,7 +177,7 @@ bool commands_allow(struct client *client, const char *name, enum role needed)
         return true;
     snprintf(what, sizeof what, "the Redis command %s requires the role %s, but the token has %s",
              name, role_name(needed), role);
-    resp_tell_refusal(client->resp, client->socket, access_name(&client->access), what);
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access), what);
     writer_error(&client->out,
                  "NOPERM User %s has no permissions to run the '%s' command: it needs a token with "
                  "the role %s, and this one has the role %s",
@@ -187,8 +187,8 @@ bool commands_allow(struct client *client, const char *name, enum role needed)
 
 void commands_refuse_scope(struct client *client)
 {
-    resp_tell_refusal(client->resp, client->socket, access_name(&client->access),
-                      REFUSAL_OUT_OF_SCOPE);
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                     REFUSAL_OUT_OF_SCOPE);
     client_fail(client, ERR_FORBIDDEN);
 }
 
@@ -234,7 +234,7 @@ bool commands_may_join(const struct client *client)
            (command->flags & COMMAND_WRITES) != 0 && (command->flags & COMMAND_ALONE) == 0;
 }
 
-void commands_carry_out(struct client *client)
+void commands_execute(struct client *client)
 {
     const struct command *command = commands_find(client);
     bool is_good = command != NULL && has_arity(client, command);
@@ -247,13 +247,13 @@ void commands_carry_out(struct client *client)
         refuse_unknown(client);
     } else if (!is_good) {
         writer_error(&client->out, "ERR wrong number of arguments for '%s' command", command->name);
-    } else if (client_only_hears(client) && (command->flags & HEARS) == 0) {
+    } else if (client_is_subscriber(client) && (command->flags & SUB) == 0) {
         writer_error(&client->out,
                      "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
                      "/ RESET are allowed in this context",
                      command->name);
     } else if (((command->flags & OPEN) == 0 && !is_allowed(client, command)) ||
-               routes_sends_away(client, command)) {
+               routes_redirect(client, command)) {
         is_good = false; // the error reply has been written
     } else if (client_queues(client) && (command->flags & ALWAYS) == 0) {
         transaction_queue(client, command);
@@ -265,7 +265,7 @@ void commands_carry_out(struct client *client)
         transaction_break(client);
 }
 
-void commands_carry_out_sub(struct client *client, const char *name, const struct command *table)
+void commands_execute_sub(struct client *client, const char *name, const struct command *table)
 {
     char sub[NAME_BYTES_MAX];
     take_name(client, 1, sub);

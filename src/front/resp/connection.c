@@ -15,7 +15,7 @@ enum { ADDRESS_TEXT_BYTES = INET6_ADDRSTRLEN + 10, LINE_BYTES_MAX = 1024 };
 
 // Authenticates the client. Named tokens are random and cannot be guessed, so a valid one is
 // accepted even while the address is throttled.
-static bool take_token(struct client *client, size_t user, size_t password)
+static bool authenticate(struct client *client, size_t user, size_t password)
 {
     struct resp *resp = client->resp;
     struct slice given = client_argument(client, password);
@@ -23,21 +23,21 @@ static bool take_token(struct client *client, size_t user, size_t password)
     enum err error =
         access_find(given, slice_of(resp->token, resp->token_bytes), host_map(resp->host), &access);
     bool has_name = user != 0 && !client_argument_is(client, user, "default");
-    bool is_own = error == ERR_OK && access.permit.name[0] == '\0';
+    bool is_root = error == ERR_OK && access.permit.name[0] == '\0';
     if (error == ERR_OK && has_name &&
         !slice_equal(client_argument(client, user), slice_of_text(access.permit.name)))
         error = ERR_DENIED;
-    uint64_t wait_us = resp_guess_wait_us(resp, client->socket);
+    uint64_t wait_us = resp_login_wait_us(resp, client->socket);
     if (error == ERR_UNAVAILABLE) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
-    } else if (wait_us > 0 && (error != ERR_OK || is_own)) {
+    } else if (wait_us > 0 && (error != ERR_OK || is_root)) {
         error = ERR_BUSY;
         writer_error(&client->out,
                      "WRONGPASS too many failed logins from this address: try again in "
                      "%" PRIu64 " s",
                      wait_us / 1000000 + 1);
     } else if (error != ERR_OK) {
-        resp_add_guess(resp, client->socket, given);
+        resp_add_failed_login(resp, client->socket, given);
         writer_error(&client->out, "WRONGPASS invalid username-password pair or user is disabled.");
     } else {
         client->access = access;
@@ -51,7 +51,7 @@ void handle_auth(struct client *client)
     size_t count = client_argument_count(client);
     if (count > 3)
         writer_error(&client->out, "ERR syntax error");
-    else if (take_token(client, count == 3 ? 1 : 0, count - 1))
+    else if (authenticate(client, count == 3 ? 1 : 0, count - 1))
         writer_status(&client->out, "OK");
 }
 
@@ -118,7 +118,7 @@ void handle_hello(struct client *client)
         version = client_argument_is(client, 1, "3") ? RESP3 : RESP2;
     for (size_t i = 2; i < count; i++) {
         if (client_argument_is(client, i, "auth") && i + 2 < count) {
-            if (!take_token(client, i + 1, i + 2))
+            if (!authenticate(client, i + 1, i + 2))
                 return;
             i += 2;
         } else if (client_argument_is(client, i, "setname") && i + 1 < count) {
@@ -147,7 +147,7 @@ void handle_hello(struct client *client)
 // --- PING, ECHO, QUIT, RESET and SELECT
 
 // A subscribed RESP2 client expects every reply in the form of a pub/sub message.
-static void answer_hearer(struct client *client)
+static void reply_to_subscriber(struct client *client)
 {
     writer_array(&client->out, 2);
     writer_text(&client->out, "pong");
@@ -159,8 +159,8 @@ void handle_ping(struct client *client)
 {
     if (client_argument_count(client) > 2)
         writer_error(&client->out, "ERR wrong number of arguments for 'ping' command");
-    else if (client_only_hears(client))
-        answer_hearer(client);
+    else if (client_is_subscriber(client))
+        reply_to_subscriber(client);
     else if (client_argument_count(client) == 2)
         writer_bytes(&client->out, client_argument(client, 1));
     else
@@ -342,5 +342,5 @@ void handle_client(struct client *client)
         {.name = "setname", .arity = 3, .handle = client_setname},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "client", table);
+    commands_execute_sub(client, "client", table);
 }

@@ -15,7 +15,7 @@ struct database {
     const char *name; // borrowed from the map
     bool is_optimistic;
     bool has_one_primary; // one node orders all writes, so a transaction may use any keys
-    bool is_here; // this node can serve the keyspace
+    bool is_here;         // this node can serve the keyspace
 };
 
 // Returns the highest database number plus one.

@@ -29,7 +29,7 @@ static void make_table(uint64_t table[256])
 }
 
 // CRC-64/Jones, reflected, with initial value 0.
-static uint64_t sum_of(struct slice bytes)
+static uint64_t crc64(struct slice bytes)
 {
     static uint64_t table[256];
     uint64_t sum = 0;
@@ -40,7 +40,7 @@ static uint64_t sum_of(struct slice bytes)
     return sum;
 }
 
-static void append_reversed(struct buf *out, uint64_t value, unsigned bytes)
+static void append_little_endian(struct buf *out, uint64_t value, unsigned bytes)
 {
     for (unsigned i = 0; i < bytes; i++)
         buf_append_u8(out, (uint8_t)(value >> 8 * i));
@@ -60,11 +60,11 @@ void dump_write(struct buf *out, struct slice value)
         buf_append_u8(out, (uint8_t)value.length);
     }
     buf_append_slice(out, value);
-    append_reversed(out, VERSION, 2);
-    append_reversed(out, sum_of(slice_of(out->bytes + begin, out->length - begin)), 8);
+    append_little_endian(out, VERSION, 2);
+    append_little_endian(out, crc64(slice_of(out->bytes + begin, out->length - begin)), 8);
 }
 
-static uint64_t read_reversed(struct cursor *in, unsigned bytes)
+static uint64_t read_little_endian(struct cursor *in, unsigned bytes)
 {
     uint64_t value = 0;
     for (unsigned i = 0; i < bytes; i++)
@@ -88,7 +88,7 @@ static void append_integer(struct buf *value, struct cursor *in, unsigned bytes)
 {
     char text[INTEGER_TEXT_BYTES_MAX];
     unsigned shift = 64 - 8 * bytes;
-    int64_t number = (int64_t)(read_reversed(in, bytes) << shift) >> shift;
+    int64_t number = (int64_t)(read_little_endian(in, bytes) << shift) >> shift;
     buf_append(value, text, integer_write(number, text));
 }
 
@@ -134,11 +134,11 @@ enum err dump_read(struct slice bytes, struct buf *value)
         return ERR_CORRUPT;
     struct cursor in = cursor_of(slice_of(bytes.bytes, bytes.length - END_BYTES));
     struct cursor end = cursor_of(slice_of(bytes.bytes + bytes.length - END_BYTES, END_BYTES));
-    uint64_t version = read_reversed(&end, 2);
-    uint64_t sum = read_reversed(&end, 8);
+    uint64_t version = read_little_endian(&end, 2);
+    uint64_t sum = read_little_endian(&end, 8);
     // Redis writes 0 when checksums are disabled.
     if (version > VERSION_NEWEST ||
-        (sum != 0 && sum != sum_of(slice_of(bytes.bytes, bytes.length - 8))))
+        (sum != 0 && sum != crc64(slice_of(bytes.bytes, bytes.length - 8))))
         return ERR_CORRUPT;
     if (cursor_u8(&in) != TYPE_STRING)
         return ERR_INVALID;

@@ -42,7 +42,7 @@ bool glob_matches(struct slice pattern, struct slice text)
     size_t at = 0;
     size_t next = 0;
     size_t after_star = SIZE_MAX; // pattern position after the last '*'
-    size_t taken = 0; // text position up to which that '*' matches
+    size_t taken = 0;             // text position up to which that '*' matches
     while (next < text.length) {
         if (at < pattern.length && pattern.bytes[at] == '*') {
             after_star = ++at;

@@ -21,8 +21,8 @@ static void info_server(struct buf *out, const struct client *client)
                       "uptime_in_seconds:%" PRIu64 "\r\nuptime_in_days:%" PRIu64 "\r\n",
                       client->finds_nodes ? "cluster" : "standalone", (int)getpid(),
                       host_store_id(resp->host), host_status(resp->host).incarnation,
-                      resp->doors[client->finds_nodes ? DOOR_CLUSTER : DOOR_ANY].port, seconds,
-                      seconds / 86400);
+                      resp->ports[client->finds_nodes ? PORT_CLUSTER : PORT_STANDALONE].port,
+                      seconds, seconds / 86400);
 }
 
 static void info_clients(struct buf *out, const struct client *client)
@@ -69,10 +69,10 @@ static void info_stats(struct buf *out, const struct client *client)
                       "\r\ntotal_net_output_bytes:%" PRIu64
                       "\r\ninstantaneous_input_kbps:%.2f\r\ninstantaneous_output_kbps:%.2f\r\n"
                       "rejected_connections:%" PRIu64 "\r\nevicted_keys:0\r\n",
-                      resp->connection_count, resp->command_count, resp->pace.commands,
+                      resp->connection_count, resp->command_count, resp->throughput.commands,
                       resp->received_bytes, resp->sent_bytes,
-                      (double)resp->pace.received_bytes / 1024,
-                      (double)resp->pace.sent_bytes / 1024, resp->refused_count);
+                      (double)resp->throughput.received_bytes / 1024,
+                      (double)resp->throughput.sent_bytes / 1024, resp->refused_count);
 }
 
 static void info_replication(struct buf *out, const struct client *client)

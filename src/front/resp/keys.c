@@ -42,5 +42,5 @@ void handle_memory(struct client *client)
         {.name = "usage", .arity = -3, .handle = memory_usage},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "memory", table);
+    commands_execute_sub(client, "memory", table);
 }

@@ -54,7 +54,7 @@ void handle_object(struct client *client)
         {.name = "refcount", .arity = 3, .handle = ask_object},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "object", table);
+    commands_execute_sub(client, "object", table);
 }
 
 // --- RANDOMKEY

@@ -4,7 +4,7 @@
 
 // --- (UN)SUBSCRIBE and P(UN)SUBSCRIBE
 
-static void tell_change(struct client *client, const char *what, const struct slice *name)
+static void reply_with_change(struct client *client, const char *what, const struct slice *name)
 {
     const unsigned *counts = client->subscription_counts;
     writer_push(&client->out, 3);
@@ -21,7 +21,7 @@ static void subscribe(struct client *client, enum topic_kind kind, const char *w
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice name = client_argument(client, i);
         (void)topics_subscribe(client, kind, name);
-        tell_change(client, what, &name);
+        reply_with_change(client, what, &name);
     }
 }
 
@@ -44,17 +44,17 @@ static void unsubscribe(struct client *client, enum topic_kind kind, const char 
 {
     struct buf name;
     if (client_argument_count(client) == 1 && client->subscription_counts[kind] == 0)
-        tell_change(client, what, NULL);
+        reply_with_change(client, what, NULL);
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice named = client_argument(client, i);
         (void)topics_unsubscribe(client, kind, named);
-        tell_change(client, what, &named);
+        reply_with_change(client, what, &named);
     }
     buf_init(&name, COMMAND_BYTES_MAX);
     while (client_argument_count(client) == 1 && first_of(client, kind, &name)) {
         struct slice named = buf_slice(&name);
         (void)topics_unsubscribe(client, kind, named);
-        tell_change(client, what, &named);
+        reply_with_change(client, what, &named);
     }
     buf_release(&name);
 }
@@ -86,7 +86,7 @@ static void respond_publish(struct client *client, unsigned place, const struct 
     (void)place;
     if (reply->error == ERR_OK)
         writer_integer(&client->out,
-                       topics_count_hearers(client->resp, client_argument(client, 1)));
+                       topics_count_subscribers(client->resp, client_argument(client, 1)));
     else
         client_fail(client, reply->error);
 }
@@ -146,5 +146,5 @@ void handle_pubsub(struct client *client)
         {.name = "numsub", .arity = -2, .handle = pubsub_numsub},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "pubsub", table);
+    commands_execute_sub(client, "pubsub", table);
 }

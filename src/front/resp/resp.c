@@ -5,7 +5,7 @@
 
 #include <sys/socket.h>
 
-enum { PACE_US = 1000 * 1000 };
+enum { THROUGHPUT_INTERVAL_US = 1000 * 1000 };
 
 void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
 {
@@ -13,21 +13,23 @@ void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
         resp->key_counts[database] = count;
 }
 
-void resp_look_at_pace(struct resp *resp)
+void resp_update_throughput(struct resp *resp)
 {
-    struct pace *pace = &resp->pace;
+    struct throughput *throughput = &resp->throughput;
     uint64_t now = resp->run_us;
-    uint64_t passed = now - pace->since_us;
-    if (passed < PACE_US)
+    uint64_t passed = now - throughput->since_us;
+    if (passed < THROUGHPUT_INTERVAL_US)
         return;
-    *pace = (struct pace){
+    *throughput = (struct throughput){
         .since_us = now,
         .command_count = resp->command_count,
         .received_count = resp->received_bytes,
         .sent_count = resp->sent_bytes,
-        .commands = (resp->command_count - pace->command_count) * PACE_US / passed,
-        .received_bytes = (resp->received_bytes - pace->received_count) * PACE_US / passed,
-        .sent_bytes = (resp->sent_bytes - pace->sent_count) * PACE_US / passed,
+        .commands =
+            (resp->command_count - throughput->command_count) * THROUGHPUT_INTERVAL_US / passed,
+        .received_bytes =
+            (resp->received_bytes - throughput->received_count) * THROUGHPUT_INTERVAL_US / passed,
+        .sent_bytes = (resp->sent_bytes - throughput->sent_count) * THROUGHPUT_INTERVAL_US / passed,
     };
 }
 
@@ -37,14 +39,14 @@ void resp_look_for_pause(struct resp *resp)
     if (pauses == resp->pauses)
         return;
     resp->pauses = pauses;
-    for (int i = 0; i < DOOR_KINDS; i++)
-        if (resp->doors[i].listener >= 0)
-            resp->doors[i].newcomers = listener_unaccepted(resp->doors[i].listener);
+    for (int i = 0; i < PORT_KINDS; i++)
+        if (resp->ports[i].listener >= 0)
+            resp->ports[i].stale_backlog = listener_unaccepted(resp->ports[i].listener);
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
         client_outdate(LIST_ITEM(at, struct client, link));
 }
 
-void resp_look_for_revoked(struct resp *resp)
+void resp_disconnect_revoked(struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
     struct list *next;
@@ -54,7 +56,7 @@ void resp_look_for_revoked(struct resp *resp)
     for (struct list *at = resp->clients.next; at != &resp->clients; at = next) {
         struct client *client = LIST_ITEM(at, struct client, link);
         next = at->next;
-        if (!access_counts(&client->access, map))
+        if (!access_is_valid(&client->access, map))
             client_end(client);
     }
 }
@@ -69,21 +71,23 @@ static struct sockaddr_storage address_of(int socket)
     return address;
 }
 
-uint64_t resp_guess_wait_us(const struct resp *resp, int socket)
+uint64_t resp_login_wait_us(const struct resp *resp, int socket)
 {
     struct sockaddr_storage address = address_of(socket);
-    return guesses_wait_us(&resp->guesses, (const struct sockaddr *)&address, resp_now_us(resp));
+    return login_limiter_wait_us(&resp->login_limiter, (const struct sockaddr *)&address,
+                                 resp_now_us(resp));
 }
 
-void resp_add_guess(struct resp *resp, int socket, struct slice given)
+void resp_add_failed_login(struct resp *resp, int socket, struct slice given)
 {
     struct sockaddr_storage address = address_of(socket);
-    guesses_add_new(&resp->guesses, (const struct sockaddr *)&address, given, resp_now_us(resp));
-    resp_tell_refusal(resp, socket, NULL, "invalid token from a Redis client");
+    login_limiter_add_distinct(&resp->login_limiter, (const struct sockaddr *)&address, given,
+                               resp_now_us(resp));
+    resp_log_refusal(resp, socket, NULL, "invalid token from a Redis client");
 }
 
-void resp_tell_refusal(struct resp *resp, int socket, const char *who, const char *what)
+void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what)
 {
     struct sockaddr_storage address = address_of(socket);
-    refusals_tell(&resp->refusals, resp_now_us(resp), (const struct sockaddr *)&address, who, what);
+    refusals_log(&resp->refusals, resp_now_us(resp), (const struct sockaddr *)&address, who, what);
 }

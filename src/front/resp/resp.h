@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/random.h"
-#include "front/entry/guesses.h"
+#include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/entry/token.h"
 #include "front/resp/databases.h"
@@ -17,7 +17,7 @@
 #define REDIS_VERSION "7.2.4"
 
 // Throughput over the last second, or over a longer period if the server was idle.
-struct pace {
+struct throughput {
     uint64_t since_us; // when the three totals below were sampled
     uint64_t command_count;
     uint64_t received_count;
@@ -28,16 +28,16 @@ struct pace {
 };
 
 // A listening port.
-struct door {
+struct resp_port {
     int listener; // -1 if the port is disabled
     uint16_t port;
-    unsigned newcomers; // queued connections that predate the last process pause
+    unsigned stale_backlog; // queued connections that predate the last process pause
 };
 
-enum door_kind {
-    DOOR_ANY, // --redis: any node serves any key
-    DOOR_CLUSTER, // --redis-cluster: clients route each key to its node
-    DOOR_KINDS
+enum port_kind {
+    PORT_STANDALONE, // --redis: any node serves any key
+    PORT_CLUSTER,    // --redis-cluster: clients route each key to its node
+    PORT_KINDS
 };
 
 // A pool of I/O buffers. A client borrows one only while it is active, so idle clients use no
@@ -56,11 +56,11 @@ struct resp {
     uint8_t token[TOKEN_BYTES_MAX];
     struct refusals refusals;
     uint64_t epoch; // of the last map that was checked for revoked tokens
-    struct door doors[DOOR_KINDS];
+    struct resp_port ports[PORT_KINDS];
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
     struct rng rng;
-    struct guesses guesses;
+    struct login_limiter login_limiter;
     struct topics topics;
     struct list clients;
     struct list turns; // the run queue: clients that can make progress
@@ -78,7 +78,7 @@ struct resp {
     uint64_t command_count;
     uint64_t received_bytes;
     uint64_t sent_bytes;
-    struct pace pace;
+    struct throughput throughput;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
 };
 
@@ -90,26 +90,26 @@ static inline uint64_t resp_now_us(const struct resp *resp)
 // Caches a database's key count for INFO.
 void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 
-// Updates `pace`. Call it periodically.
-void resp_look_at_pace(struct resp *resp);
+// Updates `throughput`. Call it periodically.
+void resp_update_throughput(struct resp *resp);
 
 // Checks whether the process was paused for longer than its lease. If so, writes that were received
 // before the pause ended must not be executed (rule 37). Call it before submitting a write.
 void resp_look_for_pause(struct resp *resp);
 
 // Disconnects clients whose named token was revoked. Call it before running clients.
-void resp_look_for_revoked(struct resp *resp);
+void resp_disconnect_revoked(struct resp *resp);
 static inline bool resp_has_new_map(const struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
     return map != NULL && map->epoch != resp->epoch;
 }
 
-// Apply the login rate limiter (guesses.h) to the socket's peer address.
-uint64_t resp_guess_wait_us(const struct resp *resp, int socket);
-void resp_add_guess(struct resp *resp, int socket, struct slice given);
+// Apply the login rate limiter (login_limiter.h) to the socket's peer address.
+uint64_t resp_login_wait_us(const struct resp *resp, int socket);
+void resp_add_failed_login(struct resp *resp, int socket, struct slice given);
 
 // Logs a refusal (refusals.h) with the socket's peer address.
-void resp_tell_refusal(struct resp *resp, int socket, const char *who, const char *what);
+void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what);
 
 #endif

@@ -66,7 +66,7 @@ node_id routes_followed(const struct routes *routes, node_id node)
     return NODE_NONE;
 }
 
-bool routes_shows(const struct routes *routes, uint16_t slot)
+bool routes_scan_includes(const struct routes *routes, uint16_t slot)
 {
     return !node_set_has(routes->owners, routes->self) ||
            routes_owner(routes, slot) == routes->self;
@@ -80,7 +80,7 @@ static bool reads_here(const struct client *client, const struct command *comman
            node_set_has(set->in_sync, self);
 }
 
-bool routes_sends_away(struct client *client, const struct command *command)
+bool routes_redirect(struct client *client, const struct command *command)
 {
     const struct host *host = client->resp->host;
     const struct cluster_map *map = host_map(host);

@@ -18,7 +18,7 @@ struct routes {
     const struct cluster_map *map;       // never NULL
     const struct map_keyspace *keyspace; // NULL for an optimistic keyspace, which is served locally
     node_id self;
-    node_set open; // live members that have a Redis Cluster port
+    node_set open;   // live members that have a Redis Cluster port
     node_set owners; // nodes that own at least one slot
 };
 
@@ -26,7 +26,7 @@ struct routes {
 struct route {
     uint16_t first;
     uint16_t last;
-    node_id owner; // NODE_NONE if no replica is up
+    node_id owner;     // NODE_NONE if no replica is up
     node_set replicas; // in-sync replicas of the range that own no slots themselves
 };
 
@@ -43,9 +43,9 @@ node_id routes_followed(const struct routes *routes, node_id node);
 
 // Whether a key scan on this node includes the slot. Each owner reports only its own slots, so that
 // a scan of all owners returns every key once.
-bool routes_shows(const struct routes *routes, uint16_t slot);
+bool routes_scan_includes(const struct routes *routes, uint16_t slot);
 
 // Replies with MOVED and returns true if the command's first key belongs to another node.
-bool routes_sends_away(struct client *client, const struct command *command);
+bool routes_redirect(struct client *client, const struct command *command);
 
 #endif

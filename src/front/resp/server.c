@@ -27,8 +27,8 @@ enum {
 
 struct resp_server {
     struct resp resp;
-    int fd; // an epoll instance that watches the listeners, the timer and all clients
-    int spare; // a reserved descriptor, closed briefly to reject a client after EMFILE
+    int fd;              // an epoll instance that watches the listeners, the timer and all clients
+    int spare;           // a reserved descriptor, closed briefly to reject a client after EMFILE
     int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress
     bool timer_is_running;
 };
@@ -69,7 +69,7 @@ static void expire_handshakes(struct resp_server *server)
 
 // --- accepting connections
 
-static void turn_away(struct resp *resp, int socket)
+static void reject_client(struct resp *resp, int socket)
 {
     static const char why[] = "-ERR max number of clients reached\r\n";
     if (resp->pipes == NULL)
@@ -79,24 +79,24 @@ static void turn_away(struct resp *resp, int socket)
 }
 
 // Returns false when the accept queue is empty.
-static bool accept_one(struct resp_server *server, enum door_kind kind)
+static bool accept_one(struct resp_server *server, enum port_kind kind)
 {
     struct resp *resp = &server->resp;
-    int listener = resp->doors[kind].listener;
+    int listener = resp->ports[kind].listener;
     int yes = 1;
     int socket = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (socket < 0 && (errno == EMFILE || errno == ENFILE) && server->spare >= 0) {
         close(server->spare);
         socket = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (socket >= 0)
-            turn_away(resp, socket);
+            reject_client(resp, socket);
         server->spare = open("/dev/null", O_RDONLY | O_CLOEXEC);
         return socket >= 0;
     }
     if (socket < 0)
         return errno == EINTR || errno == ECONNABORTED;
     if (resp->client_count >= resp->clients_max) {
-        turn_away(resp, socket);
+        reject_client(resp, socket);
         return true;
     }
     (void)setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
@@ -110,11 +110,11 @@ static bool accept_one(struct resp_server *server, enum door_kind kind)
     return true;
 }
 
-static void accept_some(struct resp_server *server, enum door_kind kind)
+static void accept_some(struct resp_server *server, enum port_kind kind)
 {
-    bool any_comes = server->resp.doors[kind].listener >= 0;
-    for (int i = 0; any_comes && i < ACCEPTED_MAX; i++)
-        any_comes = accept_one(server, kind);
+    bool has_backlog = server->resp.ports[kind].listener >= 0;
+    for (int i = 0; has_backlog && i < ACCEPTED_MAX; i++)
+        has_backlog = accept_one(server, kind);
 }
 
 // --- running clients
@@ -135,11 +135,11 @@ static void take_events(struct resp_server *server)
 {
     struct epoll_event events[EVENTS_MAX];
     int count = epoll_wait(server->fd, events, EVENTS_MAX, 0);
-    bool any_comes = false;
+    bool has_backlog = false;
     bool timer_fired = false;
     for (int i = 0; i < count; i++) {
         if (events[i].data.ptr == NULL)
-            any_comes = true;
+            has_backlog = true;
         else if (events[i].data.ptr == &server->handshake_timer)
             timer_fired = true;
         else
@@ -148,12 +148,12 @@ static void take_events(struct resp_server *server)
     // This frees clients, so it must wait until `events` is no longer used.
     if (timer_fired)
         expire_handshakes(server);
-    for (enum door_kind kind = 0; any_comes && kind < DOOR_KINDS; kind++)
+    for (enum port_kind kind = 0; has_backlog && kind < PORT_KINDS; kind++)
         accept_some(server, kind);
 }
 
 // Disconnects the client that uses the most memory.
-static void relieve(struct resp *resp)
+static void evict_largest_client(struct resp *resp)
 {
     struct client *largest = NULL;
     for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
@@ -172,8 +172,8 @@ void resp_server_run(struct resp_server *server)
     struct list *turn;
     resp->run_us = resp_now_us(resp);
     resp_look_for_pause(resp);
-    resp_look_at_pace(resp);
-    resp_look_for_revoked(resp);
+    resp_update_throughput(resp);
+    resp_disconnect_revoked(resp);
     take_events(server);
     topics_run(resp);
     list_init(&now);
@@ -181,7 +181,7 @@ void resp_server_run(struct resp_server *server)
     while ((turn = list_take_first(&now)) != NULL)
         client_run(LIST_ITEM(turn, struct client, turn));
     while (resp->held_bytes > resp->held_bytes_max)
-        relieve(resp);
+        evict_largest_client(resp);
 }
 
 bool resp_server_wants_run(const struct resp_server *server)
@@ -217,7 +217,7 @@ enum err resp_server_set_token(struct resp_server *server, const char *token, st
     enum err error = token_take(token, resp->token, &resp->token_bytes, detail);
     if (error != ERR_OK)
         return error;
-    resp->guesses.seed = hash64(slice_of(resp->token, resp->token_bytes), 0);
+    resp->login_limiter.seed = hash64(slice_of(resp->token, resp->token_bytes), 0);
     disconnect_root_clients(resp);
     return ERR_OK;
 }
@@ -230,7 +230,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->clients_max = config->clients_max > 0 ? config->clients_max : clients_standard();
     resp->held_bytes_max = config->held_bytes_max > 0 ? config->held_bytes_max : HELD_BYTES_MAX;
     resp->began_us = resp_now_us(resp);
-    resp->pace.since_us = resp->began_us;
+    resp->throughput.since_us = resp->began_us;
     resp->pauses = host_pauses(config->host);
     rng_init(&resp->rng, host_store_id(config->host) ^ resp->began_us);
     topics_init(&resp->topics);
@@ -239,15 +239,15 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
 }
 
 // Does nothing if `address` is NULL.
-static enum err open_door(struct resp_server *server, enum door_kind kind, const char *address,
+static enum err open_port(struct resp_server *server, enum port_kind kind, const char *address,
                           struct errmsg *detail)
 {
-    struct door *door = &server->resp.doors[kind];
+    struct resp_port *port = &server->resp.ports[kind];
     struct epoll_event event = {.events = EPOLLIN};
     if (address == NULL)
         return ERR_OK;
-    enum err error = listener_open(address, &door->listener, &door->port, detail);
-    if (error == ERR_OK && epoll_ctl(server->fd, EPOLL_CTL_ADD, door->listener, &event) != 0)
+    enum err error = listener_open(address, &port->listener, &port->port, detail);
+    if (error == ERR_OK && epoll_ctl(server->fd, EPOLL_CTL_ADD, port->listener, &event) != 0)
         error = errmsg_set(detail, ERR_IO, "cannot poll for Redis clients: %s", strerror(errno));
     return error;
 }
@@ -270,15 +270,15 @@ enum err resp_server_open(const struct resp_server_config *config, struct resp_s
     struct resp_server *server = memory_zeroed(1, sizeof *server);
     server->spare = open("/dev/null", O_RDONLY | O_CLOEXEC);
     fill_in(&server->resp, config);
-    for (int i = 0; i < DOOR_KINDS; i++)
-        server->resp.doors[i].listener = -1;
+    for (int i = 0; i < PORT_KINDS; i++)
+        server->resp.ports[i].listener = -1;
     enum err error = open_epoll(server, detail);
     if (error == ERR_OK)
         error = resp_server_set_token(server, config->token, detail);
     if (error == ERR_OK)
-        error = open_door(server, DOOR_ANY, config->listen_address, detail);
+        error = open_port(server, PORT_STANDALONE, config->listen_address, detail);
     if (error == ERR_OK)
-        error = open_door(server, DOOR_CLUSTER, config->cluster_address, detail);
+        error = open_port(server, PORT_CLUSTER, config->cluster_address, detail);
     if (error == ERR_OK)
         *out = server;
     else
@@ -296,8 +296,8 @@ void resp_server_close(struct resp_server *server)
     struct spares *spares = &server->resp.spares;
     while (spares->count > 0)
         buf_release(&spares->bufs[--spares->count]);
-    const int descriptors[] = {server->resp.doors[DOOR_ANY].listener,
-                               server->resp.doors[DOOR_CLUSTER].listener, server->fd, server->spare,
+    const int descriptors[] = {server->resp.ports[PORT_STANDALONE].listener,
+                               server->resp.ports[PORT_CLUSTER].listener, server->fd, server->spare,
                                server->handshake_timer};
     for (size_t i = 0; i < sizeof descriptors / sizeof descriptors[0]; i++)
         if (descriptors[i] >= 0)

@@ -32,8 +32,8 @@ struct resp_server_config {
     struct host *host; // borrowed; its pending replies may arrive after the server is closed
     struct clock clock;
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
-    uint32_t clients_max; // 0: derived from the open file limit, up to RESP_CLIENTS_MAX
-    size_t held_bytes_max; // memory limit for all commands and replies; 0: 256 MiB
+    uint32_t clients_max;         // 0: derived from the open file limit, up to RESP_CLIENTS_MAX
+    size_t held_bytes_max;        // memory limit for all commands and replies; 0: 256 MiB
 };
 
 // Starts listening. The caller closes the server with resp_server_close. Returns ERR_INVALID for a

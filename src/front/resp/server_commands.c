@@ -75,7 +75,7 @@ void handle_command(struct client *client)
         {.name = NULL},
     };
     if (client_argument_count(client) > 1) {
-        commands_carry_out_sub(client, "command", table);
+        commands_execute_sub(client, "command", table);
         return;
     }
     write_all_commands(&client->out);
@@ -154,7 +154,7 @@ void handle_config(struct client *client)
         {.name = "set", .arity = 4, .handle = config_set},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "config", table);
+    commands_execute_sub(client, "config", table);
 }
 
 // --- features that brusio lacks, which report empty results
@@ -177,7 +177,7 @@ void handle_latency(struct client *client)
         {.name = "reset", .arity = -2, .handle = answer_zero},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "latency", table);
+    commands_execute_sub(client, "latency", table);
 }
 
 void handle_module(struct client *client)
@@ -186,7 +186,7 @@ void handle_module(struct client *client)
         {.name = "list", .arity = 2, .handle = answer_none},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "module", table);
+    commands_execute_sub(client, "module", table);
 }
 
 void handle_slowlog(struct client *client)
@@ -196,7 +196,7 @@ void handle_slowlog(struct client *client)
         {.name = "len", .arity = 2, .handle = answer_zero},
         {.name = NULL},
     };
-    commands_carry_out_sub(client, "slowlog", table);
+    commands_execute_sub(client, "slowlog", table);
 }
 
 // --- TIME and WAIT

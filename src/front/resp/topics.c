@@ -81,8 +81,8 @@ static void follow(struct resp *resp)
     const struct strong *strong = host_strong(resp->host);
     host_follow_posts(resp->host);
     host_follow_strong(resp->host);
-    topics->told_posts = posts == NULL ? 0 : posts->last;
-    topics->told_commits = strong == NULL ? 0 : strong->commits.last;
+    topics->delivered_posts = posts == NULL ? 0 : posts->last;
+    topics->delivered_commits = strong == NULL ? 0 : strong->commits.last;
 }
 
 static bool has_subscribers(const struct topics *topics)
@@ -149,7 +149,7 @@ unsigned topic_count(const struct topic *topic)
     return count;
 }
 
-unsigned topics_count_hearers(const struct resp *resp, struct slice channel)
+unsigned topics_count_subscribers(const struct resp *resp, struct slice channel)
 {
     const struct topic *topic = topics_find(&resp->topics, TOPIC_CHANNEL, channel);
     const struct table *patterns = &resp->topics.tables[TOPIC_PATTERN];
@@ -164,7 +164,7 @@ unsigned topics_count_hearers(const struct resp *resp, struct slice channel)
 // --- delivery
 
 // Delivers a message to a topic's subscribers. It is encoded once for RESP2 and once for RESP3.
-static void tell(const struct topic *topic, struct slice channel, struct slice text)
+static void deliver(const struct topic *topic, struct slice channel, struct slice text)
 {
     struct writer words[2];
     for (int i = 0; i < 2; i++) {
@@ -180,7 +180,7 @@ static void tell(const struct topic *topic, struct slice channel, struct slice t
     for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
          at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
-        client_tell(client, buf_slice(&words[client->out.version == RESP3].bytes));
+        client_push(client, buf_slice(&words[client->out.version == RESP3].bytes));
     }
     buf_release(&words[0].bytes);
     buf_release(&words[1].bytes);
@@ -188,18 +188,18 @@ static void tell(const struct topic *topic, struct slice channel, struct slice t
 
 // Delivers a message to the channel and to matching patterns. Unless `is_general` is set, only
 // patterns that start with "__key" are considered.
-static void tell_all(const struct topics *topics, struct slice channel, struct slice text,
-                     bool is_general)
+static void deliver_all(const struct topics *topics, struct slice channel, struct slice text,
+                        bool is_general)
 {
     const struct topic *topic = topics_find(topics, TOPIC_CHANNEL, channel);
     const struct table *patterns = &topics->tables[TOPIC_PATTERN];
     if (topic != NULL)
-        tell(topic, channel, text);
+        deliver(topic, channel, text);
     for (const struct table_node *at = table_first(patterns); at != NULL;
          at = table_next(patterns, at)) {
         struct slice pattern = topic_name(topic_of_node(at));
         if ((is_general || text_begins(pattern, NOTICE_START)) && glob_matches(pattern, channel))
-            tell(topic_of_node(at), channel, text);
+            deliver(topic_of_node(at), channel, text);
     }
 }
 
@@ -220,7 +220,7 @@ bool topics_set_notices(struct topics *topics, struct slice letters)
     return true;
 }
 
-static void tell_commit(const struct topics *topics, const struct commit *commit)
+static void deliver_commit(const struct topics *topics, const struct commit *commit)
 {
     static const struct {
         const char *event;
@@ -238,15 +238,15 @@ static void tell_commit(const struct topics *topics, const struct commit *commit
     buf_init(&channel, HEADER_BYTES_MAX + KEY_BYTES_MAX);
     buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", commit->keyspace);
     buf_append_slice(&channel, commit->key);
-    tell_all(topics, buf_slice(&channel), event, is_asked && strchr(notices, 'K') != NULL);
+    deliver_all(topics, buf_slice(&channel), event, is_asked && strchr(notices, 'K') != NULL);
     buf_clear(&channel);
     buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", commit->keyspace);
     buf_append_slice(&channel, event);
-    tell_all(topics, buf_slice(&channel), commit->key, is_asked && strchr(notices, 'E') != NULL);
+    deliver_all(topics, buf_slice(&channel), commit->key, is_asked && strchr(notices, 'E') != NULL);
     buf_release(&channel);
 }
 
-static void cut_all(const struct topics *topics)
+static void disconnect_all(const struct topics *topics)
 {
     for (int kind = 0; kind < TOPIC_KINDS; kind++) {
         const struct table *table = &topics->tables[kind];
@@ -254,7 +254,7 @@ static void cut_all(const struct topics *topics)
              at = table_next(table, at)) {
             const struct list *all = &topic_of_node(at)->subscriptions;
             for (const struct list *link = all->next; link != all; link = link->next)
-                client_cut(LIST_ITEM(link, const struct subscription, of_topic)->client);
+                client_disconnect(LIST_ITEM(link, const struct subscription, of_topic)->client);
         }
     }
 }
@@ -271,19 +271,20 @@ void topics_run(struct resp *resp)
         return;
     if (!recent_is_followed(posts))
         follow(resp);
-    while ((error = posts_after(posts, topics->told_posts, &post)) == ERR_OK) {
-        topics->told_posts++;
-        tell_all(topics, post.channel, post.text, true);
+    while ((error = posts_after(posts, topics->delivered_posts, &post)) == ERR_OK) {
+        topics->delivered_posts++;
+        deliver_all(topics, post.channel, post.text, true);
     }
     if (error != ERR_TOO_LARGE)
-        while ((error = commits_after(&strong->commits, topics->told_commits, &commit)) == ERR_OK) {
-            topics->told_commits++;
-            tell_commit(topics, &commit);
+        while ((error = commits_after(&strong->commits, topics->delivered_commits, &commit)) ==
+               ERR_OK) {
+            topics->delivered_commits++;
+            deliver_commit(topics, &commit);
         }
     if (error == ERR_TOO_LARGE) {
-        cut_all(topics);
-        topics->told_posts = posts->last;
-        topics->told_commits = strong->commits.last;
+        disconnect_all(topics);
+        topics->delivered_posts = posts->last;
+        topics->delivered_commits = strong->commits.last;
     }
 }
 
@@ -293,6 +294,6 @@ bool topics_have_news(const struct resp *resp)
     const struct recent *posts = host_posts(resp->host);
     const struct strong *strong = host_strong(resp->host);
     return has_subscribers(topics) && posts != NULL && strong != NULL &&
-           (!recent_is_followed(posts) || topics->told_posts < posts->last ||
-            topics->told_commits < strong->commits.last);
+           (!recent_is_followed(posts) || topics->delivered_posts < posts->last ||
+            topics->delivered_commits < strong->commits.last);
 }

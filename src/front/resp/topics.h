@@ -51,8 +51,8 @@ struct subscription {
 
 struct topics {
     struct table tables[TOPIC_KINDS];
-    uint64_t told_posts; // sequence numbers of the last delivered message and change
-    uint64_t told_commits;
+    uint64_t delivered_posts; // sequence numbers of the last delivered message and change
+    uint64_t delivered_commits;
     char notices[NOTICES_BYTES_MAX + 1];
 };
 
@@ -76,7 +76,7 @@ bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slic
 void topics_forget(struct client *client);
 
 // Returns the number of subscriptions on this node that match `channel`, including patterns.
-unsigned topics_count_hearers(const struct resp *resp, struct slice channel);
+unsigned topics_count_subscribers(const struct resp *resp, struct slice channel);
 
 // Returns NULL if the topic has no subscribers.
 const struct topic *topics_find(const struct topics *topics, enum topic_kind kind,

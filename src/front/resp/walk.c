@@ -94,7 +94,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     struct routes routes;
     bool is_part = client->finds_nodes && routes_find(client, &routes);
     while (list_entry_next(&in, &entry))
-        if (!is_part || routes_shows(&routes, slot_of_key(entry.key)))
+        if (!is_part || routes_scan_includes(&routes, slot_of_key(entry.key)))
             take_key(walk, entry.key);
     uint8_t *at = walk->cursor_bytes;
     walk->cursor.slot = reply->cursor.slot;

@@ -123,7 +123,7 @@ static void on_wake(void *context)
 {
     struct daemon *daemon = context;
     host_on_wake(daemon->host);
-    daemon_advise_on_room(&daemon->advice, daemon->host, uv_now(&daemon->loop));
+    daemon_advise_on_space(&daemon->advice, daemon->host, uv_now(&daemon->loop));
 }
 
 // --- the end
@@ -178,7 +178,7 @@ static void leave(struct daemon *daemon)
     if (daemon->leaving)
         return;
     daemon->leaving = true;
-    service_tell("STOPPING=1\nSTATUS=handing over to other nodes");
+    service_notify("STOPPING=1\nSTATUS=handing over to other nodes");
     host_stop(daemon->host);
     uv_timer_start(&daemon->leave_timer, on_left, LEAVE_MS_MAX, 0);
 }
@@ -278,9 +278,9 @@ static void report(struct daemon *daemon)
     }
     uint64_t now_ms = uv_now(&daemon->loop);
     rebuild_watch(&daemon->rebuild, daemon->host, now_ms);
-    clock_watch_look(&daemon->clock_watch, daemon->host, now_ms);
+    clock_watch_poll(&daemon->clock_watch, daemon->host, now_ms);
     struct clock clock = clock_os_port(daemon->clock);
-    certificate_watch_look(&daemon->certificate_watch, clock.ops->wall_ms(clock.self));
+    certificate_watch_poll(&daemon->certificate_watch, clock.ops->wall_ms(clock.self));
     if (!daemon->serving_told && !daemon->leaving) {
         struct net_tcp_counters net = net_tcp_counters(daemon->net);
         daemon_advise(&daemon->advice, daemon->options, daemon->host,
@@ -291,7 +291,7 @@ static void report(struct daemon *daemon)
         if (status.is_old_copy)
             report_old_copy(daemon);
         if (daemon->options->roams) {
-            service_tell("STATUS=roaming");
+            service_notify("STATUS=roaming");
             log_line(LOG_INFO, "roaming, with the map of epoch %llu, at %s://%s",
                      (unsigned long long)status.epoch, scheme(daemon),
                      daemon->options->http_advertised);
@@ -301,8 +301,8 @@ static void report(struct daemon *daemon)
             return;
         end_suspicion(daemon);
         if (daemon->rebuild.phase == REBUILD_NONE)
-            daemon_advise_on_twin(&daemon->advice, daemon->host);
-        service_tell("STATUS=serving");
+            daemon_advise_on_reused_address(&daemon->advice, daemon->host);
+        service_notify("STATUS=serving");
         log_line(LOG_INFO, "node %u serves, in epoch %llu, at %s://%s", status.self,
                  (unsigned long long)status.epoch, scheme(daemon),
                  daemon->options->http_advertised);
@@ -564,14 +564,14 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
 static void on_watchdog(uv_timer_t *handle)
 {
     (void)handle;
-    service_tell("WATCHDOG=1");
+    service_notify("WATCHDOG=1");
 }
 
 // Clients and nodes can connect from now on, though it may wait for others before it serves.
 static void tell_ready(struct daemon *daemon)
 {
     uint64_t watchdog_ms = service_watchdog_ms();
-    service_tell("READY=1\nSTATUS=starting");
+    service_notify("READY=1\nSTATUS=starting");
     uv_timer_init(&daemon->loop, &daemon->watchdog_timer);
     if (watchdog_ms > 0)
         uv_timer_start(&daemon->watchdog_timer, on_watchdog, watchdog_ms, watchdog_ms);

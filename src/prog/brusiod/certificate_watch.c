@@ -7,7 +7,7 @@
 
 enum { DAY_S = 24 * 3600 };
 
-void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms)
+void certificate_watch_poll(struct certificate_watch *watch, uint64_t wall_ms)
 {
     int64_t now_s = (int64_t)(wall_ms / 1000);
     int64_t left_s = certificate_expiry_s() - now_s;

@@ -11,6 +11,6 @@ struct certificate_watch {
 };
 
 // Call it in every iteration of the event loop, with the wall-clock time.
-void certificate_watch_look(struct certificate_watch *watch, uint64_t wall_ms);
+void certificate_watch_poll(struct certificate_watch *watch, uint64_t wall_ms);
 
 #endif

@@ -53,7 +53,7 @@ static const char *judge(struct clock_watch *watch, const struct clocks *clocks,
     return was_wrong ? "the system clock agrees with most other nodes again" : NULL;
 }
 
-void clock_watch_look(struct clock_watch *watch, const struct host *host, uint64_t now_ms)
+void clock_watch_poll(struct clock_watch *watch, const struct host *host, uint64_t now_ms)
 {
     char text[LINE_BYTES];
     const struct gossip *gossip = host_gossip(host);

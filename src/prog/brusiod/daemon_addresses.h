@@ -9,9 +9,9 @@
 #include "port/net.h"
 
 enum address_use {
-    ADDRESS_OF_NODE, // HOST:PORT only
+    ADDRESS_OF_NODE,     // HOST:PORT only
     ADDRESS_FOR_CLIENTS, // a listen address; :PORT means all interfaces
-    ADDRESS_CLIENTS_USE // an advertised HTTP address; the port is optional
+    ADDRESS_CLIENTS_USE  // an advertised HTTP address; the port is optional
 };
 
 // Prints an error about an option to standard error. Always returns false.

@@ -57,7 +57,7 @@ void daemon_advise(struct daemon_advice *advice, const struct daemon_options *op
                  others);
 }
 
-void daemon_advise_on_room(struct daemon_advice *advice, const struct host *host, uint64_t now_ms)
+void daemon_advise_on_space(struct daemon_advice *advice, const struct host *host, uint64_t now_ms)
 {
     char reason[LACK_TEXT_BYTES_MAX];
     struct store_lack lack = host_lack(host);
@@ -74,7 +74,7 @@ void daemon_advise_on_room(struct daemon_advice *advice, const struct host *host
         log_line(LOG_INFO, "the store has free space again and accepts writes");
 }
 
-void daemon_advise_on_twin(const struct daemon_advice *advice, const struct host *host)
+void daemon_advise_on_reused_address(const struct daemon_advice *advice, const struct host *host)
 {
     const struct cluster_map *map = host_map(host);
     const struct map_node *self = cluster_map_node_of_store(map, host_store_id(host));

@@ -482,7 +482,7 @@ static enum options_outcome take_all(struct daemon_options *out)
         }
         only_checks |= setting->option == OPTION_CHECK_CONFIG;
         if (setting->option < OPTION_CONFIG && !take(setting->option, setting->value, out)) {
-            settings_tell_place(&out->settings, setting);
+            settings_print_source(&out->settings, setting);
             return OPTIONS_BAD;
         }
     }

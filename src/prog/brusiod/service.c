@@ -11,9 +11,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { TELLS_PER_TIMEOUT = 3 };
+enum { PINGS_PER_TIMEOUT = 3 };
 
-void service_tell(const char *state)
+void service_notify(const char *state)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -42,5 +42,5 @@ uint64_t service_watchdog_ms(void)
         return 0;
     if (process != NULL && (!number_parse(process, 0, UINT64_MAX, &id) || id != (uint64_t)getpid()))
         return 0;
-    return us / 1000 / TELLS_PER_TIMEOUT + 1;
+    return us / 1000 / PINGS_PER_TIMEOUT + 1;
 }

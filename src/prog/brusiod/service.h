@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 // `state` holds newline-separated assignments, such as "READY=1".
-void service_tell(const char *state);
+void service_notify(const char *state);
 
 // Returns the interval at which to send "WATCHDOG=1", or 0 if the watchdog is disabled.
 uint64_t service_watchdog_ms(void);

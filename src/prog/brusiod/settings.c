@@ -69,7 +69,7 @@ static bool take_yes(const struct option_spec *spec, const char **value)
 // --- the command line
 
 // Suggests a similar option after getopt_long has rejected `word`.
-static void tell_nearest_option(const struct settings_table *table, const char *word)
+static void suggest_option(const struct settings_table *table, const char *word)
 {
     if (strncmp(word, "--", 2) != 0)
         return;
@@ -90,7 +90,7 @@ static bool read_arguments(struct settings *settings, int count, char **argument
     optind = 0; // resets getopt, because a reload parses the arguments again
     while ((option = getopt_long(count, arguments, "", list, NULL)) != -1) {
         if (option == '?') {
-            tell_nearest_option(table, arguments[optind - 1]);
+            suggest_option(table, arguments[optind - 1]);
             return false;
         }
         const struct option_spec *spec = &table->specs[option];
@@ -130,7 +130,7 @@ static void write_variable(const struct settings_table *table, size_t option,
 }
 
 // Warns about a probable typo. It is not an error, because other software may use the same prefix.
-static void tell_misspelt(const struct settings_table *table, const char *variable)
+static void warn_if_misspelled(const struct settings_table *table, const char *variable)
 {
     char names[OPTIONS_MAX][NAME_BYTES_MAX];
     struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
@@ -168,7 +168,7 @@ static bool read_environment(struct settings *settings)
     }
     for (char **variable = environ; *variable != NULL; variable++) {
         if (strncmp(*variable, table->prefix, strlen(table->prefix)) == 0)
-            tell_misspelt(table, *variable);
+            warn_if_misspelled(table, *variable);
     }
     return true;
 }
@@ -441,7 +441,7 @@ void settings_release(struct settings *settings)
     free(settings->text);
 }
 
-static bool is_overruled(const struct settings *settings, const struct setting *setting)
+static bool is_overridden(const struct settings *settings, const struct setting *setting)
 {
     for (size_t i = 0; i < settings->count; i++) {
         const struct setting *other = &settings->items[i];
@@ -455,7 +455,7 @@ const struct setting *settings_next(const struct settings *settings, size_t *at)
 {
     while (*at < settings->count) {
         const struct setting *setting = &settings->items[(*at)++];
-        if (!is_overruled(settings, setting) &&
+        if (!is_overridden(settings, setting) &&
             !is_no(&settings->table->specs[setting->option], setting->value))
             return setting;
     }
@@ -497,7 +497,7 @@ static void print_place(FILE *out, const struct settings *settings, const struct
         fputs(name, out);
 }
 
-void settings_tell_place(const struct settings *settings, const struct setting *setting)
+void settings_print_source(const struct settings *settings, const struct setting *setting)
 {
     if (setting->source == SETTINGS_OF_COMMAND_LINE)
         return;

@@ -25,11 +25,11 @@ struct settings_table {
     const struct option_spec *specs;
     size_t count;
     size_t shared_count; // options below this index may also be set in the environment or the file
-    size_t config; // index of the option that names the file; not below shared_count
-    size_t alone; // index of the first standalone option, such as --help
+    size_t config;       // index of the option that names the file; not below shared_count
+    size_t alone;        // index of the first standalone option, such as --help
     uint64_t lists;      // bit mask of the options that accept several values
     const char *program; // program name for messages
-    const char *prefix; // prefix of the environment variables, such as "BRUSIOD_"
+    const char *prefix;  // prefix of the environment variables, such as "BRUSIOD_"
 };
 
 enum settings_source { SETTINGS_OF_FILE, SETTINGS_OF_ENVIRONMENT, SETTINGS_OF_COMMAND_LINE };
@@ -46,7 +46,7 @@ struct settings {
     int argument_count;
     char **arguments; // borrowed
     const char *path; // path of the settings file, or NULL
-    char *text; // owned contents of the file, split in place
+    char *text;       // owned contents of the file, split in place
     struct setting items[SETTINGS_MAX];
     size_t count;
 };
@@ -66,7 +66,7 @@ bool settings_agree(const struct settings *a, const struct settings *b, size_t o
 
 // Prints the line or variable that a setting came from to standard error. Prints nothing for a
 // flag.
-void settings_tell_place(const struct settings *settings, const struct setting *setting);
+void settings_print_source(const struct settings *settings, const struct setting *setting);
 
 // Prints the effective settings in the file's format, each with its source in a comment.
 void settings_print(const struct settings *settings);

@@ -27,8 +27,8 @@ static void carry(struct pair *pair, int to)
     struct buf *bytes = &pair->under_way[to];
     if (bytes->length == 0)
         return;
-    memcpy(net_tls_room(pair->ends[to], bytes->length), bytes->bytes, bytes->length);
-    net_tls_came(pair->ends[to], bytes->length);
+    memcpy(net_tls_reserve(pair->ends[to], bytes->length), bytes->bytes, bytes->length);
+    net_tls_received(pair->ends[to], bytes->length);
     buf_clear(bytes);
 }
 
@@ -46,7 +46,7 @@ static enum err shake(struct pair *pair, const char *initiator_key, const char *
         int at = turn % 2;
         carry(pair, at);
         if (ends[at] == ERR_RETRY)
-            ends[at] = net_tls_shake(pair->ends[at], &pair->under_way[1 - at]);
+            ends[at] = net_tls_handshake(pair->ends[at], &pair->under_way[1 - at]);
         if (ends[at] != ERR_OK && ends[at] != ERR_RETRY)
             return ends[at];
     }
@@ -73,11 +73,12 @@ TEST(test_net_tls__carries_bytes_both_ways_and_hides_them)
         struct buf *sealed = &pair.under_way[1 - from];
         size_t length;
         size_t count = 0;
-        assert_int_equal(net_tls_seal(pair.ends[from], slice_of(plain, LENGTH), sealed), ERR_OK);
+        assert_int_equal(net_tls_encrypt(pair.ends[from], slice_of(plain, LENGTH), sealed), ERR_OK);
         assert_null(memmem(sealed->bytes, sealed->length, "xxxx", 4));
         assert_true(sealed->length < LENGTH + 1000);
         carry(&pair, 1 - from);
-        while (net_tls_open(pair.ends[1 - from], opened + count, LENGTH - count, &length) == ERR_OK)
+        while (net_tls_decrypt(pair.ends[1 - from], opened + count, LENGTH - count, &length) ==
+               ERR_OK)
             count += length;
         assert_int_equal(count, LENGTH);
         assert_memory_equal(opened, plain, LENGTH);
@@ -94,13 +95,13 @@ TEST(test_net_tls__waits_for_the_rest_of_a_record)
     size_t length;
     assert_int_equal(shake(&pair, "one key", "one key"), ERR_OK);
     struct buf *sealed = &pair.under_way[1];
-    assert_int_equal(net_tls_seal(pair.ends[0], slice_of_text("hello"), sealed), ERR_OK);
+    assert_int_equal(net_tls_encrypt(pair.ends[0], slice_of_text("hello"), sealed), ERR_OK);
     for (size_t i = 0; i < sealed->length; i++) {
-        assert_int_equal(net_tls_open(pair.ends[1], opened, sizeof opened, &length), ERR_RETRY);
-        *net_tls_room(pair.ends[1], 1) = sealed->bytes[i];
-        net_tls_came(pair.ends[1], 1);
+        assert_int_equal(net_tls_decrypt(pair.ends[1], opened, sizeof opened, &length), ERR_RETRY);
+        *net_tls_reserve(pair.ends[1], 1) = sealed->bytes[i];
+        net_tls_received(pair.ends[1], 1);
     }
-    assert_int_equal(net_tls_open(pair.ends[1], opened, sizeof opened, &length), ERR_OK);
+    assert_int_equal(net_tls_decrypt(pair.ends[1], opened, sizeof opened, &length), ERR_OK);
     assert_true(slice_equal(slice_of(opened, length), slice_of_text("hello")));
     release(&pair);
 }
@@ -111,11 +112,11 @@ TEST(test_net_tls__refuses_what_was_changed_on_the_way)
     uint8_t opened[8];
     size_t length;
     assert_int_equal(shake(&pair, "one key", "one key"), ERR_OK);
-    assert_int_equal(net_tls_seal(pair.ends[0], slice_of_text("hello"), &pair.under_way[1]),
+    assert_int_equal(net_tls_encrypt(pair.ends[0], slice_of_text("hello"), &pair.under_way[1]),
                      ERR_OK);
     pair.under_way[1].bytes[pair.under_way[1].length - 1] ^= 1;
     carry(&pair, 1);
-    assert_int_equal(net_tls_open(pair.ends[1], opened, sizeof opened, &length), ERR_INVALID);
+    assert_int_equal(net_tls_decrypt(pair.ends[1], opened, sizeof opened, &length), ERR_INVALID);
     release(&pair);
 }
 

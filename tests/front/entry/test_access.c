@@ -53,20 +53,20 @@ TEST(test_access__is_found_by_the_token)
 TEST(test_access__ends_with_its_permit)
 {
     struct cluster_map *map = memory_new(sizeof *map);
-    struct access all = access_of_cluster();
+    struct access all = access_of_root();
     struct access access;
     begin(map);
     access = access_of_permit(map, &map->permits[1]);
     map->epoch++;
-    assert_true(access_counts(&access, map));
+    assert_true(access_is_valid(&access, map));
     assert_int_equal(access.epoch, 8);
     // Another one of the same name.
     map->epoch++;
     map->permits[1].sum.bytes[0]++;
-    assert_false(access_counts(&access, map));
+    assert_false(access_is_valid(&access, map));
     map->permit_count = 0;
-    assert_false(access_counts(&access, map));
-    assert_true(access_counts(&all, map));
+    assert_false(access_is_valid(&access, map));
+    assert_true(access_is_valid(&all, map));
     free(map);
 }
 
@@ -79,7 +79,7 @@ static enum err ask(const struct access *access, struct request request)
 TEST(test_access__is_bound_to_keyspaces_and_keys)
 {
     struct cluster_map *map = memory_new(sizeof *map);
-    struct access all = access_of_cluster();
+    struct access all = access_of_root();
     begin(map);
     struct access access = access_of_permit(map, &map->permits[0]);
     struct slice inside = slice_of_text("app:1");

@@ -8,11 +8,11 @@
 
 struct mule_config {
     bool takes_connections; // External Connections (EC) are enabled
-    uint64_t port; // the EC port
-    struct slice address; // the EC listen address; borrowed, empty for all interfaces
-    struct slice password; // MD5 of the EC password in hexadecimal; borrowed, empty if not set
-    bool has_rest; // amuleapi, the REST server, is enabled
-    bool needs_rest; // EC uses a newer login scheme that brusio does not support
+    uint64_t port;          // the EC port
+    struct slice address;   // the EC listen address; borrowed, empty for all interfaces
+    struct slice password;  // MD5 of the EC password in hexadecimal; borrowed, empty if not set
+    bool has_rest;          // amuleapi, the REST server, is enabled
+    bool needs_rest;        // EC uses a newer login scheme that brusio does not support
     uint64_t rest_port;
     struct slice rest_address; // the address that amuleapi binds to; borrowed, empty if not set
 };

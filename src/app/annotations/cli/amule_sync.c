@@ -13,7 +13,7 @@
 // run.
 enum { PAUSE_MS = 2000, PAUSE_RUNS = 20 };
 
-static bool is_passing(enum err e)
+static bool is_transient(enum err e)
 {
     return e == ERR_NETWORK || e == ERR_TIMEOUT || e == ERR_UNAVAILABLE || e == ERR_BUSY ||
            e == ERR_CUT_OFF || e == ERR_UNKNOWN || e == ERR_UNDECIDED || e == ERR_RETRY;
@@ -23,9 +23,9 @@ static bool is_passing(enum err e)
 static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *detail)
 {
     enum err e = mule_sync_run(sync, news, detail);
-    if (!is_passing(e) || interrupt_seen())
+    if (!is_transient(e) || interrupt_seen())
         return e;
-    sync->mule.way->close(&sync->mule);
+    sync->mule.transport->close(&sync->mule);
     e = mule_open(&sync->mule, sync->client->timeout_ms, detail);
     return e == ERR_OK ? mule_sync_run(sync, news, detail) : e;
 }
@@ -38,7 +38,7 @@ static enum err watch(const struct session *session, struct mule_sync *sync,
     bool is_away = false;
     enum err e = ERR_OK;
     uint64_t pause_ms = PAUSE_MS;
-    while (!interrupt_seen() && (e == ERR_OK || is_passing(e)) && ferror(stdout) == 0) {
+    while (!interrupt_seen() && (e == ERR_OK || is_transient(e)) && ferror(stdout) == 0) {
         bool news = false;
         interrupt_sleep(pause_ms);
         if (interrupt_seen())
@@ -50,11 +50,11 @@ static enum err watch(const struct session *session, struct mule_sync *sync,
         pause_ms = took_ms * PAUSE_RUNS > PAUSE_MS ? took_ms * PAUSE_RUNS : PAUSE_MS;
         if (news)
             mule_report_print(report, sync);
-        if (e != ERR_OK && is_passing(e) && !is_away && !interrupt_seen())
+        if (e != ERR_OK && is_transient(e) && !is_away && !interrupt_seen())
             output_error(&session->output, err_name(e), detail->text);
         is_away = e != ERR_OK;
     }
-    return interrupt_seen() || is_passing(e) ? ERR_OK : e;
+    return interrupt_seen() || is_transient(e) ? ERR_OK : e;
 }
 
 static enum err check_refused(const struct mule_sync *sync, struct errmsg *detail)

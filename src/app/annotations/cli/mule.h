@@ -13,21 +13,21 @@
 // The address and credentials of an aMule.
 struct mule_place {
     char address[ENDPOINT_BYTES_MAX]; // "host:port", or "http://host:port" for the REST API
-    char password[SECRET_BYTES_MAX]; // empty if only the hash is known
+    char password[SECRET_BYTES_MAX];  // empty if only the hash is known
     char password_hash[EC_PASSWORD_DIGITS + 1];
 };
 
 struct mule {
     struct mule_place place;
-    const struct mule_way *way;
+    const struct mule_transport *transport;
     long timeout_ms;
     struct connection connection; // for External Connections
-    struct client client; // for the REST API
+    struct client client;         // for the REST API
 };
 
 // The operations of one transport. `files` has the format in mule_files.h, and `identity` is one of
 // its keys.
-struct mule_way {
+struct mule_transport {
     enum err (*open)(struct mule *mule, struct errmsg *detail);
     enum err (*list)(struct mule *mule, json_t *files, struct errmsg *detail);
     // Sets a comment and rating. aMule does not confirm this, so list the files again to check it.
@@ -36,8 +36,8 @@ struct mule_way {
     void (*close)(struct mule *mule);
 };
 
-extern const struct mule_way mule_way_ec;   // mule_ec.c
-extern const struct mule_way mule_way_rest; // mule_rest.c
+extern const struct mule_transport mule_transport_ec;   // mule_ec.c
+extern const struct mule_transport mule_transport_rest; // mule_rest.c
 
 // Chooses the transport from the address and logs in. Call `way->close` even if this fails.
 WARN_UNUSED enum err mule_open(struct mule *mule, long timeout_ms, struct errmsg *detail);

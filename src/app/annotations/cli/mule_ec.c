@@ -160,4 +160,5 @@ static void close_connection(struct mule *mule)
     connection_close(&mule->connection);
 }
 
-const struct mule_way mule_way_ec = {open_ec, list_files, say_opinion, close_connection};
+const struct mule_transport mule_transport_ec = {open_ec, list_files, say_opinion,
+                                                 close_connection};

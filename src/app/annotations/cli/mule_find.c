@@ -156,7 +156,7 @@ enum err mule_find(const struct session *session, struct mule_place *place, stru
 
 enum err mule_open(struct mule *mule, long timeout_ms, struct errmsg *detail)
 {
-    mule->way = is_rest(mule->place.address) ? &mule_way_rest : &mule_way_ec;
+    mule->transport = is_rest(mule->place.address) ? &mule_transport_rest : &mule_transport_ec;
     mule->timeout_ms = timeout_ms;
-    return mule->way->open(mule, detail);
+    return mule->transport->open(mule, detail);
 }

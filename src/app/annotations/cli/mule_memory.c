@@ -16,7 +16,7 @@
 enum { MEMORY_BYTES_MAX = 256 * 1024 * 1024, NAME_BYTES = 8 };
 
 // Creates the parent directories of `path`.
-static enum err make_way(const char *path, struct errmsg *detail)
+static enum err create_parents(const char *path, struct errmsg *detail)
 {
     char part[FILE_PATH_BYTES_MAX];
     for (const char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -52,7 +52,7 @@ static enum err find_path(struct mule_memory *memory, const char *const names[3]
         file_path(memory->path, detail, "%s%s/brusio/amule/%.*s.json", has_state ? state : home,
                   has_state ? "" : "/.local/state", (int)name.length, (const char *)name.bytes);
     buf_release(&name);
-    return e == ERR_OK ? make_way(memory->path, detail) : e;
+    return e == ERR_OK ? create_parents(memory->path, detail) : e;
 }
 
 static enum err lock(struct mule_memory *memory, struct errmsg *detail)

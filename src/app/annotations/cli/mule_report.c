@@ -17,7 +17,7 @@ void mule_report_release(struct mule_report *report)
 }
 
 // Returns whether this version of the note was already reported, and marks it as reported.
-static bool was_told(struct mule_report *report, const json_t *note)
+static bool was_reported(struct mule_report *report, const json_t *note)
 {
     const char *id = json_string_value(json_object_get(note, "id"));
     json_t *version = json_object_get(note, "version");
@@ -34,7 +34,7 @@ static json_t *news_of(struct mule_report *report, const json_t *thread)
     json_t *others = json_array();
     for (size_t i = 0; i < json_array_size(thread); i++) {
         json_t *note = json_array_get(thread, i);
-        if (!was_told(report, note))
+        if (!was_reported(report, note))
             members_append(opinion_is_warning(note) ? warnings : others, json_incref(note));
     }
     CHECK(json_array_extend(warnings, others) == 0);

@@ -8,7 +8,7 @@
 
 struct mule_report {
     const struct output *output; // borrowed
-    json_t *told; // the last printed version of each note, by id
+    json_t *told;                // the last printed version of each note, by id
     bool begun;
 };
 

@@ -230,4 +230,4 @@ static void close_rest(struct mule *mule)
     client_release(&mule->client);
 }
 
-const struct mule_way mule_way_rest = {open_rest, list_files, say_opinion, close_rest};
+const struct mule_transport mule_transport_rest = {open_rest, list_files, say_opinion, close_rest};

@@ -206,7 +206,7 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
                             rating == OPINION_OF_MULE, &said, detail);
     if (e == ERR_OK && to_amule) {
         bool both = comment == OPINION_OF_BOTH || rating == OPINION_OF_BOTH;
-        e = sync->mule.way->say(&sync->mule, identity, opinion, detail);
+        e = sync->mule.transport->say(&sync->mule, identity, opinion, detail);
         members_put(asked, identity,
                     json_pack("{sO,sO,sb}", "opinion", opinion, "note", said, "both", both));
     } else if (e == ERR_OK) {
@@ -283,7 +283,7 @@ static enum err look_again(struct mule_sync *sync, json_t *asked, struct errmsg 
     json_t *files = json_object();
     const char *identity;
     json_t *one;
-    enum err e = sync->mule.way->list(&sync->mule, files, detail);
+    enum err e = sync->mule.transport->list(&sync->mule, files, detail);
     if (e != ERR_OK) {
         json_decref(files);
         return e;
@@ -328,7 +328,7 @@ enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail
     *news = false;
     enum err e = client_ask_json(sync->client, METHOD_GET, "/v1/channels", NULL, &server, detail);
     if (e == ERR_OK)
-        e = sync->mule.way->list(&sync->mule, files, detail);
+        e = sync->mule.transport->list(&sync->mule, files, detail);
     if (e != ERR_OK || (json_equal(server, sync->server) && json_equal(files, sync->files))) {
         json_decref(server);
         json_decref(files);
@@ -385,8 +385,8 @@ enum err mule_sync_begin(struct mule_sync *sync, struct client *client, const ch
 
 void mule_sync_release(struct mule_sync *sync)
 {
-    if (sync->mule.way != NULL)
-        sync->mule.way->close(&sync->mule);
+    if (sync->mule.transport != NULL)
+        sync->mule.transport->close(&sync->mule);
     mule_memory_release(&sync->memory);
     json_decref(sync->server);
     json_decref(sync->files);

@@ -19,9 +19,9 @@ struct mule_sync {
     const char *channel;   // borrowed
     struct mule mule;      // open
     struct mule_memory memory;
-    char *author; // the node's author id
-    json_t *server; // the node's channel list at the last run, to detect changes
-    json_t *files; // aMule's files (mule_files.h)
+    char *author;    // the node's author id
+    json_t *server;  // the node's channel list at the last run, to detect changes
+    json_t *files;   // aMule's files (mule_files.h)
     json_t *threads; // the notes on each file that has any, keyed by identity
     // The changes made since the caller last cleared this array. Each has the members "file"
     // (identity), "done" ("to_amule", "from_amule", "both_changed" or "refused"), "amule" and

@@ -8,7 +8,7 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "json/members.h"
 
 #include <stdlib.h>
@@ -301,7 +301,7 @@ static bool take_document(struct exchange *exchange, struct work *work)
         exchange_fail_busy(exchange);
         return false;
     }
-    enum err error = aside_fields(exchange, &work->fields, &problem);
+    enum err error = offload_fields(exchange, &work->fields, &problem);
     if (error == ERR_OK)
         error = annotation_items_of(work->fields, &work->import.items, &problem);
     if (error != ERR_OK)

@@ -3,7 +3,7 @@
 #include "app/annotations/http/author_names.h"
 #include "base/check.h"
 #include "base/percent.h"
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -204,7 +204,7 @@ json_t *annotation_body(struct exchange *exchange)
     if (exchange->body.length > ANNOTATION_BODY_BYTES_MAX)
         exchange_fail(exchange, 413, "too_large", "the body is too large: at most %u bytes here",
                       ANNOTATION_BODY_BYTES_MAX);
-    else if (aside_fields(exchange, &fields, &problem) != ERR_OK)
+    else if (offload_fields(exchange, &fields, &problem) != ERR_OK)
         annotation_fail(exchange, ERR_INVALID, &problem);
     else
         mend_lines(fields);

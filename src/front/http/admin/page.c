@@ -49,8 +49,8 @@ void handle_page(struct exchange *exchange)
         return;
     }
     bool packed = takes(exchange, "Accept-Encoding", "gzip");
-    if (!conditions_settle(exchange, (struct stamp){.counter = file->sum, .id = file->sum},
-                           packed ? FORM_PACKED : 0))
+    if (!conditions_check_read(exchange, (struct stamp){.counter = file->sum, .id = file->sum},
+                               packed ? FORM_PACKED : 0))
         return;
     exchange_bytes(exchange, 200, file->type, packed ? file->packed : file->plain);
     exchange->answer.coding = packed ? "gzip" : NULL;

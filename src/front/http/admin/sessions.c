@@ -11,7 +11,7 @@ void handle_session(struct exchange *exchange)
     if (map == NULL)
         return;
     struct access access;
-    bool signed_in = browser_session_counts(exchange, &access);
+    bool signed_in = browser_session_is_valid(exchange, &access);
     json_t *answer = exchange_success();
     members_put(answer, "signed_in", json_boolean(signed_in));
     if (signed_in) {
@@ -26,9 +26,9 @@ void handle_session(struct exchange *exchange)
 static void refuse_guess(struct exchange *exchange, const struct sockaddr *address)
 {
     struct front *front = exchange->front;
-    guesses_add(&front->guesses, address, front_now_us(front));
-    refusals_tell(&front->refusals, front_now_us(front), address, NULL,
-                  "a wrong token was given to sign in");
+    login_limiter_add(&front->login_limiter, address, front_now_us(front));
+    refusals_log(&front->refusals, front_now_us(front), address, NULL,
+                 "a wrong token was given to sign in");
     exchange_fail(
         exchange, 401, "unauthorized",
         "this is not the cluster's token: the nodes read it from the file that --token-file "
@@ -54,7 +54,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
 {
     struct front *front = exchange->front;
     const struct sockaddr *address = exchange_address(exchange);
-    uint64_t wait_us = guesses_wait_us(&front->guesses, address, front_now_us(front));
+    uint64_t wait_us = login_limiter_wait_us(&front->login_limiter, address, front_now_us(front));
     struct access access;
     enum err error = access_find(token, front->token, map, &access);
     if (wait_us > 0 && (error != ERR_OK || access.permit.name[0] == '\0')) {

@@ -38,7 +38,7 @@ static void respond_get(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, 404, "not_found", "there is no such key: put it first");
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
-    else if (conditions_settle(exchange, reply->stamp, 0))
+    else if (conditions_check_read(exchange, reply->stamp, 0))
         exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
     exchange->answer.expiry_ms = reply->expiry_ms;
 }

@@ -1,7 +1,7 @@
 // Keys and values of optimistic keyspaces: read and written at this node, at once, with the
 // versions that are in conflict.
 #include "base/hash.h"
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
@@ -62,7 +62,7 @@ static bool say_version(struct exchange *exchange, const struct reply *reply, un
     exchange->answer.state = state_name(reply->is_stable);
     exchange->answer.conflicts = conflicts;
     exchange->answer.expiry_ms = reply->expiry_ms;
-    return conditions_settle(exchange, reply->stamp, form);
+    return conditions_check_read(exchange, reply->stamp, form);
 }
 
 static void respond_bytes(struct exchange *exchange, const struct reply *reply)
@@ -116,7 +116,7 @@ static void respond_json(struct exchange *exchange, const struct reply *reply)
     unsigned conflicts;
     if (count_conflicts(exchange, reply, &conflicts) &&
         say_version(exchange, reply, conflicts, form_of(reply)))
-        aside_answer(exchange, reply, render_versions);
+        offload_answer(exchange, reply, render_versions);
 }
 
 // Whether a header Accept names JSON itself, with or without parameters.

@@ -1,5 +1,5 @@
 // Keys and values as JSON, in keyspace `default`.
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
@@ -60,7 +60,7 @@ void handle_write(struct exchange *exchange)
     struct errmsg problem;
     json_t *fields = NULL;
     struct request request = {.kind = REQUEST_PUT};
-    if (aside_fields(exchange, &fields, &problem) != ERR_OK) {
+    if (offload_fields(exchange, &fields, &problem) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
         goto done;
     }
@@ -103,8 +103,8 @@ static void respond_read(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    if (conditions_settle(exchange, reply->stamp, FORM))
-        aside_answer(exchange, reply, render_read);
+    if (conditions_check_read(exchange, reply->stamp, FORM))
+        offload_answer(exchange, reply, render_read);
 }
 
 void handle_read(struct exchange *exchange)

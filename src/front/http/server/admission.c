@@ -16,12 +16,12 @@ static bool reads(const struct exchange *exchange)
 static void log_refusal(struct exchange *exchange, const char *who, const char *what)
 {
     struct front *front = exchange->front;
-    refusals_tell(&front->refusals, front_now_us(front), exchange_address(exchange), who, what);
+    refusals_log(&front->refusals, front_now_us(front), exchange_address(exchange), who, what);
 }
 
 // --- authentication
 
-static void refuse_stranger(struct exchange *exchange, bool has_token)
+static void refuse_unauthenticated(struct exchange *exchange, bool has_token)
 {
     if (has_token)
         log_refusal(exchange, NULL, "invalid token in an HTTP request");
@@ -32,14 +32,14 @@ static void refuse_stranger(struct exchange *exchange, bool has_token)
 
 // Authenticates by bearer token or session cookie. Sets an error response and returns false if both
 // are missing or invalid, or if a write with a cookie does not come from the web page.
-static bool find_caller(struct exchange *exchange)
+static bool authenticate(struct exchange *exchange)
 {
     struct front *front = exchange->front;
     struct slice token = bearer_token(exchange_header(exchange, "Authorization"));
     enum err error = access_find(token, front->token, host_map(front->host), &exchange->access);
     if (error == ERR_OK)
         return true;
-    bool has_session = browser_session_counts(exchange, &exchange->access);
+    bool has_session = browser_session_is_valid(exchange, &exchange->access);
     if (has_session && (reads(exchange) || browser_session_is_of_page(exchange)))
         return true;
     if (has_session)
@@ -49,7 +49,7 @@ static bool find_caller(struct exchange *exchange)
     else if (error == ERR_UNAVAILABLE || browser_session_is_early(exchange))
         exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     else
-        refuse_stranger(exchange, token.length > 0);
+        refuse_unauthenticated(exchange, token.length > 0);
     return false;
 }
 
@@ -82,7 +82,7 @@ static bool has_role(struct exchange *exchange)
 }
 
 // Whether the token's scope covers everything that the route can read or change.
-static bool has_reach(struct exchange *exchange)
+static bool has_scope(struct exchange *exchange)
 {
     const struct route *route = exchange->route;
     const struct access *access = &exchange->access;
@@ -133,7 +133,7 @@ void admission_check(struct exchange *exchange)
     if (caller_is_refused(exchange->caller)) {
         exchange_fail_busy(exchange);
         exchange->answer.close = true;
-    } else if (!is_open && !find_caller(exchange)) {
+    } else if (!is_open && !authenticate(exchange)) {
         return;
     } else if (route == NULL) {
         exchange_fail(exchange, 404, "not_found", "there is no such path: see /openapi.json");
@@ -141,7 +141,7 @@ void admission_check(struct exchange *exchange)
         exchange_fail(exchange, 405, "method_not_allowed", "this path allows only %s",
                       route->allow);
         exchange->answer.allow = route->allow;
-    } else if ((is_open || (has_role(exchange) && has_reach(exchange))) && !reads(exchange)) {
+    } else if ((is_open || (has_role(exchange) && has_scope(exchange))) && !reads(exchange)) {
         check_change(exchange);
     }
 }
@@ -151,13 +151,13 @@ bool admission_is_valid(struct exchange *exchange)
     const struct front *front = exchange->front;
     if (access_is_root(&exchange->access))
         return exchange->token_generation == front->token_generation;
-    return access_counts(&exchange->access, host_map(front->host));
+    return access_is_valid(&exchange->access, host_map(front->host));
 }
 
 bool admission_recheck(struct exchange *exchange)
 {
     if (admission_is_valid(exchange))
         return true;
-    refuse_stranger(exchange, false);
+    refuse_unauthenticated(exchange, false);
     return false;
 }

@@ -66,7 +66,7 @@ static bool find_access(const struct cluster_map *map, struct slice value, struc
     const uint8_t *first = memchr(value.bytes, '.', value.length);
     const uint8_t *last = memrchr(value.bytes, '.', value.length);
     if (first == last) {
-        *out = access_of_cluster();
+        *out = access_of_root();
         return true;
     }
     const struct permit *permit =
@@ -76,7 +76,7 @@ static bool find_access(const struct cluster_map *map, struct slice value, struc
     return permit != NULL;
 }
 
-bool browser_session_counts(const struct exchange *exchange, struct access *out)
+bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
     if (map == NULL)

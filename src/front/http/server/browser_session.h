@@ -24,7 +24,7 @@
 #define BROWSER_SESSION_DAYS 30u
 
 // Whether the request has a valid session cookie. If so, sets `out` to the session's permissions.
-bool browser_session_counts(const struct exchange *exchange, struct access *out);
+bool browser_session_is_valid(const struct exchange *exchange, struct access *out);
 
 // Whether the request has a session cookie that cannot be verified until this node has a cluster
 // map.

@@ -9,11 +9,11 @@
 enum { TRIES_MAX = 16 };
 
 // The combined contents of all If-Match lines, or of all If-None-Match lines.
-struct wanted {
+struct condition_header {
     bool is_there;
     bool any; // `*`
     bool malformed;
-    unsigned count; // number of tags
+    unsigned count;          // number of tags
     struct entity_tag first; // the first tag
     // If `looks` is set, the tags are compared with `present`, the key's current version.
     bool looks;
@@ -23,32 +23,32 @@ struct wanted {
     bool found;
 };
 
-static bool names(const struct wanted *wanted, const struct entity_tag *tag)
+static bool names(const struct condition_header *condition_header, const struct entity_tag *tag)
 {
-    return wanted->looks && tag->is_ours && (wanted->weakly || !tag->is_weak) &&
-           stamp_compare(tag->stamp, wanted->present.stamp) == 0 &&
-           (wanted->any_form || tag->form == wanted->present.form);
+    return condition_header->looks && tag->is_ours && (condition_header->weakly || !tag->is_weak) &&
+           stamp_compare(tag->stamp, condition_header->present.stamp) == 0 &&
+           (condition_header->any_form || tag->form == condition_header->present.form);
 }
 
 static bool read_line(void *context, struct slice name, struct slice line)
 {
-    struct wanted *wanted = context;
+    struct condition_header *condition_header = context;
     struct entity_tag tag;
     (void)name;
-    wanted->malformed |= wanted->any; // `*` must be the only entry
-    wanted->is_there = true;
+    condition_header->malformed |= condition_header->any; // `*` must be the only entry
+    condition_header->is_there = true;
     if (slice_equal(line, slice_of_text("*"))) {
-        wanted->malformed |= wanted->count > 0;
-        wanted->any = true;
-        wanted->found = wanted->looks;
+        condition_header->malformed |= condition_header->count > 0;
+        condition_header->any = true;
+        condition_header->found = condition_header->looks;
         return true;
     }
     while (entity_tag_next(&line, &tag)) {
-        if (wanted->count++ == 0)
-            wanted->first = tag;
-        wanted->found |= names(wanted, &tag);
+        if (condition_header->count++ == 0)
+            condition_header->first = tag;
+        condition_header->found |= names(condition_header, &tag);
     }
-    wanted->malformed |= line.length > 0 || wanted->count == 0;
+    condition_header->malformed |= line.length > 0 || condition_header->count == 0;
     return true;
 }
 
@@ -56,16 +56,16 @@ static const char IF_MATCH[] = "If-Match";
 static const char IF_NONE_MATCH[] = "If-None-Match";
 
 // Parses a header and checks whether it matches `present`, which is NULL if the key does not exist.
-static struct wanted find(const struct exchange *exchange, const char *name,
-                          const struct entity_tag *present, bool any_form)
+static struct condition_header find(const struct exchange *exchange, const char *name,
+                                    const struct entity_tag *present, bool any_form)
 {
-    struct wanted wanted = {
+    struct condition_header condition_header = {
         .looks = present != NULL, .any_form = any_form, .weakly = name == IF_NONE_MATCH};
     if (present != NULL)
-        wanted.present = *present;
+        condition_header.present = *present;
     if (exchange->has_conditions)
-        exchange_headers(exchange, name, read_line, &wanted);
-    return wanted;
+        exchange_headers(exchange, name, read_line, &condition_header);
+    return condition_header;
 }
 
 bool conditions_take(struct exchange *exchange)
@@ -83,10 +83,10 @@ bool conditions_take(struct exchange *exchange)
     return true;
 }
 
-bool conditions_settle(struct exchange *exchange, struct stamp stamp, uint64_t form)
+bool conditions_check_read(struct exchange *exchange, struct stamp stamp, uint64_t form)
 {
     const struct entity_tag present = {.is_ours = true, .stamp = stamp, .form = form};
-    struct wanted match = find(exchange, IF_MATCH, &present, false);
+    struct condition_header match = find(exchange, IF_MATCH, &present, false);
     if (match.is_there && !match.found) {
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_MISMATCH, .stamp = stamp});
         return false;
@@ -99,78 +99,78 @@ bool conditions_settle(struct exchange *exchange, struct stamp stamp, uint64_t f
 
 // --- writes that must read the key first
 
-struct careful {
+struct checked_write {
     struct request request;
     exchange_respond *respond;
     unsigned tries;
 };
 
-static void look(struct exchange *exchange);
+static void read_key(struct exchange *exchange);
 
 static void on_written(struct exchange *exchange, const struct reply *reply)
 {
-    struct careful *careful = exchange->work;
+    struct checked_write *checked_write = exchange->work;
     if (reply->error != ERR_MISMATCH)
-        careful->respond(exchange, reply);
-    else if (careful->tries < TRIES_MAX)
-        look(exchange);
+        checked_write->respond(exchange, reply);
+    else if (checked_write->tries < TRIES_MAX)
+        read_key(exchange);
     else
-        careful->respond(exchange, &(struct reply){.error = ERR_RETRY});
+        checked_write->respond(exchange, &(struct reply){.error = ERR_RETRY});
 }
 
 // Called when the preconditions fail. A write with an idempotency key may be a retry of one that
 // succeeded, so it is submitted with an impossible version to obtain the stored reply.
 static void refuse(struct exchange *exchange, struct stamp present)
 {
-    const struct careful *careful = exchange->work;
-    if (operation_id_is_zero(careful->request.operation)) {
-        careful->respond(exchange, &(struct reply){.error = ERR_MISMATCH, .stamp = present});
+    const struct checked_write *checked_write = exchange->work;
+    if (operation_id_is_zero(checked_write->request.operation)) {
+        checked_write->respond(exchange, &(struct reply){.error = ERR_MISMATCH, .stamp = present});
         return;
     }
-    struct request request = careful->request;
+    struct request request = checked_write->request;
     request.condition = CONDITION_STAMP;
     request.expected = (struct stamp){.counter = UINT64_MAX, .id = UINT64_MAX}; // never matches
-    exchange_ask(exchange, &request, careful->respond);
+    exchange_ask(exchange, &request, checked_write->respond);
 }
 
-static void on_looked(struct exchange *exchange, const struct reply *reply)
+static void on_read(struct exchange *exchange, const struct reply *reply)
 {
-    struct careful *careful = exchange->work;
+    struct checked_write *checked_write = exchange->work;
     if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
-        careful->respond(exchange, reply);
+        checked_write->respond(exchange, reply);
         return;
     }
     const struct entity_tag version = {.is_ours = true, .stamp = reply->stamp};
     const struct entity_tag *present = reply->error == ERR_OK ? &version : NULL;
-    struct wanted match = find(exchange, IF_MATCH, present, true);
+    struct condition_header match = find(exchange, IF_MATCH, present, true);
     if ((match.is_there && !match.found) || find(exchange, IF_NONE_MATCH, present, true).found) {
         refuse(exchange, present == NULL ? (struct stamp){0} : version.stamp);
         return;
     }
-    careful->request.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
-    careful->request.expected = present == NULL ? (struct stamp){0} : version.stamp;
-    exchange_ask(exchange, &careful->request, on_written);
+    checked_write->request.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
+    checked_write->request.expected = present == NULL ? (struct stamp){0} : version.stamp;
+    exchange_ask(exchange, &checked_write->request, on_written);
 }
 
-static void look(struct exchange *exchange)
+static void read_key(struct exchange *exchange)
 {
-    struct careful *careful = exchange->work;
-    const struct request *write = &careful->request;
+    struct checked_write *checked_write = exchange->work;
+    const struct request *write = &checked_write->request;
     const struct request request = {.kind = REQUEST_READ,
                                     .keyspace = write->keyspace,
                                     .channel = write->channel,
                                     .key = write->key,
                                     .now_ms = write->now_ms};
-    careful->tries++;
-    exchange_ask(exchange, &request, on_looked);
+    checked_write->tries++;
+    exchange_ask(exchange, &request, on_read);
 }
 
 bool conditions_ask(struct exchange *exchange, const struct request *request,
                     exchange_respond *respond)
 {
     struct request simple = *request;
-    struct wanted match = find(exchange, IF_MATCH, NULL, false);
-    struct wanted none = find(exchange, IF_NONE_MATCH, NULL, false);
+    struct condition_header match = find(exchange, IF_MATCH, NULL, false);
+    struct condition_header none = find(exchange, IF_NONE_MATCH, NULL, false);
     bool one_tag = match.count == 1 && match.first.is_ours && !match.first.is_weak;
     if (!match.is_there && none.any) {
         simple.condition = CONDITION_ABSENT;
@@ -180,13 +180,13 @@ bool conditions_ask(struct exchange *exchange, const struct request *request,
         simple.condition = CONDITION_STAMP;
         simple.expected = match.first.stamp;
     } else if (match.is_there || none.is_there) {
-        struct careful *careful = memory_zeroed(1, sizeof *careful);
-        *careful = (struct careful){.request = *request, .respond = respond};
+        struct checked_write *checked_write = memory_zeroed(1, sizeof *checked_write);
+        *checked_write = (struct checked_write){.request = *request, .respond = respond};
         CHECK(exchange->work == NULL);
-        exchange->work = careful;
+        exchange->work = checked_write;
         exchange->end_work = free;
         exchange->keeps_body = true;
-        look(exchange);
+        read_key(exchange);
         return true;
     }
     exchange_ask(exchange, &simple, respond);

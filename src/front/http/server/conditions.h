@@ -18,7 +18,7 @@ bool conditions_take(struct exchange *exchange);
 // Evaluates the preconditions of a read that found version `stamp`. `form` identifies the JSON
 // representation, or is 0 for raw bytes. Sets the ETag, and turns a 200 into a 304 if If-None-Match
 // matches. Responds with 412 and returns false if If-Match fails.
-bool conditions_settle(struct exchange *exchange, struct stamp stamp, uint64_t form);
+bool conditions_check_read(struct exchange *exchange, struct stamp stamp, uint64_t form);
 
 // Submits a put or delete under the request's preconditions. `request` must have no condition yet.
 // Returns true if its value must stay valid until the exchange ends. The body is then kept.

@@ -282,8 +282,8 @@ static void on_reply(void *context, const struct reply *reply)
 static void refuse(struct exchange *exchange)
 {
     struct front *front = exchange->front;
-    refusals_tell(&front->refusals, front_now_us(front), exchange_address(exchange),
-                  access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
+    refusals_log(&front->refusals, front_now_us(front), exchange_address(exchange),
+                 access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 

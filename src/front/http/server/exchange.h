@@ -16,7 +16,7 @@
 //  4. Handlers see requests whose token was right and whose body is complete and within its limit.
 //     What they ask of the host for keys outside of a permit is answered ERR_FORBIDDEN.
 //  5. Until it is answered the host or the worker owes it a reply, or it stands in the line of the
-//     front's turns, of its pollers, or of one of its gates.
+//     front's turns, of its pollers, or of one of its intake queues.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 #define BRUSIO_FRONT_HTTP_SERVER_EXCHANGE_H
 
@@ -93,13 +93,13 @@ struct exchange {
     bool has_length;     // it has a Content-Length
     bool has_conditions; // it has an If-Match or If-None-Match
     struct buf body;
-    bool keeps_body;                 // the handler needs it after a reply too
-    size_t drained_bytes;            // of a body that is read but not kept
-    size_t held_bytes;               // its part of the front's
-    size_t passed_bytes[GATE_COUNT]; // of its body, counted at the gates (intake.h)
-    size_t wanted_bytes;             // for which it waits at a gate
-    struct parsed parsed;            // of a body that was parsed aside (aside.h)
-    size_t owed_bytes;               // of what it holds, what the host or the worker works on
+    bool keeps_body;                    // the handler needs it after a reply too
+    size_t drained_bytes;               // of a body that is read but not kept
+    size_t held_bytes;                  // its part of the front's
+    size_t passed_bytes[INTAKE_STAGES]; // of its body, counted in the queues (intake.h)
+    size_t wanted_bytes;                // for which it waits in an intake queue
+    struct parsed parsed;               // of a body that was parsed by the worker (offload.h)
+    size_t owed_bytes;                  // of what it holds, what the host or the worker works on
     bool answer_is_held;
     struct answer answer;
 
@@ -107,7 +107,7 @@ struct exchange {
     unsigned asked; // replies that the host or the worker owes
     bool asking;    // a reply that comes now comes within exchange_ask
     exchange_step *step;
-    struct list turn;      // among the front's turns, until `step` is called; or at a gate
+    struct list turn;      // among the front's turns, until `step` is called; or in a queue
     bool has_begun;        // it had a turn
     bool suspended;        // the connection waits for `respond` or `step`
     struct stream *stream; // owned; NULL unless the answer goes on

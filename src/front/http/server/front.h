@@ -7,7 +7,7 @@
 // Invariants
 //  1. Each line is in the order of deadlines: a limit is the same for all that stand in it.
 //  2. held_bytes is the sum of what exchanges hold: bodies, also those that the host works on, and
-//     answers not yet sent. Bodies wait at gates for room (intake.h). Answers that would bring the
+//     answers not yet sent. Bodies wait in queues for room (intake.h). Answers that would bring the
 //     sum over held_bytes_max are dropped, but for those of FRONT_SMALL_BYTES, or one that is
 //     alone.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_FRONT_H
@@ -17,7 +17,7 @@
 #include "front/http/server/callers.h"
 #include "front/status/chronicle.h"
 #include "front/status/history.h"
-#include "front/entry/guesses.h"
+#include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/http/server/news.h"
 #include "front/http/server/reporter.h"
@@ -43,9 +43,9 @@ typedef uint64_t front_room(void *context);
 enum patience { PATIENCE_RECORD, PATIENCE_CHANGE, PATIENCE_ROOM, PATIENCE_COUNT };
 
 // Where large bodies wait: for memory, and for their turn to be worked on.
-enum gate_kind { GATE_MEMORY, GATE_WORK, GATE_COUNT };
+enum intake_stage { INTAKE_MEMORY, INTAKE_WORK, INTAKE_STAGES };
 
-struct gate {
+struct intake_queue {
     size_t bytes; // of bodies that have passed and are still here
     size_t bytes_max;
     struct list line; // exchanges that wait, by their `turn`
@@ -89,14 +89,14 @@ struct front {
     struct callers callers;
     struct slice token;        // borrowed
     uint64_t token_generation; // incremented whenever the root token is replaced
-    struct guesses guesses;
+    struct login_limiter login_limiter;
     struct refusals refusals;
     struct chronicle chronicle;
     struct history history; // last_hour.h
     size_t value_bytes_max;
     size_t held_bytes;
     size_t held_bytes_max;
-    struct gate gates[GATE_COUNT];
+    struct intake_queue intake_queues[INTAKE_STAGES];
     bool is_secret;         // what clients send and read is encrypted
     bool resumed;           // an exchange was woken, or may go on, since the server last ran
     int listener;           // borrowed

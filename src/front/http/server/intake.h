@@ -15,7 +15,7 @@
 
 // Returns true if a body of `bytes` is admitted now. Otherwise it suspends the connection. The HTTP
 // library repeats its callback once the request has been admitted or has timed out.
-WARN_UNUSED bool intake_pass(struct exchange *exchange, enum gate_kind kind, size_t bytes);
+WARN_UNUSED bool intake_pass(struct exchange *exchange, enum intake_stage kind, size_t bytes);
 
 // Reduces the memory reservation to `bytes` once the body's actual size is known.
 void intake_shrink(struct exchange *exchange, size_t bytes);

@@ -20,7 +20,7 @@
 // A zeroed value is empty. Free it with news_release.
 struct news {
     struct buf events[NEWS_MAX]; // formatted events, indexed by number modulo NEWS_MAX
-    uint64_t kept; // number of buffered events
+    uint64_t kept;               // number of buffered events
     uint64_t last;
     size_t bytes;
 };

@@ -12,7 +12,7 @@
 struct worker {
     pthread_t thread;
     int fd;
-    size_t out; // jobs not yet completed; used by the event loop only
+    size_t out;            // jobs not yet completed; used by the event loop only
     pthread_mutex_t mutex; // protects the fields below
     pthread_cond_t given;
     struct list waiting;
@@ -97,7 +97,7 @@ void worker_free(struct worker *worker)
     free(worker);
 }
 
-void worker_give(struct worker *worker, struct job *job)
+void worker_submit(struct worker *worker, struct job *job)
 {
     worker->out++;
     list_init(&job->link);

@@ -4,7 +4,7 @@
 // event loop's thread.
 //
 // Invariants
-//  1. From worker_give until `done`, only the worker may access a job and the data it points to.
+//  1. From worker_submit until `done`, only the worker may access a job and the data it points to.
 //  2. `done` is called exactly once for every job.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_WORKER_H
 #define BRUSIO_FRONT_HTTP_SERVER_WORKER_H
@@ -27,7 +27,7 @@ WARN_UNUSED enum err worker_new(struct worker **out, struct errmsg *detail);
 void worker_free(struct worker *worker);
 
 // Submits a job, which must stay alive until its `done` is called.
-void worker_give(struct worker *worker, struct job *job);
+void worker_submit(struct worker *worker, struct job *job);
 
 // Returns a descriptor that is readable while finished jobs wait for worker_collect.
 int worker_fd(const struct worker *worker);

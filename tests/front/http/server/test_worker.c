@@ -39,7 +39,7 @@ static void give_all(struct bench *bench)
     for (int i = 0; i < JOBS; i++) {
         bench->tasks[i] =
             (struct task){.job = {.work = work, .done = done}, .bench = bench, .number = i};
-        worker_give(bench->worker, &bench->tasks[i].job);
+        worker_submit(bench->worker, &bench->tasks[i].job);
     }
 }
 

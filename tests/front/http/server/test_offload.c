@@ -1,7 +1,7 @@
 // Large JSON, which is read and written beside the loop.
 
 #include "base/check.h"
-#include "front/http/server/aside.h"
+#include "front/http/server/offload.h"
 #include "http_testbed.h"
 #include "testing.h"
 
@@ -38,7 +38,7 @@ static char *large_write(size_t *length, const char *end)
     return text;
 }
 
-TEST_WITH(test_aside__large_records_are_written_and_read, setup, testbed_teardown)
+TEST_WITH(test_offload__large_records_are_written_and_read, setup, testbed_teardown)
 {
     struct testbed *t = *state;
     size_t length;
@@ -54,7 +54,7 @@ TEST_WITH(test_aside__large_records_are_written_and_read, setup, testbed_teardow
     free(text);
 }
 
-TEST_WITH(test_aside__faults_are_told_as_of_small_ones, setup, testbed_teardown)
+TEST_WITH(test_offload__faults_are_told_as_of_small_ones, setup, testbed_teardown)
 {
     struct testbed *t = *state;
     size_t length;
@@ -67,7 +67,7 @@ TEST_WITH(test_aside__faults_are_told_as_of_small_ones, setup, testbed_teardown)
 }
 
 // Whoever asks little is answered before the worker is done: nothing collects its work here.
-TEST_WITH(test_aside__others_do_not_wait, setup, testbed_teardown)
+TEST_WITH(test_offload__others_do_not_wait, setup, testbed_teardown)
 {
     struct testbed *t = *state;
     struct testbed other;
@@ -84,7 +84,7 @@ TEST_WITH(test_aside__others_do_not_wait, setup, testbed_teardown)
 }
 
 // The client is gone, or the server ends, while the worker reads.
-TEST_WITH(test_aside__nothing_is_done_for_who_has_gone, setup, testbed_teardown)
+TEST_WITH(test_offload__nothing_is_done_for_who_has_gone, setup, testbed_teardown)
 {
     struct testbed *t = *state;
     struct testbed others[2];

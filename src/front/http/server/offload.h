@@ -1,26 +1,27 @@
 // Offloads the parsing and rendering of large JSON to the worker thread (worker.h). The request is
 // suspended meanwhile, and the event loop keeps serving other clients.
-#ifndef BRUSIO_FRONT_HTTP_SERVER_ASIDE_H
-#define BRUSIO_FRONT_HTTP_SERVER_ASIDE_H
+#ifndef BRUSIO_FRONT_HTTP_SERVER_OFFLOAD_H
+#define BRUSIO_FRONT_HTTP_SERVER_OFFLOAD_H
 
 #include "front/http/server/exchange.h"
 #include "front/http/server/fields.h"
 
 // Smaller documents are processed on the event loop.
-#define ASIDE_BYTES_MIN (32u << 10)
+#define OFFLOAD_BYTES_MIN (32u << 10)
 
 // If the body is large JSON, parses it on the worker, calls the route's handler afterwards, and
 // returns true. Otherwise it does nothing and returns false.
-bool aside_parse(struct exchange *exchange);
+bool offload_parse(struct exchange *exchange);
 
 // Like fields_parse, but uses the worker's result if there is one. Call it once per request.
-WARN_UNUSED enum err aside_fields(struct exchange *exchange, json_t **out, struct errmsg *problem);
+WARN_UNUSED enum err offload_fields(struct exchange *exchange, json_t **out,
+                                    struct errmsg *problem);
 
 // Renders a reply as JSON. It may run on the worker thread, so it must use only its arguments.
-typedef void aside_render(struct buf *out, struct slice key, const struct reply *reply);
+typedef void offload_render(struct buf *out, struct slice key, const struct reply *reply);
 
 // Responds with status 200 and the output of `render`, either immediately or when the worker is
 // done.
-void aside_answer(struct exchange *exchange, const struct reply *reply, aside_render *render);
+void offload_answer(struct exchange *exchange, const struct reply *reply, offload_render *render);
 
 #endif

@@ -1,0 +1,35 @@
+// Limits the rate of failed logins per client address.
+//
+// An address may fail LOGIN_BURST times in a burst, and then once every LOGIN_INTERVAL_US. Memory
+// is fixed: addresses that hash to the same bucket share a limit, and so do IPv6 addresses in one
+// /64.
+#ifndef BRUSIO_FRONT_ENTRY_LOGIN_LIMITER_H
+#define BRUSIO_FRONT_ENTRY_LOGIN_LIMITER_H
+
+#include "base/slice.h"
+
+#define LOGIN_LIMITER_BUCKETS 256u
+#define LOGIN_BURST 10u
+#define LOGIN_INTERVAL_US (UINT64_C(2) * 1000 * 1000)
+
+struct sockaddr;
+
+// A zeroed value has no failures recorded. `seed` must be secret, so that an attacker cannot choose
+// an address that collides with another one.
+struct login_limiter {
+    uint64_t seed;
+    uint64_t expiry_us[LOGIN_LIMITER_BUCKETS]; // when all recorded failures have expired
+    uint64_t last[LOGIN_LIMITER_BUCKETS]; // hash of the last token in login_limiter_add_distinct
+};
+
+// Returns the microseconds until the address may try again, or 0 if it may try now.
+uint64_t login_limiter_wait_us(const struct login_limiter *login_limiter,
+                               const struct sockaddr *address, uint64_t now_us);
+void login_limiter_add(struct login_limiter *login_limiter, const struct sockaddr *address,
+                       uint64_t now_us);
+// Like login_limiter_add, but ignores a repeat of the same wrong token. A misconfigured program
+// that keeps retrying therefore does not lock out other clients at its address.
+void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
+                                struct slice given, uint64_t now_us);
+
+#endif
