@@ -14,7 +14,7 @@ static const char priorities[] =
     "+GROUP-X25519:+GROUP-SECP256R1:+SIGN-ALL";
 
 struct net_tls {
-    gnutls_session_t session;
+    gnutls_session_t session; // must be first: a test uses it to force a KeyUpdate
     gnutls_psk_client_credentials_t initiator;
     gnutls_psk_server_credentials_t acceptor;
     uint8_t secret[NET_PROOF_BYTES];
@@ -172,9 +172,11 @@ enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room, size_t
     // Skip GnuTLS when there is no input. An empty call costs as much as decrypting a small record.
     if (tls->consumed == tls->input.length && gnutls_record_check_pending(tls->session) == 0)
         return ERR_RETRY;
+    // GnuTLS also returns GNUTLS_E_AGAIN after a KeyUpdate, even if more records are buffered.
     do
         result = gnutls_record_recv(tls->session, into, room);
-    while (result == GNUTLS_E_INTERRUPTED);
+    while (result == GNUTLS_E_INTERRUPTED ||
+           (result == GNUTLS_E_AGAIN && tls->consumed < tls->input.length));
     if (result == GNUTLS_E_AGAIN)
         return ERR_RETRY;
     if (result <= 0)

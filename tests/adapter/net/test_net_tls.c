@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "testing.h"
 
+#include <gnutls/gnutls.h>
 #include <stdlib.h>
 
 // Two ends, and what is under way to each.
@@ -103,6 +104,23 @@ TEST(test_net_tls__waits_for_the_rest_of_a_record)
     }
     assert_int_equal(net_tls_decrypt(pair.ends[1], opened, sizeof opened, &length), ERR_OK);
     assert_true(slice_equal(slice_of(opened, length), slice_of_text("hello")));
+    release(&pair);
+}
+
+// GnuTLS updates its keys by itself only after millions of records, so the test forces an update.
+TEST(test_net_tls__reads_the_record_after_a_key_update)
+{
+    struct pair pair;
+    uint8_t plain[8];
+    size_t length;
+    assert_int_equal(shake(&pair, "one key", "one key"), ERR_OK);
+    gnutls_session_t sender = *(gnutls_session_t *)(void *)pair.ends[0];
+    assert_int_equal(gnutls_session_key_update(sender, 0), 0);
+    assert_int_equal(net_tls_encrypt(pair.ends[0], slice_of_text("hello"), &pair.under_way[1]),
+                     ERR_OK);
+    carry(&pair, 1);
+    assert_int_equal(net_tls_decrypt(pair.ends[1], plain, sizeof plain, &length), ERR_OK);
+    assert_true(slice_equal(slice_of(plain, length), slice_of_text("hello")));
     release(&pair);
 }
 
