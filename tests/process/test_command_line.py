@@ -129,7 +129,7 @@ class CommandLine(cluster.ClusterTest):
         self.assertEqual(self.run_json("recover", "--all")["recovered"], 2)
         self.assertEqual([node["status"] for node in self.run_json("nodes")["nodes"]], ["alive"] * 3)
         self.assertEqual(self.run_json("recover", "--all")["recovered"], 0)
-        self.assertEqual(self.run_command(OK, "recover", "--all").output, "no node was failed\n")
+        self.assertEqual(self.run_command(OK, "recover", "--all").output, "no node is in a drill\n")
         for verb in ("fail", "recover"):
             self.assertEqual(self.fail_json(FAILED, verb, "9")["error"], "not_found")
             self.fail_json(USAGE, verb, "one")
@@ -211,11 +211,11 @@ class CommandLine(cluster.ClusterTest):
         self.assertEqual(ran.status, OK, ran)
         for text in ("The strategy is consistent.", "Created.", "menu value", "Node 2 is failed.", "dead",
                      "Node 2 is recovered.", "1 recovered.", "Deleted.", "The strategy is full.", "Nothing was changed.",
-                     "is asked, and keeps nothing", "\n1 annotations.", ": 0 annotations."):
+                     "answered; it stores nothing", "\n1 annotations.", ": 0 annotations."):
             self.assertIn(text, ran.output)
         self.assertEqual(ran.output.count("menu value\n"), 2)
         self.assertEqual(ran.output.count("  from the menu\n"), 2)
-        for text in ("'nonsense' is not one of the choices", "'one' is not a node's number", "no such key",
+        for text in ("'nonsense' is not one of the choices", "'one' is not a node id", "no such key",
                      "'nowhere' is not HOST:PORT", "\"default\" is a strong keyspace", "no keyspace \"absent\""):
             self.assertIn(text, ran.errors)
         self.expect_values({"menu-key": None})
@@ -229,8 +229,8 @@ class CommandLine(cluster.ClusterTest):
         self.set_strategy("consistent", 2)
         before = sorted(entry["key"] for entry in self.cluster.client(1).pages())
         ran = self.run_command(OK, "demo")
-        self.assertIn("All of it was as promised.", ran.output)
-        self.assertNotIn("NOT AS PROMISED", ran.output)
+        self.assertIn("All checks passed.", ran.output)
+        self.assertNotIn("FAILED", ran.output)
         self.assertEqual(sorted(entry["key"] for entry in self.cluster.client(1).pages()), before)
         lines = [json.loads(line) for line in self.run_command(OK, "--json", "demo").output.splitlines()]
         self.assertGreater(len(lines), 20)

@@ -103,10 +103,10 @@ class Dump(cluster.ClusterTest):
             self.cluster.succeed("put", "a", "1", "--keyspace", words[0])
             asked = self.cluster.command("keyspaces", "delete", words[0])
             self.assertEqual(asked.status, 2)
-            self.assertIn("1 key would go", asked.errors)
+            self.assertIn("1 key would be permanently deleted", asked.errors)
         self.cluster.kill(3)
         for name in ("passing", "loose"):
-            self.assertIn("1 key goes", self.cluster.succeed("keyspaces", "delete", name, "--yes").output)
+            self.assertIn("1 key will be permanently deleted", self.cluster.succeed("keyspaces", "delete", name, "--yes").output)
             self.assertIn("there is no keyspace", self.cluster.command("get", "a", "--keyspace", name).errors)
             self.cluster.succeed("keyspaces", "create", name)
         self.cluster.restart(3)

@@ -94,12 +94,12 @@ class Stands(unittest.TestCase):
             return 200, {"annotation": {"id": "any", "version": "100-a", "conflicts": below, "conflicts_total": 39}}
 
         stand = self.stand(answers)
-        self.assertIn("15 of 39 versions in conflict are shown: --conflicts",
+        self.assertIn("showing 15 of 39 conflicting versions; use --conflicts",
                       self.ask(0, [stand], "annotate", "show", "any").output)
         shown = self.ask(0, [stand], "annotate", "show", "any", "--conflicts").output
         self.assertEqual([line.split()[1] for line in shown.splitlines() if "version: " in line],
                          [f"{at}-a" for at in range(100, 60, -1)])
-        self.assertNotIn("are shown", shown)
+        self.assertNotIn("showing ", shown)
 
     def test_a_change_that_was_sent_is_not_sent_again(self) -> None:
         silent = self.stand(lambda method, path: None)
@@ -200,7 +200,7 @@ class FrozenNode(cluster.ClusterTest):
         begun = time.monotonic()
         ran = self.cluster.command("demo")
         self.assertLess(time.monotonic() - begun, QUICK_SECONDS)
-        self.assertRegex(ran.errors, "node 1 (does not answer .*ended or froze|is down: .*start its process again)")
+        self.assertRegex(ran.errors, "node 1 (does not respond .*exited or is frozen|is down, .*start its process again)")
 
 
 if __name__ == "__main__":

@@ -75,7 +75,7 @@ class Losses(LocalClusterTest):
         made = self.killed()
         self.lose(made, 2)
         ran = self.run_brusio(made, FAILED, "cluster", "start")
-        self.assertIn(f"node 2 has lost its data: there is no node in {made.directory}/node-2", ran.errors)
+        self.assertIn(f"node 2 has lost its data: {made.directory}/node-2 is missing", ran.errors)
         self.assertEqual(self.run_brusio(made, OK, "get", "kept").output, "value")
         self.assertEqual(self.states(made)[2][0], "killed")
         self.paste(ran.errors)
@@ -105,7 +105,7 @@ class Losses(LocalClusterTest):
         running = self.run_brusio(made, FAILED, "recover-voters", "--destroyed", "2", "--accept-loss").errors
         self.assertRegex(running, "in use by process(?s:.*)cluster stop .* recover-voters --destroyed 2 --accept-loss")
         told = self.paste(told, UNAVAILABLE)
-        self.assertIn("nobody else has what it holds", told)
+        self.assertIn("has the only copy of some keys", told)
         told = self.paste(told)
         self.assertIn("LOSS ACCEPTED", told)
         made.learn()
@@ -118,7 +118,7 @@ class Losses(LocalClusterTest):
         made = self.killed()
         self.lose(made, 1, 3)
         told = self.run_brusio(made, FAILED, "cluster", "start").errors
-        self.assertIn("With most voters lost for ever", told)
+        self.assertIn("If most voters are permanently lost", told)
         self.paste(told)
         made.learn()
         self.assertEqual(made.count, 3)
@@ -140,10 +140,10 @@ class Losses(LocalClusterTest):
     def test_nodes_start_in_any_order(self) -> None:
         made = self.killed()
         ran = self.run_brusio(made, OK, "cluster", "restart", "3")
-        self.assertIn("node 3 runs, and waits", ran.output)
+        self.assertIn("node 3 is running but waiting", ran.output)
         self.run_brusio(made, OK, "cluster", "restart", "1")
         self.assertEqual(self.run_brusio(made, OK, "get", "kept").output, "value")
-        self.assertIn("node 2 serves again", self.run_brusio(made, OK, "cluster", "restart", "2").output)
+        self.assertIn("node 2 is serving again", self.run_brusio(made, OK, "cluster", "restart", "2").output)
         self.assertEqual(self.states(made), {node: ("running", "alive") for node in (1, 2, 3)})
 
     def test_one_command_restarts_all(self) -> None:
@@ -206,7 +206,7 @@ class Losses(LocalClusterTest):
             self.assertIn("node 2 is down", self.run_brusio(made, FAILED, verb, "2", seconds=10).errors)
         made.kill(3)
         cluster.wait_for("node 1 is cut off", lambda: made.succeed("--json", "nodes").json().get("cut_off"))
-        told = r"node 1 is cut off since \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\S*Z: it reaches no majority of the voters"
+        told = r"node 1 is cut off since \d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\S*Z: it cannot reach a quorum of voters"
         for words in (("nodes",), ("cluster", "status")):
             output = self.run_brusio(made, OK, *words).output
             self.assertRegex(output, told)
@@ -231,10 +231,10 @@ class Copies(LocalClusterTest):
         self.assertIn("each key has 4 copies", self.run_brusio(made, OK, "strategy", "full").output)
         self.run_brusio(made, OK, "strategy", "consistent", "--replication-factor", "1")
         ran = self.run_brusio(made, OK, "strategy", "consistent")
-        self.assertRegex(ran.output, "each key (has|gets) 3 copies")
+        self.assertRegex(ran.output, "each key (has|will have) 3 copies")
         self.assertEqual(self.copies(made), ("consistent", 3))
         menu = made.command("menu", standard_input=b"1\nconsistent\n1\n1\nconsistent\n\n15\n")
-        self.assertRegex(menu.output, "1 copy, which is lost with its disk(?s:.*)each key (has|gets) 3 copies")
+        self.assertRegex(menu.output, "1 copy, so a disk failure loses data(?s:.*)each key (has|will have) 3 copies")
         self.assertEqual(self.run_brusio(made, OK, "--json", "strategy", "full").json()["copies"], 4)
         self.run_brusio(made, OK, "strategy", "consistent")
         self.assertEqual(self.copies(made), ("consistent", 4))

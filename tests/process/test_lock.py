@@ -131,8 +131,8 @@ class LockTest(cluster.ClusterTest):
 
     def test_the_lock_survives_a_short_loss_of_quorum(self) -> None:
         self.addCleanup(self.cluster.settle)
-        holder = self.begin("outage", "--ttl", "20", "--", "sh", "-c", "echo 1 > outage; "
-                            "until [ -e outage-over ]; do sleep 0.2; done")
+        holder = self.begin("outage", "--ttl", "20", "--endpoint", f"127.0.0.1:{self.cluster.http_port(1)}", "--",
+                            "sh", "-c", "echo 1 > outage; until [ -e outage-over ]; do sleep 0.2; done")
         cluster.wait_for("the job to start", lambda: self.read("outage"))
         renewal = time.monotonic() + 20 / 3
         first = self.cluster.client(1).get("outage").etag

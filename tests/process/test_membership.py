@@ -372,7 +372,7 @@ class ByHand(MembershipTest):
         self.assertIn("\n   3  alive   up", made.succeed("nodes").output)
         self.assertEqual(made.succeed("--json", "nodes", "add", address).json()["node_id"], 3)
         removed = made.succeed("nodes", "remove", "3", "--yes")
-        self.assertIn("node 3 is removed\nIts process ends by itself.", removed.output)
+        self.assertIn("node 3 was removed\nIts process exits by itself.", removed.output)
         self.assertEqual(process.wait(END_SECONDS), 0)
         self.expect_all(made, values)
         self.assertIn("not_found", made.command("--json", "nodes", "remove", "3").errors)
@@ -433,7 +433,7 @@ class ByHand(MembershipTest):
         shown, status = self.on_a_terminal(made, b"y\n", "nodes", "remove", "3")
         self.assertEqual((status, sorted(self.members(made))), (0, [1, 2]), shown)
         self.assertRegex(shown, r"\r\[#*\.*\] +[0-9]+%  [0-9]+ slots left")
-        self.assertIn("node 3 is removed", shown)
+        self.assertIn("node 3 was removed", shown)
         made.remove(3)
 
     def test_the_menu_adds_and_removes(self):
@@ -442,7 +442,7 @@ class ByHand(MembershipTest):
         process = self.begin(made, address)
         lines = ["9", address, "10", "2", "no", "10", "2", "yes", "11"]
         ran = made.succeed("menu", standard_input=("\n".join(lines) + "\n").encode())
-        for text in ("It is node 2.", "Nothing was changed.", "node 2 is removed"):
+        for text in ("It joined as node 2.", "Nothing was changed.", "node 2 was removed"):
             self.assertIn(text, ran.output)
         self.assertEqual(process.wait(END_SECONDS), 0)
 

@@ -181,7 +181,7 @@ class LostVoters(FleetTest):
         fleet.stop_node(1)
         ran = fleet.recover([2, 3], [1], "--yes")
         self.recovered(ran)
-        self.assertIn("Not given, and not destroyed: node 4", ran.output)
+        self.assertIn("Neither given nor destroyed: node 4", ran.output)
         fleet.start_node(1)
         fleet.settle()
         self.expect_kept([1, 4])
@@ -196,16 +196,16 @@ class LostVoters(FleetTest):
             fleet.stop_node(node)
         self.refused(fleet.recover([2], [1], "--yes"), "a voter is missing: node 3", "--destroyed")
         self.refused(fleet.recover([2, 3, 9], [1], "--yes"), "no node 9")
-        self.refused(fleet.recover([1, 2, 3], [1], "--yes"), "node 1 cannot be destroyed")
+        self.refused(fleet.recover([1, 2, 3], [1], "--yes"), "node 1 cannot be listed as destroyed")
         self.refused(fleet.recover([2, 3], [1, 1], "--yes"), "in use by process")
         shutil.copytree(fleet.home(1), fleet.home("copy"))
-        self.refused(fleet.recover([2, 3], [1, "copy"], "--yes"), "copy of another directory")
+        self.refused(fleet.recover([2, 3], [1, "copy"], "--yes"), "copy of another given directory")
         self.refused(fleet.recover([2, 3], [1]), "--yes")
         self.refused(fleet.recover([2, 3], ["absent"], "--yes"), "not a node's data directory")
         self.assertFalse(os.path.exists(fleet.home("absent")))
         self.refused(cluster.run_program(cluster.BRUSIO, "recover-voters", fleet.home(1)), "--destroyed", status=2)
         for nodes in ("", "x", "2,", "0", "65", "2,,3"):
-            self.refused(fleet.recover([nodes], [1], "--yes"), "node numbers", status=2)
+            self.refused(fleet.recover([nodes], [1], "--yes"), "node ids", status=2)
         for node in (1, 2, 3):
             fleet.launch(node)
         fleet.settle()
@@ -236,7 +236,7 @@ class LostVoters(FleetTest):
         fleet.start_node(other, "--init")
         fleet.stop_node(1)
         fleet.stop_node(other)
-        self.refused(fleet.recover([2], [1, other], "--yes"), "another cluster")
+        self.refused(fleet.recover([2], [1, other], "--yes"), "different cluster")
 
     def test_what_only_destroyed_nodes_had_is_given_up_on_demand_alone(self):
         fleet = self.fleet

@@ -103,11 +103,11 @@ class TypedText(cluster.ClusterTest):
             self.expect(self.cluster.client(1).put(name, b"v"), 201)
         shown = self.on_terminal("list", "--prefix", "sorted/")
         self.assertEqual(re.findall(r"sorted/\d\d", shown), names)
-        self.assertNotIn("more keys", shown)
+        self.assertNotIn("keys are shown", shown)
         shown = self.on_terminal("list", "--prefix", "sorted/", "--limit", "5")
         self.assertEqual(len(re.findall(r"sorted/\d\d", shown)), 5)
-        self.assertIn("There are more keys than these 5", shown)
-        self.assertNotIn("more keys", self.on_terminal("list", "--prefix", "sorted/", "--limit", "20"))
+        self.assertIn("Only 5 keys are shown", shown)
+        self.assertNotIn("keys are shown", self.on_terminal("list", "--prefix", "sorted/", "--limit", "20"))
 
     def test_the_menu_keeps_letters_without_a_locale(self) -> None:
         terminal = Terminal([cluster.BRUSIO, "menu", "--dir", self.cluster.directory], BARE)

@@ -21,7 +21,7 @@ enum err client_init(struct client *client, const struct target *target, long ti
     *client = (struct client){.target = *target, .timeout_ms = timeout_ms};
     if (curl_global_init(CURL_GLOBAL_DEFAULT) == 0)
         client->multi = curl_multi_init();
-    return client->multi != NULL ? ERR_OK : errmsg_set(detail, ERR_IO, "libcurl cannot start");
+    return client->multi != NULL ? ERR_OK : errmsg_set(detail, ERR_IO, "cannot initialize libcurl");
 }
 
 void client_release(struct client *client)
@@ -109,29 +109,28 @@ static enum err explain_end(const struct client *client, const struct transfer *
     const char *endpoint = client->target.endpoints[at];
     size_t count = client->target.endpoint_count;
     if (end == TRANSFER_NO_ADDRESS)
-        return errmsg_set(detail, ERR_INVALID, "'%s' is not an address that can be asked",
-                          endpoint);
+        return errmsg_set(detail, ERR_INVALID, "'%s' is not a valid endpoint address", endpoint);
     if (end == TRANSFER_TOO_LARGE)
-        return errmsg_set(detail, ERR_TOO_LARGE, "the answer is larger than %d bytes",
+        return errmsg_set(detail, ERR_TOO_LARGE, "the reply exceeds the limit of %d bytes",
                           ANSWER_BYTES_MAX);
     if (end == TRANSFER_UNANSWERED && changes)
         return errmsg_set(
             detail, ERR_UNKNOWN,
-            "%s took the request but did not answer (%s): it may or may not have taken effect",
+            "%s received the request but did not reply (%s): it may or may not have taken effect",
             endpoint, interrupt_seen() ? "interrupted" : transfer->reason);
     if (interrupt_seen())
         return errmsg_set(detail, ERR_RETRY, "interrupted");
     if (end == TRANSFER_UNSENT && count > 1)
         return errmsg_set(detail, ERR_NETWORK,
-                          "none of %zu endpoints can be reached (the last, %s: %s)", count,
-                          endpoint, transfer->reason);
+                          "none of %zu endpoints is reachable (last tried %s: %s)", count, endpoint,
+                          transfer->reason);
     if (end == TRANSFER_UNSENT)
         return errmsg_set(
             detail, ERR_NETWORK,
-            "cannot connect to %s: %s (is the node running? --endpoint or --dir name another)",
+            "cannot connect to %s: %s (check that the node is running, or use --endpoint or --dir)",
             endpoint, transfer->reason);
     return errmsg_set(detail, transfer->timed_out ? ERR_TIMEOUT : ERR_NETWORK,
-                      "no answer from %s: %s", endpoint, transfer->reason);
+                      "no reply from %s: %s", endpoint, transfer->reason);
 }
 
 enum err client_send(struct client *client, const struct request *request, struct answer *answer,
@@ -253,12 +252,13 @@ static enum err explain_answer(const struct client *client, const struct answer 
     if (message != NULL)
         append_message(&text, message);
     else
-        buf_append_format(&text, "the server answered with HTTP status %ld", answer->status);
+        buf_append_format(&text, "the server replied with HTTP status %ld", answer->status);
     append_awaited(&text, json_object_get(body, "awaited"));
     if (answer->status == 401)
-        buf_append_format(&text, client->target.token[0] == '\0'
-                                     ? " (no token was given: --token-file, --dir or BRUSIO_TOKEN)"
-                                     : " (the token is not this cluster's)");
+        buf_append_format(&text,
+                          client->target.token[0] == '\0'
+                              ? " (no token was given: use --token-file, --dir or BRUSIO_TOKEN)"
+                              : " (the token is not valid for this cluster)");
     errmsg_set(detail, e, "%.*s", (int)text.length, (const char *)text.bytes);
     buf_release(&text);
     json_decref(body);
@@ -300,7 +300,7 @@ enum err client_ask_json(struct client *client, enum method method, const char *
             json_decref(*reply);
             *reply = NULL;
             e = errmsg_set(detail, ERR_CORRUPT,
-                           "%s answered what is not a JSON object: is it brusio?",
+                           "the reply from %s is not a JSON object: check that it is a Brusio node",
                            client->target.endpoints[client->current]);
         }
     }

@@ -139,7 +139,7 @@ enum err cluster_file_decode(struct cluster_file *file, const json_t *object, st
     uint64_t version;
     const json_t *nodes = json_object_get(object, "nodes");
     if (!get_number(object, "version", 1, INT64_MAX, &version))
-        return errmsg_set(detail, ERR_CORRUPT, "it has no version");
+        return errmsg_set(detail, ERR_CORRUPT, "it has no version field");
     if (version > CLUSTER_FILE_VERSION)
         return errmsg_set(detail, ERR_VERSION, "it was written by a newer version of brusio");
     bool valid =
@@ -149,16 +149,16 @@ enum err cluster_file_decode(struct cluster_file *file, const json_t *object, st
         get_new_port(object, "redis_port", &file->redis_port) && json_array_size(nodes) >= 1 &&
         json_array_size(nodes) <= CLUSTER_NODES_MAX;
     if (!valid)
-        return errmsg_set(detail, ERR_CORRUPT, "its settings are damaged");
+        return errmsg_set(detail, ERR_CORRUPT, "its settings are invalid");
     file->complete = json_is_true(json_object_get(object, "complete"));
     file->node_count = json_array_size(nodes);
     for (size_t i = 0; i < file->node_count; i++) {
         unsigned least = i > 0 ? file->nodes[i - 1].number + 1 : 1;
         if (!decode_node(&file->nodes[i], json_array_get(nodes, i), least))
-            return errmsg_set(detail, ERR_CORRUPT, "its node %zu is damaged", i + 1);
+            return errmsg_set(detail, ERR_CORRUPT, "its entry for node %zu is invalid", i + 1);
     }
     return ports_differ(file) ? ERR_OK
-                              : errmsg_set(detail, ERR_CORRUPT, "two of its ports are equal");
+                              : errmsg_set(detail, ERR_CORRUPT, "it assigns the same port twice");
 }
 
 enum err cluster_file_load(struct cluster_file *file, const char *directory, struct errmsg *detail)
@@ -173,14 +173,14 @@ enum err cluster_file_load(struct cluster_file *file, const char *directory, str
     e = file_read(&bytes, path, detail);
     if (e == ERR_NOT_FOUND)
         advice_set(detail, e, directory, "cluster start --nodes 3",
-                   "%.150s holds no cluster; this makes one", directory);
+                   "there is no cluster in %.150s; to create one, run", directory);
     if (e != ERR_OK)
         goto done;
     object = json_loadb((const char *)bytes.bytes, bytes.length, 0, NULL);
-    struct errmsg why = {"it is not JSON"};
+    struct errmsg why = {"it is not valid JSON"};
     e = object != NULL ? cluster_file_decode(file, object, &why) : ERR_CORRUPT;
     if (e != ERR_OK)
-        errmsg_set(detail, e, "%s cannot be used: %s", path, why.text);
+        errmsg_set(detail, e, "cannot use %s: %s", path, why.text);
 done:
     json_decref(object);
     buf_release(&bytes);

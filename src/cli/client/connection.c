@@ -15,7 +15,7 @@ static enum err explain(CURLcode code, struct errmsg *detail)
     if (interrupt_seen())
         return errmsg_set(detail, ERR_RETRY, "interrupted");
     if (code == CURLE_URL_MALFORMAT)
-        return errmsg_set(detail, ERR_INVALID, "that is no address");
+        return errmsg_set(detail, ERR_INVALID, "invalid address");
     return errmsg_set(detail, code == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_NETWORK, "%s",
                       curl_easy_strerror(code));
 }
@@ -28,7 +28,7 @@ enum err connection_open(struct connection *connection, const char *address, lon
     CHECK(curl != NULL);
     *connection = (struct connection){.curl = curl, .timeout_ms = timeout_ms};
     if (snprintf(url, sizeof url, "http://%s", address) >= (int)sizeof url)
-        return errmsg_set(detail, ERR_INVALID, "that is no address");
+        return errmsg_set(detail, ERR_INVALID, "invalid address");
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http");
     curl_easy_setopt(curl, CURLOPT_PROXY, "");

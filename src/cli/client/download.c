@@ -30,14 +30,15 @@ static enum err explain(CURLcode code, CURL *curl, const struct buf *out, const 
     if (code == CURLE_OK)
         return status < 400
                    ? ERR_OK
-                   : errmsg_set(detail, ERR_NOT_FOUND, "%.300s cannot be had: the server says %ld",
+                   : errmsg_set(detail, ERR_NOT_FOUND, "cannot download %.300s: HTTP status %ld",
                                 address, status);
     if (interrupt_seen())
         return errmsg_set(detail, ERR_RETRY, "interrupted");
     if (out->overflown)
-        return errmsg_set(detail, ERR_TOO_LARGE, "%.300s is too large", address);
+        return errmsg_set(detail, ERR_TOO_LARGE,
+                          "the download exceeds the limit of %zu bytes: %.300s", out->max, address);
     return errmsg_set(detail, code == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_NETWORK,
-                      "%.300s cannot be had: %s", address, curl_easy_strerror(code));
+                      "cannot download %.300s: %s", address, curl_easy_strerror(code));
 }
 
 enum err download(struct buf *out, const char *address, const char *accept, long timeout_ms,

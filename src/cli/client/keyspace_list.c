@@ -4,6 +4,7 @@
 #include "base/percent.h"
 #include "base/utf8.h"
 #include "json/members.h"
+#include "model/keyspace.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,12 +32,11 @@ static struct copies copies_of(const json_t *object)
 void copies_text(const struct copies *copies, char text[COPIES_TEXT_BYTES])
 {
     unsigned long long wanted = copies->wanted;
-    const char *noun = wanted == 1 ? "copy, which is lost with its disk" : "copies";
+    const char *noun = wanted == 1 ? "copy, so a disk failure loses data" : "copies";
     text[0] = '\0';
     if (wanted > 0 && copies->held < wanted)
-        snprintf(text, COPIES_TEXT_BYTES,
-                 "each key gets %llu %s; the fewest that one has now: %llu", wanted, noun,
-                 (unsigned long long)copies->held);
+        snprintf(text, COPIES_TEXT_BYTES, "each key will have %llu %s; the current minimum is %llu",
+                 wanted, noun, (unsigned long long)copies->held);
     else if (wanted > 0)
         snprintf(text, COPIES_TEXT_BYTES, "each key has %llu %s", wanted, noun);
 }
@@ -89,7 +89,7 @@ enum err keyspace_list_fetch(struct keyspace_list *list, struct client *client,
     const json_t *keyspaces = json_object_get(answer, "keyspaces");
     size_t count = json_array_size(keyspaces);
     if (!json_is_array(keyspaces) || count > KEYSPACE_LIST_MAX) {
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no list of keyspaces");
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keyspaces");
     } else {
         keyspace_list_release(list);
         list->entries = memory_zeroed(count > 0 ? count : 1, sizeof *list->entries);
@@ -176,7 +176,7 @@ enum err keyspace_create(struct client *client, const char *name,
                          struct errmsg *detail)
 {
     if (name[0] == '\0' || !utf8_is_valid(slice_of_text(name)))
-        return errmsg_set(detail, ERR_INVALID, "a keyspace's name is UTF-8, and not empty");
+        return errmsg_set(detail, ERR_INVALID, "a keyspace name must be valid UTF-8 and not empty");
     json_t *body = encode_settings(settings);
     json_object_set_new(body, "name", json_string(name));
     enum err e = ask_for_copies(client, METHOD_POST, "/v1/keyspaces", body, copies, detail);
@@ -193,8 +193,8 @@ static enum err make_path(struct buf *path, const char *name, struct errmsg *det
     buf_append_u8(path, 0);
     return name[0] != '\0' && !path->overflown
                ? ERR_OK
-               : errmsg_set(detail, ERR_INVALID,
-                            "a keyspace's name is neither empty nor that long");
+               : errmsg_set(detail, ERR_INVALID, "a keyspace name must be 1 to %d bytes long",
+                            KEYSPACE_NAME_BYTES_MAX);
 }
 
 enum err keyspace_change(struct client *client, const char *name,

@@ -2,6 +2,7 @@
 
 #include "base/percent.h"
 #include "base/utf8.h"
+#include "model/record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,7 +26,7 @@ static enum err key_path(struct buf *path, const char *keyspace, struct slice ke
     begin_path(path, keyspace);
     // Without a key the path would name the list of all keys.
     if (key.length == 0 || keyspace[0] == '\0')
-        return errmsg_set(detail, ERR_INVALID, "a %s has at least 1 byte",
+        return errmsg_set(detail, ERR_INVALID, "the %s must not be empty",
                           key.length == 0 ? "key" : "keyspace");
     buf_append_u8(path, '/');
     percent_append(path, key);
@@ -35,7 +36,9 @@ static enum err key_path(struct buf *path, const char *keyspace, struct slice ke
 static enum err end_path(struct buf *path, struct errmsg *detail)
 {
     buf_append_u8(path, 0);
-    return path->overflown ? errmsg_set(detail, ERR_TOO_LARGE, "the key is too long") : ERR_OK;
+    return path->overflown ? errmsg_set(detail, ERR_TOO_LARGE,
+                                        "the key is too long: the limit is %d bytes", KEY_BYTES_MAX)
+                           : ERR_OK;
 }
 
 static void append_argument(struct buf *path, const char **separator, const char *name,
@@ -86,7 +89,7 @@ static enum err set_condition(struct request *request, char quoted[ETAG_BYTES_MA
     size_t length = strlen(etag);
     if (length == 0 || length >= ETAG_BYTES_MAX || !utf8_is_valid(slice_of_text(etag)) ||
         strpbrk(etag, "\r\n") != NULL)
-        return errmsg_set(detail, ERR_INVALID, "'%.100s' is not an ETag", etag);
+        return errmsg_set(detail, ERR_INVALID, "'%.100s' is not a valid ETag", etag);
     bool bare = etag[0] != '"' && strcmp(etag, "*") != 0;
     snprintf(quoted, ETAG_BYTES_MAX + 2, bare ? "\"%s\"" : "%s", etag);
     request->if_match = quoted;
@@ -193,7 +196,7 @@ enum err kv_list(struct client *client, const char *keyspace, struct slice prefi
     if (e == ERR_OK && !json_is_array(json_object_get(*page, "keys"))) {
         json_decref(*page);
         *page = NULL;
-        e = errmsg_set(detail, ERR_CORRUPT, "the list that the server answered holds no keys");
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
     }
     buf_release(&path);
     return e;

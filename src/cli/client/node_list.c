@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "json/members.h"
+#include "model/record.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,7 +80,7 @@ enum err node_list_decode(struct node_list *list, const json_t *answer, struct e
     const json_t *nodes = json_object_get(answer, "nodes");
     size_t count = json_array_size(nodes);
     if (!json_is_array(nodes) || count > NODE_LIST_MAX)
-        return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no list of nodes");
+        return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of nodes");
     node_list_release(list);
     list->epoch = members_number(answer, "epoch");
     list->cut_off = is_stale(answer);
@@ -204,13 +205,13 @@ static enum err check_not_down(struct client *client, uint64_t id, const char *a
 
 enum err node_fail(struct client *client, uint64_t id, struct errmsg *detail)
 {
-    enum err e = check_not_down(client, id, "it behaves as dead already", detail);
+    enum err e = check_not_down(client, id, "a drill needs a running node", detail);
     return e == ERR_OK ? ask_for_node(client, "fail", id, detail) : e;
 }
 
 enum err node_recover(struct client *client, uint64_t id, struct errmsg *detail)
 {
-    enum err e = check_not_down(client, id, "it comes back when its process runs again", detail);
+    enum err e = check_not_down(client, id, "start its process to bring it back", detail);
     return e == ERR_OK ? ask_for_node(client, "recover", id, detail) : e;
 }
 
@@ -233,13 +234,13 @@ enum err nodes_for_key(struct client *client, const char *keyspace, struct slice
     buf_append_u8(&path, 0);
     enum err e = ERR_OK;
     if (key.length == 0 || path.overflown)
-        e = errmsg_set(detail, ERR_INVALID, "a key is neither empty nor that long");
+        e = errmsg_set(detail, ERR_INVALID, "a key must be 1 to %d bytes long", KEY_BYTES_MAX);
     else
         e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, answer, detail);
     if (e == ERR_OK && !json_is_array(json_object_get(*answer, "nodes"))) {
         json_decref(*answer);
         *answer = NULL;
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no list of nodes");
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of nodes");
     }
     buf_release(&path);
     return e;

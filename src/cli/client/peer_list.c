@@ -40,7 +40,7 @@ enum err peer_list_add(struct peer_list *list, const json_t *page, struct errmsg
     json_t *peers = json_object_get(page, "peers");
     size_t count = json_array_size(peers);
     if (!json_is_array(peers) || count > PEER_LIST_MAX - list->count)
-        return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no list of peers");
+        return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of peers");
     list->entries = memory_resize(list->entries, (list->count + count + 1) * sizeof *list->entries);
     for (size_t i = 0; i < count; i++)
         decode_entry(&list->entries[list->count++], json_array_get(peers, i));
@@ -80,7 +80,7 @@ enum err peer_list_fetch(struct peer_list *list, struct client *client, struct e
         if (!more)
             return e;
     }
-    return errmsg_set(detail, ERR_CORRUPT, "the server's list of peers does not end");
+    return errmsg_set(detail, ERR_CORRUPT, "the server's list of peers has too many pages");
 }
 
 const json_t *peer_list_kept(const struct peer_list *list)

@@ -69,14 +69,14 @@ static enum err explain_silence(const struct probe *probe, struct errmsg *detail
     const char *last = probe->target->endpoints[place_of(probe, count - 1)];
     const char *reason = curl_easy_strerror(probe->reason);
     if (probe->reason == CURLE_URL_MALFORMAT || probe->reason == CURLE_UNSUPPORTED_PROTOCOL)
-        return errmsg_set(detail, ERR_INVALID, "'%s' is not an address that can be asked", last);
+        return errmsg_set(detail, ERR_INVALID, "'%s' is not a valid endpoint address", last);
     if (count > 1)
-        return errmsg_set(detail, ERR_NETWORK, "none of %zu endpoints answers (the last, %s: %s)",
+        return errmsg_set(detail, ERR_NETWORK, "none of %zu endpoints responds (last tried %s: %s)",
                           count, last, reason);
-    return errmsg_set(detail, ERR_NETWORK,
-                      "%s does not answer: %s (is the node running? --endpoint or --dir name "
-                      "another)",
-                      last, reason);
+    return errmsg_set(
+        detail, ERR_NETWORK,
+        "no reply from %s: %s (check that the node is running, or use --endpoint or --dir)", last,
+        reason);
 }
 
 static enum err run(struct probe *probe, uint64_t patience_ms, long timeout_ms, size_t *found,

@@ -4,6 +4,7 @@
 #include "base/percent.h"
 #include "base/utf8.h"
 #include "cli/client/peer_list.h"
+#include "model/keyspace.h"
 
 #include <stdlib.h>
 
@@ -15,7 +16,7 @@ static enum err make_path(struct buf *path, const char *name, const char *what, 
 {
     buf_init(path, SPACE_PATH_BYTES_MAX);
     if (name[0] == '\0')
-        return errmsg_set(detail, ERR_INVALID, "a keyspace has a name");
+        return errmsg_set(detail, ERR_INVALID, "the keyspace name must not be empty");
     buf_append_slice(path, slice_of_text("/v1/keyspaces/"));
     percent_append(path, slice_of_text(name));
     buf_append_format(path, "/%s", what);
@@ -24,7 +25,10 @@ static enum err make_path(struct buf *path, const char *name, const char *what, 
         percent_append(path, slice_of_text(query));
     }
     buf_append_u8(path, 0);
-    return path->overflown ? errmsg_set(detail, ERR_TOO_LARGE, "the name is too long") : ERR_OK;
+    return path->overflown
+               ? errmsg_set(detail, ERR_TOO_LARGE, "the name is too long: the limit is %d bytes",
+                            KEYSPACE_NAME_BYTES_MAX)
+               : ERR_OK;
 }
 
 static enum err ask(struct client *client, enum method method, const char *name, const char *what,
@@ -73,7 +77,8 @@ enum err space_import(struct client *client, const char *name, struct slice bund
     if (e == ERR_OK)
         *answer = json_loadb((const char *)said.body.bytes, said.body.length, JSON_ALLOW_NUL, NULL);
     if (e == ERR_OK && *answer == NULL)
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's answer is no JSON: is it brusio?");
+        e = errmsg_set(detail, ERR_CORRUPT,
+                       "the server's reply is not JSON: check that it is a Brusio node");
     answer_release(&said);
     buf_release(&path);
     return e;
@@ -95,7 +100,7 @@ enum err space_exchange(struct client *client, const char *name, const char *pee
     if (peer == NULL)
         return ask(client, METHOD_POST, name, "exchange", NULL, NULL, detail);
     if (!utf8_is_valid(slice_of_text(peer)))
-        return errmsg_set(detail, ERR_INVALID, "a peer is named by its id: see 'brusio peers'");
+        return errmsg_set(detail, ERR_INVALID, "invalid peer id: see 'brusio peers' for the ids");
     json_t *body = json_pack("{ss}", "peer", peer);
     enum err e = ask(client, METHOD_POST, name, "exchange", body, NULL, detail);
     json_decref(body);
@@ -126,9 +131,10 @@ enum err space_only(struct client *client, char **name, struct errmsg *detail)
     const char *first = json_string_value(json_array_get(kept, 0));
     append_names(&names, kept);
     if (first == NULL)
-        e = errmsg_set(detail, ERR_INVALID, "the node keeps no optimistic keyspace");
+        e = errmsg_set(detail, ERR_INVALID, "the node stores no optimistic keyspace");
     else if (json_array_size(kept) > 1)
-        e = errmsg_set(detail, ERR_INVALID, "name one of its keyspaces with --keyspace: %s",
+        e = errmsg_set(detail, ERR_INVALID,
+                       "use --keyspace to choose one of the node's keyspaces: %s",
                        (const char *)names.bytes);
     else
         *name = memory_copy(first, strlen(first) + 1);

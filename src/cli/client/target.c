@@ -9,7 +9,7 @@ enum err target_add(struct target *target, const char *endpoint, struct errmsg *
     endpoint += strspn(endpoint, " \t\r\n");
     bool has_scheme = strstr(endpoint, "://") != NULL;
     if (has_scheme && strncmp(endpoint, "http://", 7) != 0 && strncmp(endpoint, "https://", 8) != 0)
-        return errmsg_set(detail, ERR_INVALID, "the endpoint '%s' is neither http:// nor https://",
+        return errmsg_set(detail, ERR_INVALID, "the endpoint '%s' must use http:// or https://",
                           endpoint);
     struct slice text = charset_trim(slice_of_text(endpoint));
     size_t length = text.length;
@@ -18,14 +18,16 @@ enum err target_add(struct target *target, const char *endpoint, struct errmsg *
         length--;
     if (length == 0 || strcspn(endpoint, " \t\r\n") < length)
         return errmsg_set(detail, ERR_INVALID,
-                          "'%s' is not an endpoint such as http://127.0.0.1:5000", endpoint);
+                          "invalid endpoint '%s': expected a URL such as http://127.0.0.1:5000",
+                          endpoint);
     if (target->endpoint_count == OPTION_ENDPOINTS_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "more than %d endpoints", OPTION_ENDPOINTS_MAX);
+        return errmsg_set(detail, ERR_TOO_LARGE, "too many endpoints: the limit is %d",
+                          OPTION_ENDPOINTS_MAX);
     char *place = target->endpoints[target->endpoint_count];
     int written = snprintf(place, ENDPOINT_BYTES_MAX, "%s%.*s", has_scheme ? "" : "http://",
                            (int)length, endpoint);
     if (written < 0 || written >= ENDPOINT_BYTES_MAX)
-        return errmsg_set(detail, ERR_INVALID, "an endpoint is longer than %d bytes",
+        return errmsg_set(detail, ERR_INVALID, "an endpoint is too long: the limit is %d bytes",
                           ENDPOINT_BYTES_MAX - 1);
     target->endpoint_count++;
     return ERR_OK;
@@ -37,12 +39,13 @@ enum err target_set_token(struct target *target, const char *token, struct errms
     size_t length = text.length;
     token = (const char *)text.bytes;
     if (length == 0 || length >= sizeof target->token)
-        return errmsg_set(detail, ERR_INVALID, "a token has 1 to %d characters",
+        return errmsg_set(detail, ERR_INVALID, "a token must be 1 to %d characters long",
                           SECRET_BYTES_MAX - 1);
     for (size_t i = 0; i < length; i++) {
         if (token[i] <= ' ' || token[i] > '~')
-            return errmsg_set(detail, ERR_INVALID,
-                              "a token holds printable ASCII without blanks only");
+            return errmsg_set(
+                detail, ERR_INVALID,
+                "a token may contain only printable ASCII characters, without spaces");
     }
     memcpy(target->token, token, length);
     target->token[length] = '\0';

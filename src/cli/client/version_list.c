@@ -37,7 +37,7 @@ static enum err add_all(struct version_list *list, const json_t *answer, struct 
     bool goes_on = list->count > 0;
     if (!json_is_array(conflicts) || count >= VERSION_LIST_MAX ||
         list->count + count > VERSION_LIST_MAX)
-        return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no versions");
+        return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no versions");
     if (goes_on && count == 0)
         return ERR_NOT_FOUND;
     size_t room = list->count + count + 1;

@@ -33,14 +33,15 @@ static enum err find_daemon(char daemon[FILE_PATH_BYTES_MAX], struct errmsg *det
         ssize_t length = readlink("/proc/self/exe", self, sizeof self - 1);
         if (length <= 0)
             return errmsg_set(detail, ERR_NOT_FOUND,
-                              "cannot tell where this program is: set BRUSIOD");
+                              "cannot locate brusiod: set BRUSIOD to its path");
         self[length] = '\0';
         *strrchr(self, '/') = '\0';
         e = file_path(daemon, detail, "%s/brusiod", self);
     }
     if (e == ERR_OK && access(daemon, X_OK) != 0)
-        e = errmsg_set(detail, ERR_NOT_FOUND, "cannot run %s: %s (BRUSIOD can name another)",
-                       daemon, strerror(errno));
+        e = errmsg_set(detail, ERR_NOT_FOUND,
+                       "cannot run %s: %s (set BRUSIOD to the path of brusiod)", daemon,
+                       strerror(errno));
     return e;
 }
 
@@ -68,7 +69,7 @@ enum err cluster_lock(struct cluster *cluster, struct errmsg *detail)
         if (interrupt_now_ms() >= end_ms) {
             close(descriptor);
             return errmsg_set(detail, ERR_LOCKED,
-                              "another 'brusio cluster' command is at work in %s",
+                              "another 'brusio cluster' command is running in %s",
                               cluster->directory);
         }
         interrupt_sleep(POLL_MS);
@@ -154,7 +155,7 @@ enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role rol
     if (e != ERR_OK)
         goto done;
     if (role != CLUSTER_RETURNS && mkdir(line->data, 0700) != 0) {
-        e = errmsg_set(detail, ERR_IO, "cannot make %s: %s", line->data, strerror(errno));
+        e = errmsg_set(detail, ERR_IO, "cannot create %s: %s", line->data, strerror(errno));
         goto done;
     }
     char *const common[] = {cluster->daemon,
@@ -247,7 +248,7 @@ enum err cluster_client_of_all(const struct cluster *cluster, size_t last, long 
         e = add_node(target, cluster, last, detail);
     if (e == ERR_OK && target->endpoint_count == 0)
         e = advice_set(detail, ERR_UNAVAILABLE, cluster->directory, "cluster start",
-                       "no node of this cluster runs; this starts them");
+                       "no node of this cluster is running; to start the nodes, run");
     if (e == ERR_OK)
         e = begin_client(cluster, target, timeout_ms, client, detail);
     free(target);

@@ -31,7 +31,7 @@ static enum err check_ready(struct client *client, struct errmsg *detail)
     struct request request = {.method = METHOD_GET, .path = "/readyz"};
     enum err e = client_send(client, &request, &answer, detail);
     if (e == ERR_OK && answer.status != 200)
-        e = errmsg_set(detail, ERR_UNAVAILABLE, "/readyz answers %ld", answer.status);
+        e = errmsg_set(detail, ERR_UNAVAILABLE, "/readyz returns status %ld", answer.status);
     answer_release(&answer);
     return e;
 }
@@ -59,8 +59,8 @@ static enum err check_voters(const struct cluster_file *file, const struct node_
     if (missing == 0 || 2 * (voters - missing) > voters)
         return ERR_OK;
     return errmsg_set(detail, ERR_CUT_OFF,
-                      "of the %zu voters a majority must run, and node %s %s not", voters, away,
-                      missing > 1 ? "do" : "does");
+                      "a majority of the %zu voters must be running, but node %s %s not", voters,
+                      away, missing > 1 ? "are" : "is");
 }
 
 // ERR_OK once the node is as cluster_await wants it, otherwise what is still missing.
@@ -73,7 +73,7 @@ static enum err probe(struct client *client, const struct cluster_file *file, un
     if (e != ERR_OK)
         goto done;
     if (list.answered_by > 0 && list.answered_by != number) {
-        e = errmsg_set(detail, ERR_FOREIGN, "node %llu answers where node %u should",
+        e = errmsg_set(detail, ERR_FOREIGN, "node %llu is answering on the port of node %u",
                        (unsigned long long)list.answered_by, number);
         goto done;
     }
@@ -107,7 +107,7 @@ static enum err explain_end(const struct cluster *cluster, const struct cluster_
     enum err e = file_path(path, detail, "%s/node-%u.log", cluster->directory, node->number);
     if (e == ERR_OK) {
         file_tail(&tail, path, 0, LOG_LINES);
-        e = errmsg_set(detail, ERR_IO, "node %u ended instead of serving; %s ends with:\n%.*s",
+        e = errmsg_set(detail, ERR_IO, "node %u exited during startup; %s ends with:\n%.*s",
                        node->number, path, (int)tail.length,
                        tail.length > 0 ? (const char *)tail.bytes : "");
     }

@@ -133,7 +133,7 @@ struct cluster *cluster_commands_open(const struct session *session, bool lock,
     const char *directory = session->options.text[OPTION_DIR];
     directory = directory != NULL ? directory : getenv("BRUSIO_DIR");
     if (directory == NULL || directory[0] == '\0') {
-        *code = session_usage(session, "name the cluster's directory with --dir DIR");
+        *code = session_usage(session, "missing cluster directory: use --dir DIR");
         return NULL;
     }
     struct cluster *cluster = memory_zeroed(1, sizeof *cluster);
@@ -181,7 +181,8 @@ static void print_stopped(const struct session *session, const struct cluster *c
             nodes, json_pack("{si sb}", "node_id", (int)number, "forced", (int)forced[i]));
         count++;
         if (!session->output.json)
-            printf(forced[i] ? "node %u did not stop within %d s: killed\n" : "node %u stopped\n",
+            printf(forced[i] ? "node %u did not stop within %d s and was killed\n"
+                             : "node %u stopped\n",
                    number, CLUSTER_STOP_MS / 1000);
     }
     if (session->output.json)
@@ -259,7 +260,7 @@ static enum err kill_node(struct cluster *cluster, size_t at, struct errmsg *det
 {
     struct cluster_file_node *node = &cluster->file.nodes[at];
     if (!process_running(&node->process))
-        return errmsg_set(detail, ERR_NOT_FOUND, "node %u does not run", node->number);
+        return errmsg_set(detail, ERR_NOT_FOUND, "node %u is not running", node->number);
     if (node->record != NODE_LEAVING)
         node->record = NODE_KILLED;
     enum err e = cluster_save(cluster, detail);
@@ -268,7 +269,7 @@ static enum err kill_node(struct cluster *cluster, size_t at, struct errmsg *det
     process_signal(&node->process, SIGKILL);
     return process_wait(&node->process, KILL_WAIT_MS)
                ? ERR_OK
-               : errmsg_set(detail, ERR_TIMEOUT, "node %u does not end", node->number);
+               : errmsg_set(detail, ERR_TIMEOUT, "node %u did not exit", node->number);
 }
 
 enum exit_code cluster_kill_command(struct session *session)
@@ -282,7 +283,7 @@ enum exit_code cluster_kill_command(struct session *session)
     enum err e = kill_node(cluster, at, &detail);
     if (e == ERR_OK) {
         print_node(session, &cluster->file.nodes[at],
-                   "is killed; 'brusio cluster restart' starts it again");
+                   "was killed; 'brusio cluster restart' starts it again");
         code = session_finish(session);
     } else {
         code = session_fail(session, e, &detail);

@@ -34,16 +34,18 @@ static enum err next_number(const struct cluster *cluster, unsigned *number, str
     while (e == ERR_OK && node_list_find(&list, next) != NULL)
         next++;
     if (e == ERR_OK && next > CLUSTER_NODES_MAX)
-        e = errmsg_set(detail, ERR_ILLEGAL, "a cluster has at most %d nodes", CLUSTER_NODES_MAX);
+        e = errmsg_set(detail, ERR_ILLEGAL, "cannot add more nodes: the limit is %d",
+                       CLUSTER_NODES_MAX);
     size_t at = cluster_file_find(&cluster->file, next);
     if (e == ERR_OK && at < cluster->file.node_count &&
         process_running(&cluster->file.nodes[at].process))
-        e = errmsg_set(detail, ERR_BUSY, "node %u is just joining: add another when it has", next);
+        e = errmsg_set(detail, ERR_BUSY,
+                       "node %u is still joining: wait for it before adding another node", next);
     else if (e == ERR_OK && at < cluster->file.node_count)
-        e = errmsg_set(detail, ERR_EXISTS,
-                       "node %u is no member any more: 'brusio cluster remove %u --dir %.200s' "
-                       "tidies up after it",
-                       next, next, cluster->directory);
+        e = errmsg_set(
+            detail, ERR_EXISTS,
+            "node %u is no longer a member: run 'brusio cluster remove %u --dir %.200s' to clean up",
+            next, next, cluster->directory);
     *number = next;
     node_list_release(&list);
     client_release(client);
@@ -57,7 +59,7 @@ static enum err check_absent(const struct cluster *cluster, unsigned number, str
     char path[FILE_PATH_BYTES_MAX];
     enum err e = file_path(path, detail, "%s/node-%u", cluster->directory, number);
     if (e == ERR_OK && access(path, F_OK) == 0)
-        e = errmsg_set(detail, ERR_EXISTS, "%.300s exists, but belongs to no node: remove it first",
+        e = errmsg_set(detail, ERR_EXISTS, "%.300s exists but belongs to no node: remove it first",
                        path);
     return e;
 }
@@ -90,8 +92,8 @@ static enum err add_node(struct cluster *cluster, unsigned *number, struct errms
     e = cluster_await(cluster, *number, false, interrupt_now_ms() + CLUSTER_READY_MS, &why);
     cluster_ports_release(&reservation);
     if (e != ERR_OK)
-        errmsg_set(detail, e, "%.380s ('brusio cluster remove %u' takes it out again)", why.text,
-                   *number);
+        errmsg_set(detail, e, "%.380s (use 'brusio cluster remove %u' to remove the node)",
+                   why.text, *number);
     return e;
 }
 
@@ -126,7 +128,7 @@ enum exit_code cluster_add_command(struct session *session)
     for (uint64_t i = 0; e == ERR_OK && i < count; i++) {
         e = add_node(cluster, &number, &detail);
         if (e == ERR_OK)
-            say(session, number, "serves; others hand over what it is to hold");
+            say(session, number, "is serving and copying its data from other nodes");
     }
     cluster_unlock(cluster);
     if (e == ERR_OK)
@@ -160,7 +162,7 @@ static enum err drain(const struct session *session, struct cluster *cluster, si
     }
     cluster_unlock(cluster);
     if (e == ERR_OK) {
-        say(session, number, "leaves; others take what it holds");
+        say(session, number, "is leaving; other nodes are copying its data");
         e = moves_await(session, client, &goal, detail);
     }
     client_release(client);
@@ -207,7 +209,7 @@ enum exit_code cluster_remove_command(struct session *session)
     if (e == ERR_OK) {
         if (session->output.json)
             output_json(json_pack("{ss si}", "status", "success", "node_id", (int)number));
-        say(session, number, "is removed");
+        say(session, number, "was removed");
         code = session_finish(session);
     } else {
         code = session_fail(session, e, &detail);

@@ -76,17 +76,17 @@ static void await(struct returning *returning, unsigned number, uint64_t end_ms)
     size_t at = cluster_file_find(&cluster->file, number);
     if (at < cluster->file.node_count && cluster->file.nodes[at].record == NODE_LEAVING) {
         // It ends by itself, perhaps at once.
-        tell(returning, number, "leaves");
+        tell(returning, number, "is leaving");
         return;
     }
     enum err e = cluster_await(cluster, number, returning->chosen > 1, end_ms, &detail);
     if (e == ERR_OK) {
         tell(returning, number,
-             returning->fates[number] == FATE_BEGUN ? "serves again" : "was running");
+             returning->fates[number] == FATE_BEGUN ? "is serving again" : "was already running");
     } else if (e == ERR_CUT_OFF) {
         returning->stuck = true;
         char sentence[ERRMSG_BYTES_MAX + 32];
-        snprintf(sentence, sizeof sentence, "runs, and waits: %s", detail.text);
+        snprintf(sentence, sizeof sentence, "is running but waiting: %s", detail.text);
         tell(returning, number, sentence);
     } else if (e != ERR_RETRY) {
         fault(returning, e, detail.text);
@@ -99,9 +99,7 @@ static void advise_frozen(struct returning *returning, unsigned number)
 {
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
-    buf_append_format(&text,
-                      "node %u is frozen: its process was stopped, and neither runs nor "
-                      "ends. Start it again with\n",
+    buf_append_format(&text, "node %u is frozen: its process is suspended. To restart it, run\n",
                       number);
     advice_add(&text, returning->cluster->directory, "cluster restart %u", number);
     buf_append_u8(&text, 0);
@@ -138,18 +136,19 @@ static void advise_lost(struct returning *returning)
     size_t count = list_lost(returning, &numbers);
     for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
         if (returning->fates[number] == FATE_LOST)
-            buf_append_format(&text, "node %u has lost its data: there is no node in %s/node-%u\n",
+            buf_append_format(&text, "node %u has lost its data: %s/node-%u is missing or empty\n",
                               number, directory, number);
         else if (returning->fates[number] == FATE_ENDED)
-            buf_append_format(&text, "If node %u cannot be mended, give it up.\n", number);
+            buf_append_format(&text, "If node %u cannot be repaired, replace it.\n", number);
     }
     if (returning->stuck) {
-        buf_append_format(&text, "With most voters lost for ever, the others go on without them, "
-                                 "and new nodes take their places, with\n");
+        buf_append_format(
+            &text,
+            "If most voters are permanently lost, recover the cluster and replace them with\n");
         advice_recover(&text, directory, (const char *)numbers.bytes, count, false);
     } else {
         buf_append_format(&text, "%s with\n",
-                          count > 1 ? "New nodes take their places" : "A new node takes its place");
+                          count > 1 ? "Replace the lost nodes" : "Replace the lost node");
         for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
             if (is_lost(returning, number))
                 advice_add(&text, directory, "cluster remove %u", number);
@@ -179,7 +178,7 @@ static void undo(const struct returning *returning)
         e = cluster_stop_nodes(cluster, begun, NULL, &detail);
     cluster_unlock(cluster);
     if (e != ERR_OK)
-        fprintf(stderr, "brusio: a node that was begun could not be stopped: %s\n", detail.text);
+        fprintf(stderr, "brusio: cannot stop a node that this command started: %s\n", detail.text);
 }
 
 static enum exit_code refuse_unfinished(const struct session *session,
@@ -188,8 +187,7 @@ static enum exit_code refuse_unfinished(const struct session *session,
     struct errmsg detail;
     errmsg_set(
         &detail, ERR_ILLEGAL,
-        "the first start of this cluster did not finish: 'brusio cluster stop --dir %.200s', "
-        "remove that directory, and start anew",
+        "the first start of this cluster did not finish: run 'brusio cluster stop --dir %.200s', remove that directory, and start again",
         cluster->directory);
     return session_fail(session, ERR_ILLEGAL, &detail);
 }

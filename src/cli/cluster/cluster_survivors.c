@@ -35,7 +35,7 @@ static enum err set_aside(const struct cluster *cluster, unsigned number, struct
     }
     return rename(from, to) == 0
                ? ERR_OK
-               : errmsg_set(detail, ERR_IO, "cannot move %.200s aside: %s", from, strerror(errno));
+               : errmsg_set(detail, ERR_IO, "cannot rename %.200s: %s", from, strerror(errno));
 }
 
 enum err cluster_forget(struct cluster *cluster, const cluster_destroyed destroyed,

@@ -36,13 +36,13 @@ static void look_at(const struct session *session, struct watched *watched,
     // Of one that leaves, only that it was removed is told.
     if (watched->running && (!same || !running) && node->record != NODE_LEAVING) {
         if (node->record == NODE_RUNNING && same)
-            tell(session, node->number, "ended by itself", reaped ? how : "");
+            tell(session, node->number, "exited unexpectedly", reaped ? how : "");
         else
             tell(session, node->number, node->record == NODE_KILLED ? "was killed" : "was stopped",
                  "");
     }
     if (running && (!same || !watched->running))
-        tell(session, node->number, "runs again", "");
+        tell(session, node->number, "is running again", "");
     watched->process = node->process;
     watched->running = running;
 }
@@ -105,7 +105,7 @@ static enum err stop_all(struct cluster *cluster, const struct session *session,
     e = cluster_stop_nodes(cluster, all, forced, detail);
     for (size_t i = 0; e == ERR_OK && i < cluster->file.node_count; i++)
         tell(session, cluster->file.nodes[i].number,
-             forced[i] ? "was killed: it did not stop" : "stopped", "");
+             forced[i] ? "did not stop and was killed" : "stopped", "");
     cluster_unlock(cluster);
     return e;
 }

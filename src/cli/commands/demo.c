@@ -58,9 +58,7 @@ static bool observe(struct demo *demo, bool as_promised, const char *format, ...
     va_end(arguments);
     if (!as_promised && demo->broken++ == 0 && !interrupt_seen())
         demo->gone = demo_nodes_gone(&demo->nodes);
-    const char *verdict = as_promised      ? "ok"
-                          : demo->gone > 0 ? "A NODE IS GONE"
-                                           : "NOT AS PROMISED";
+    const char *verdict = as_promised ? "ok" : demo->gone > 0 ? "NODE LOST" : "FAILED";
     if (output->json) {
         json_t *line = json_pack("{sb}", "as_promised", (int)as_promised);
         output_json_bytes(line, "observed", slice_of_text(text));
@@ -115,9 +113,10 @@ static bool read_through_all(struct demo *demo)
                 wrong = detail;
         }
     }
-    return observe(demo, same == tried,
-                   "%zu of %zu reads, %d keys through each of %zu nodes, give the last write%s%s",
-                   same, tried, DEMO_KEYS, demo->nodes.count, same < tried ? ": " : "", wrong.text);
+    return observe(
+        demo, same == tried,
+        "%zu of %zu reads (%d keys through each of %zu nodes) returned the latest write%s%s", same,
+        tried, DEMO_KEYS, demo->nodes.count, same < tried ? ": " : "", wrong.text);
 }
 
 // Waits until every node is up and no slot is on its way; twice in a row, since a change may only
@@ -142,8 +141,7 @@ static bool settle(struct demo *demo)
         interrupt_sleep(SETTLE_POLL_MS);
     }
     node_list_release(&list);
-    return observe(demo, settled >= SETTLED_POLLS,
-                   "every node is up, and no data is on its way%s%s",
+    return observe(demo, settled >= SETTLED_POLLS, "all nodes are up and in sync%s%s",
                    settled < SETTLED_POLLS && detail.text[0] != '\0' ? ": " : "",
                    settled < SETTLED_POLLS ? detail.text : "");
 }
@@ -160,7 +158,7 @@ static bool choose_node(struct demo *demo, size_t copies, uint64_t *chosen)
     enum err e = nodes_for_key(&demo->session->client, demo->keys.keyspace, slice_of_text(name),
                                &answer, &detail);
     if (e != ERR_OK)
-        return observe_done(demo, e, &detail, "asked which nodes hold the first key");
+        return observe_done(demo, e, &detail, "looked up the nodes that store the first key");
     const json_t *nodes = json_object_get(answer, "nodes");
     size_t count = json_array_size(nodes);
     size_t length = 0;
@@ -198,11 +196,11 @@ static bool observe_listed(struct demo *demo, uint64_t id, bool up)
 static bool fail_node(struct demo *demo, uint64_t id)
 {
     struct errmsg detail = {0};
-    say(demo, "Node %llu fails", (unsigned long long)id);
+    say(demo, "Failing node %llu", (unsigned long long)id);
     // Whatever the answer, the node may be failed now, and is to be recovered.
     demo->failed = id;
     return observe_done(demo, node_fail(&demo->session->client, id, &detail), &detail,
-                        "asked it to behave as dead") &&
+                        "took its replicas offline") &&
            observe_listed(demo, id, false);
 }
 
@@ -231,7 +229,8 @@ static bool read_locally(struct demo *demo, uint64_t id)
         demo_keys_name(key, name);
         if (nodes_for_key(&demo->session->client, demo->keys.keyspace, slice_of_text(name), &answer,
                           &detail) != ERR_OK)
-            return observe(demo, false, "asked which nodes hold a key: %s", detail.text);
+            return observe(demo, false, "cannot look up the nodes that store a key: %s",
+                           detail.text);
         const json_t *nodes = json_object_get(answer, "nodes");
         for (size_t i = 0; i < json_array_size(nodes); i++)
             here = here || (uint64_t)json_integer_value(json_array_get(nodes, i)) == id;
@@ -253,9 +252,9 @@ static bool recover_node(struct demo *demo)
 {
     struct errmsg detail = {0};
     uint64_t id = demo->failed;
-    say(demo, "Node %llu recovers", (unsigned long long)id);
+    say(demo, "Recovering node %llu", (unsigned long long)id);
     if (!observe_done(demo, node_recover(&demo->session->client, id, &detail), &detail,
-                      "asked it to serve again"))
+                      "brought its replicas back online"))
         return false;
     demo->failed = 0;
     return observe_listed(demo, id, true) && settle(demo) && read_through_all(demo) &&
@@ -271,8 +270,8 @@ static bool delete_keys(struct demo *demo)
             demo_keys_delete(&demo->keys, key, &demo->session->client, &detail);
         left += demo->keys.touched[key];
     }
-    return observe(demo, left == 0, "the demonstration's keys are deleted%s%s",
-                   left > 0 ? ": " : "", left > 0 ? detail.text : "");
+    return observe(demo, left == 0, "deleted the demo's keys%s%s", left > 0 ? ": " : "",
+                   left > 0 ? detail.text : "");
 }
 
 static bool run_strategy(struct demo *demo, const char *strategy, uint64_t factor, size_t copies)
@@ -340,8 +339,7 @@ static void report_gone(const struct demo *demo)
     char text[SENTENCE_BYTES];
     snprintf(
         text, sizeof text,
-        "node %llu ended or froze meanwhile: the demonstration asks every node, and says nothing "
-        "of a cluster that loses one",
+        "node %llu exited or froze during the demo, so the result is not valid: the demo needs every node",
         (unsigned long long)demo->gone);
     output_error(&demo->session->output, "node_gone", text);
 }
@@ -362,13 +360,13 @@ enum exit_code demo_command(struct session *session)
     bool interrupted = interrupt_seen();
     clean_up(&demo);
     if (interrupted)
-        output_error(&session->output, "interrupted", "the demonstration was interrupted");
+        output_error(&session->output, "interrupted", "the demo was interrupted");
     else if (demo.gone > 0)
         report_gone(&demo);
     else if (demo.broken > 0)
-        output_error(&session->output, "broken", "not everything was as promised");
+        output_error(&session->output, "broken", "some checks failed");
     else
-        say(&demo, "All of it was as promised.");
+        say(&demo, "All checks passed.");
     code = complete && demo.broken == 0 ? session_finish(session) : EXIT_CODE_FAILED;
 done:
     demo_nodes_release(&demo.nodes);

@@ -58,7 +58,7 @@ bool demo_keys_read(const struct demo_keys *keys, size_t key, struct client *cli
         absent ? e == ERR_NOT_FOUND : e == ERR_OK && slice_equal(value, slice_of_text(expected));
     if (!same && e == ERR_OK) {
         size_t shown = value.length < SHOWN_BYTES_MAX ? value.length : SHOWN_BYTES_MAX;
-        errmsg_set(detail, e, "%s holds '%.*s' instead of '%s'", name, (int)shown,
+        errmsg_set(detail, e, "%s has the value '%.*s' instead of '%s'", name, (int)shown,
                    shown > 0 ? (const char *)value.bytes : "", absent ? "nothing" : expected);
     }
     answer_release(&answer);

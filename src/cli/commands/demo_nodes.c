@@ -30,19 +30,20 @@ static enum err check_list(const struct node_list *list, struct errmsg *detail)
         return errmsg_set(detail, ERR_ROAMING,
                           "cannot run the demo on a roaming peer: use a cluster member");
     if (list->cut_off)
-        return errmsg_set(detail, ERR_CUT_OFF, "node %llu is cut off: start the others first",
+        return errmsg_set(detail, ERR_CUT_OFF,
+                          "node %llu has no quorum: start the other nodes first",
                           (unsigned long long)list->answered_by);
     if (list->count < 2 || list->count > OPTION_ENDPOINTS_MAX)
         return errmsg_set(detail, ERR_ILLEGAL,
-                          "the demonstration needs 2 to %d nodes: this cluster has %zu",
+                          "the demo needs 2 to %d nodes, but this cluster has %zu",
                           OPTION_ENDPOINTS_MAX, list->count);
     for (size_t i = 0; i < list->count; i++) {
         const struct node_entry *entry = &list->entries[i];
         if (!node_entry_up(entry))
             return errmsg_set(detail, ERR_ILLEGAL,
-                              "node %llu is %s: the demonstration begins with every node up (%s)",
+                              "node %llu is %s, but the demo needs every node up (%s)",
                               (unsigned long long)entry->id, entry->state,
-                              strcmp(entry->state, "failed") == 0 ? "'brusio recover --all'"
+                              strcmp(entry->state, "failed") == 0 ? "run 'brusio recover --all'"
                                                                   : "start its process again");
     }
     return ERR_OK;
@@ -119,10 +120,10 @@ enum err demo_nodes_find(struct demo_nodes *nodes, struct client *client, struct
         if (identify(client, entry->address) == entry->id)
             e = add(nodes, entry->id, client, entry->address, detail);
         else
-            e = errmsg_set(detail, ERR_NETWORK,
-                           "node %llu does not answer at %s: it ended or froze, or is reached at "
-                           "another address, to be named with --endpoint",
-                           (unsigned long long)entry->id, entry->address);
+            e = errmsg_set(
+                detail, ERR_NETWORK,
+                "node %llu does not respond at %s: it has exited or is frozen; if it has another address, pass that with --endpoint",
+                (unsigned long long)entry->id, entry->address);
     }
 done:
     node_list_release(&list);

@@ -149,8 +149,9 @@ enum exit_code keyspaces_change_command(struct session *session)
     struct keyspace_settings settings = settings_of(session);
     if (settings.strategy == NULL && settings.replication_factor == 0 &&
         settings.min_in_sync == 0 && settings.primaries == NULL)
-        return session_usage(session, "say what to change: --strategy, --replication-factor, "
-                                      "--min-in-sync or --primaries");
+        return session_usage(
+            session,
+            "nothing to change: use --strategy, --replication-factor, --min-in-sync or --primaries");
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     return finish(session, e, "changed", &copies, &detail);
 }
@@ -192,13 +193,13 @@ enum exit_code keyspaces_delete_command(struct session *session)
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     if (!session_asks(session) && !options_have(&session->options, OPTION_YES))
-        return session_usage(session,
-                             "%" PRIu64 " key%s would go with the keyspace, on every node and for "
-                             "ever: give --yes if that is meant",
-                             keys, keys == 1 ? "" : "s");
+        return session_usage(
+            session,
+            "%" PRIu64 " key%s would be permanently deleted on every node: pass --yes to confirm",
+            keys, keys == 1 ? "" : "s");
     if (!session->output.json)
-        printf("%" PRIu64 " key%s with the keyspace, on every node and for ever\n", keys,
-               keys == 1 ? " goes" : "s go");
+        printf("%" PRIu64 " key%s will be permanently deleted on every node\n", keys,
+               keys == 1 ? "" : "s");
     if (!session_confirm(session, "delete keyspace %s?", name))
         return EXIT_CODE_FAILED;
     e = keyspace_delete(&session->client, name, &detail);

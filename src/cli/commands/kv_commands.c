@@ -48,15 +48,24 @@ static void print_put(const struct session *session, const struct kv_outcome *ou
     printf(outcome->etag[0] != '\0' ? "  (etag %s)\n" : "\n", outcome->etag);
 }
 
+static enum exit_code fail_put(const struct session *session, enum err e, struct errmsg *detail)
+{
+    if (e == ERR_MISMATCH && options_have(&session->options, OPTION_IF_ABSENT))
+        errmsg_set(detail, e, "the key already exists");
+    else if (e == ERR_MISMATCH)
+        errmsg_set(detail, e, "the key does not exist, or its ETag differs from --if-match");
+    return session_fail(session, e, detail);
+}
+
 enum exit_code put_command(struct session *session)
 {
     bool has_file = options_have(&session->options, OPTION_FILE);
     if (has_file == (session->word_count == 2))
-        return session_usage(session, has_file ? "give either VALUE or --file"
-                                               : "give VALUE, - or --file FILE");
+        return session_usage(session, has_file ? "give either VALUE or --file, not both"
+                                               : "missing value: give VALUE, - or --file FILE");
     struct kv_condition condition = condition_of(session);
     if (condition.absent && condition.etag != NULL)
-        return session_usage(session, "--if-match and --if-absent exclude each other");
+        return session_usage(session, "--if-match and --if-absent cannot be combined");
     struct errmsg detail = {0};
     struct kv_outcome outcome;
     struct buf value;
@@ -68,7 +77,7 @@ enum exit_code put_command(struct session *session)
                        &detail);
     buf_release(&value);
     if (e != ERR_OK)
-        return session_fail(session, e, &detail);
+        return fail_put(session, e, &detail);
     print_put(session, &outcome);
     return session_finish(session);
 }
@@ -180,7 +189,7 @@ static enum err show_versions(struct session *session, const struct answer *answ
 {
     struct version_list list;
     if (answer->state[0] == '\0')
-        return errmsg_set(detail, ERR_INVALID, "the keyspace is strong: there are no conflicts");
+        return errmsg_set(detail, ERR_INVALID, "a strong keyspace has no conflicts");
     version_list_init(&list);
     enum err e = gather_versions(session, answer, &list, detail);
     if (e == ERR_OK && session->output.json)
@@ -222,7 +231,7 @@ enum exit_code delete_command(struct session *session)
     if (options_have(&session->options, OPTION_PREFIX) == (session->word_count == 1))
         return session_usage(session, "give either a KEY or --prefix");
     if (session->word_count == 0 && options_have(&session->options, OPTION_IF_MATCH))
-        return session_usage(session, "--if-match is for one KEY");
+        return session_usage(session, "--if-match cannot be combined with --prefix");
     if (session->word_count == 0)
         return delete_many(session);
     struct errmsg detail = {0};

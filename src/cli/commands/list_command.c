@@ -100,7 +100,9 @@ static void print_sorted(const struct listing *listing)
     grid_release(&grid);
     free(rows);
     if (listing->has_more)
-        printf("There are more keys than these %zu: give --prefix, or a greater --limit.\n", count);
+        printf(
+            "Only %zu keys are shown. Use --prefix, or a larger --limit (a terminal shows at most %d).\n",
+            count, SORTED_KEYS_MAX);
 }
 
 // --- pages
@@ -110,7 +112,7 @@ static enum err take_page(struct listing *listing, json_t *page, uint64_t wanted
 {
     json_t *keys = json_object_get(page, "keys");
     if (json_array_size(keys) > wanted)
-        return errmsg_set(detail, ERR_CORRUPT, "the server lists more keys than it was asked for");
+        return errmsg_set(detail, ERR_CORRUPT, "the server returned more keys than requested");
     strip_etags(keys);
     if (listing->sorts)
         json_array_extend(listing->sorted, keys);

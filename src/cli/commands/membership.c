@@ -83,7 +83,7 @@ enum err membership_command(struct join_command *command, const struct session *
     for (size_t i = 0; through == NULL && i < list->count; i++)
         through = may_be_joined(&list->entries[i]) ? &list->entries[i] : NULL;
     if (through == NULL)
-        return errmsg_set(detail, ERR_UNAVAILABLE, "no node is up that another could join through");
+        return errmsg_set(detail, ERR_UNAVAILABLE, "no node is up, so a new node cannot join");
     char http[NODE_ADDRESS_BYTES + 8];
     char data[32];
     choose_http(http, sizeof http, list, through, peer_address);
@@ -117,13 +117,13 @@ static void print_command(const struct join_command *command, const struct node_
             buf_append_slice(&text, slice_of_text(i % 2 == 1 ? " \\\n      " : " "));
         advice_quote(&text, command->words[i]);
     }
-    printf("Run this where the new node is to live:\n\n  %.*s\n\n", (int)text.length,
+    printf("Run this on the new node's machine:\n\n  %.*s\n\n", (int)text.length,
            text.length > 0 ? (const char *)text.bytes : "");
     buf_release(&text);
-    printf("It needs the cluster's token and key in these files, and an empty or absent data "
-           "directory.\n");
+    printf(
+        "It needs the root token and the cluster key in these files, and an empty or missing data directory.\n");
     const char *through = command->words[command->count - 1];
-    const char *before = "It can join as well through";
+    const char *before = "It can also join through";
     for (size_t i = 0; i < list->count; i++) {
         const struct node_entry *entry = &list->entries[i];
         if (!may_be_joined(entry) || strcmp(entry->peer_address, through) == 0)
@@ -154,18 +154,17 @@ static enum err await_member(const struct session *session, struct client *clien
 {
     bool speaks = !session->output.json;
     if (speaks)
-        printf("Waiting for it to join (Ctrl-C ends the waiting).\n");
+        printf("Waiting for it to join (press Ctrl-C to stop waiting).\n");
     fflush(stdout);
     enum err e = moves_await(session, client, goal, detail);
     if (e != ERR_OK)
         return e;
     if (speaks)
-        printf("It is node %llu.\n", (unsigned long long)goal->id);
+        printf("It joined as node %llu.\n", (unsigned long long)goal->id);
     goal->kind = MOVES_BALANCED;
     e = moves_await(session, client, goal, detail);
     if (e == ERR_OK && speaks)
-        printf("node %llu is a member, and every slot is where it should be\n",
-               (unsigned long long)goal->id);
+        printf("node %llu is a member, and all data is rebalanced\n", (unsigned long long)goal->id);
     return e;
 }
 
@@ -183,7 +182,7 @@ enum err membership_add(struct session *session, const char *peer_address, bool 
         goto done;
     bool member = node_list_find_peer(&list, peer_address) != NULL;
     if (!session->output.json && member)
-        printf("There is a member at %s already.\n", peer_address);
+        printf("There is already a member at %s.\n", peer_address);
     else if (!session->output.json)
         print_command(command, &list);
     interrupt_clear();
@@ -215,10 +214,11 @@ static void print_removed(const struct session *session, uint64_t id, bool gone)
         output_json(json_pack("{ss sI sb}", "status", "success", "node_id", (json_int_t)id, "gone",
                               (int)gone));
     else
-        printf(gone ? "node %llu is removed\n"
-                      "Its process ends by itself. Keep its directory until then.\n"
-                    : "node %llu leaves once others hold what it holds ('brusio nodes' shows it)\n",
-               (unsigned long long)id);
+        printf(
+            gone
+                ? "node %llu was removed\nIts process exits by itself. Keep its data directory until then.\n"
+                : "node %llu will leave when other nodes have copied its data (see 'brusio nodes')\n",
+            (unsigned long long)id);
 }
 
 enum err membership_remove(struct session *session, uint64_t id, bool no_wait,
@@ -235,7 +235,7 @@ enum err membership_remove(struct session *session, uint64_t id, bool no_wait,
     interrupt_clear();
     interrupt_init();
     if (e == ERR_OK && !no_wait && !session->output.json) {
-        printf("node %llu leaves; others take what it holds\n", (unsigned long long)id);
+        printf("node %llu is leaving; other nodes are copying its data\n", (unsigned long long)id);
         fflush(stdout);
     }
     if (e == ERR_OK && !no_wait)

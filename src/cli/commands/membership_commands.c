@@ -11,10 +11,10 @@ enum exit_code nodes_add_command(struct session *session)
 {
     const char *address = session->words[0];
     if (!membership_is_address(address))
-        return session_usage(session,
-                             "'%s' is not where a new node could listen for others: give "
-                             "HOST:PORT, with a host that they can reach",
-                             address);
+        return session_usage(
+            session,
+            "'%s' is not a valid peer address: give HOST:PORT with a host that other nodes can reach",
+            address);
     struct errmsg detail = {0};
     enum err e =
         membership_add(session, address, options_have(&session->options, OPTION_NO_WAIT), &detail);
@@ -26,11 +26,11 @@ enum exit_code nodes_remove_command(struct session *session)
     uint64_t id;
     struct errmsg detail = {0};
     if (!number_parse(session->words[0], 0, INT64_MAX, &id))
-        return session_usage(session, "'%s' is not a node's number", session->words[0]);
-    if (!session_confirm(session,
-                         "Remove node %llu from the cluster for good? Its process ends, and its "
-                         "data are of no use any more.",
-                         (unsigned long long)id)) {
+        return session_usage(session, "'%s' is not a node id", session->words[0]);
+    if (!session_confirm(
+            session,
+            "Permanently remove node %llu from the cluster? Its process will exit, and its data cannot be reused.",
+            (unsigned long long)id)) {
         printf("nothing was changed\n");
         return EXIT_CODE_FAILED;
     }

@@ -41,7 +41,8 @@ static char *read_plain(const char *prompt)
     if (line[length] == '\0' && length == LINE_BYTES_MAX - 1) {
         for (int next = getchar(); next != EOF && next != '\n';)
             next = getchar();
-        fprintf(stderr, "brusio: that line is too long\n");
+        fprintf(stderr, "brusio: the line is too long: the limit is %d bytes\n",
+                LINE_BYTES_MAX - 2);
         length = 0;
     }
     line[length] = '\0';
@@ -88,12 +89,12 @@ static void set_strategy(struct menu *menu)
         return;
     bool consistent = strcmp(strategy, "consistent") == 0;
     if (!consistent && strcmp(strategy, "full") != 0) {
-        session_usage(menu->session, "the strategy is full or consistent, not '%s'", strategy);
+        session_usage(menu->session, "the strategy must be full or consistent, not '%s'", strategy);
         goto done;
     }
     if (consistent)
         copies =
-            menu_ask(menu, "Copies of each key (empty: 3, or as many as now if these are more): ");
+            menu_ask(menu, "Copies of each key (empty for 3, or the current number if higher): ");
     if (copies != NULL && copies[0] != '\0' && !number_parse(copies, 1, 255, &factor)) {
         session_usage(menu->session, "'%s' is not a number from 1 to 255", copies);
         goto done;
@@ -176,7 +177,7 @@ static void change_node(struct menu *menu, node_change *change, const char *done
     if (text == NULL)
         return;
     if (!number_parse(text, 0, INT64_MAX, &id))
-        session_usage(menu->session, "'%s' is not a node's number", text);
+        session_usage(menu->session, "'%s' is not a node id", text);
     else if (menu_is_good(menu, change(&menu->session->client, id, &detail), &detail))
         printf("Node %llu %s.\n", (unsigned long long)id, done);
     free(text);
@@ -213,7 +214,7 @@ static void recover_all(struct menu *menu)
 static void add_node(struct menu *menu)
 {
     struct errmsg detail = {0};
-    char *address = menu_ask(menu, "Where it will listen for other nodes (HOST:PORT): ");
+    char *address = menu_ask(menu, "Peer address of the new node (HOST:PORT): ");
     if (address == NULL)
         return;
     if (!membership_is_address(address))
@@ -228,11 +229,11 @@ static void remove_node(struct menu *menu)
     struct errmsg detail = {0};
     uint64_t id;
     char *text = menu_ask(menu, "Node: ");
-    char *sure = text != NULL ? read_line(menu, "Remove it for good (yes or no): ") : NULL;
+    char *sure = text != NULL ? read_line(menu, "Remove it permanently (yes or no): ") : NULL;
     if (sure == NULL)
         goto done;
     if (!number_parse(text, 0, INT64_MAX, &id))
-        session_usage(menu->session, "'%s' is not a node's number", text);
+        session_usage(menu->session, "'%s' is not a node id", text);
     else if (strcmp(sure, "yes") != 0)
         printf("Nothing was changed.\n");
     else
@@ -269,7 +270,7 @@ static const struct menu_choice choices[] = {
     {"Add a node", add_node},
     {"Remove a node", remove_node},
     {"Show the peers of optimistic keyspaces", show_peers},
-    {"Show how stable an optimistic keyspace is", show_stability},
+    {"Show the stability of an optimistic keyspace", show_stability},
 };
 
 enum { CHOICE_COUNT = sizeof choices / sizeof *choices };
@@ -341,7 +342,7 @@ enum exit_code menu_run(struct session *session, const struct menu_choice *added
                         .added_count = added_count,
                         .editing = isatty(STDIN_FILENO) == 1 && session->output.terminal};
     if (session->output.json)
-        return session_usage(session, "the menu is for people: scripts use the other commands");
+        return session_usage(session, "the menu is interactive and does not support --json");
     if (menu.editing) {
         use_locale();
         using_history();

@@ -21,7 +21,7 @@ static void add_state(struct grid *grid, const struct node_entry *entry)
 static void add_progress(struct grid *grid, const struct node_entry *entry)
 {
     if (entry->leaving)
-        grid_add(grid, COLOR_YELLOW, "%llu to go", (unsigned long long)entry->slots_in_sync);
+        grid_add(grid, COLOR_YELLOW, "%llu left", (unsigned long long)entry->slots_in_sync);
     else if (entry->slots_target == 0)
         grid_add(grid, COLOR_DIM, "-");
     else if (entry->slots_awaited == 0)
@@ -65,7 +65,7 @@ void node_commands_print_cut_off(const struct node_list *list)
     printf("node %llu is cut off", (unsigned long long)list->answered_by);
     if (list->cut_off_since[0] != '\0')
         printf(" since %s", list->cut_off_since);
-    printf(": it reaches no majority of the voters, and shows what it knew before\n");
+    printf(": it cannot reach a quorum of voters, so this list may be stale\n");
 }
 
 static void print_drills(const struct node_list *list)
@@ -104,7 +104,7 @@ void node_commands_print(const struct session *session, const struct node_list *
     print_drills(list);
     uint64_t left = node_list_moves_left(list);
     if (left > 0)
-        printf("%llu slots are still to be brought in sync\n", (unsigned long long)left);
+        printf("%llu slots are not in sync yet\n", (unsigned long long)left);
 }
 
 enum exit_code nodes_command(struct session *session)
@@ -144,7 +144,7 @@ enum exit_code fail_command(struct session *session)
 {
     uint64_t id;
     if (!number_parse(session->words[0], 0, INT64_MAX, &id))
-        return session_usage(session, "'%s' is not a node's number", session->words[0]);
+        return session_usage(session, "'%s' is not a node id", session->words[0]);
     struct errmsg detail = {0};
     enum err e = node_fail(&session->client, id, &detail);
     if (e != ERR_OK)
@@ -167,7 +167,7 @@ enum err node_commands_recover_all(struct session *session, size_t *recovered,
         if (node_entry_up(entry))
             continue;
         if (strcmp(entry->state, "failed") != 0) {
-            fprintf(stderr, "node %llu is down: it comes back when its process is started\n",
+            fprintf(stderr, "node %llu is down: start its process to bring it back\n",
                     (unsigned long long)entry->id);
             continue;
         }
@@ -191,7 +191,7 @@ static enum exit_code recover_all(struct session *session)
     if (session->output.json)
         output_json(json_pack("{ss sI}", "status", "success", "recovered", (json_int_t)recovered));
     else if (recovered == 0)
-        printf("no node was failed\n");
+        printf("no node is in a drill\n");
     return session_finish(session);
 }
 
@@ -199,12 +199,12 @@ enum exit_code recover_command(struct session *session)
 {
     bool all = options_have(&session->options, OPTION_ALL);
     if (all == (session->word_count == 1))
-        return session_usage(session, "give either a node's number or --all");
+        return session_usage(session, "give either a node id or --all");
     if (all)
         return recover_all(session);
     uint64_t id;
     if (!number_parse(session->words[0], 0, INT64_MAX, &id))
-        return session_usage(session, "'%s' is not a node's number", session->words[0]);
+        return session_usage(session, "'%s' is not a node id", session->words[0]);
     struct errmsg detail = {0};
     enum err e = node_recover(&session->client, id, &detail);
     if (e != ERR_OK)
@@ -219,10 +219,11 @@ enum exit_code strategy_command(struct session *session)
     bool full = strcmp(strategy, "full") == 0;
     uint64_t factor = session->options.number[OPTION_REPLICATION_FACTOR];
     if (!full && strcmp(strategy, "consistent") != 0)
-        return session_usage(session, "the strategy is full or consistent, not '%s'", strategy);
+        return session_usage(session, "the strategy must be full or consistent, not '%s'",
+                             strategy);
     if (full && factor > 0)
         return session_usage(session,
-                             "--replication-factor goes with consistent: full is on every node");
+                             "--replication-factor applies only to the strategy consistent");
     struct errmsg detail = {0};
     struct copies copies = {0};
     enum err e = strategy_set(&session->client, strategy, factor, &copies, &detail);
@@ -282,7 +283,7 @@ enum exit_code lease_command(struct session *session)
         output_json(answer);
         return session_finish(session);
     }
-    printf("a silent node is taken for dead after %lld ms\n",
+    printf("a silent node is considered down after %lld ms\n",
            (long long)json_integer_value(json_object_get(answer, "lease_ms")));
     json_decref(answer);
     return session_finish(session);

@@ -52,7 +52,7 @@ static void print_peers(const struct session *session, const struct peer_list *l
     const char *self =
         json_string_value(json_object_get(json_object_get(list->answer, "self"), "store_id"));
     struct grid grid;
-    printf("%s is asked, and keeps", self != NULL ? self : "a node");
+    printf("peer %s answered; it stores", self != NULL ? self : "a node");
     print_names(peer_list_kept(list));
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < list->count && i < GRID_CELLS_MAX / GRID_COLUMNS_MAX; i++) {
@@ -71,7 +71,8 @@ static void print_peers(const struct session *session, const struct peer_list *l
     grid_print(&grid, &session->output);
     grid_release(&grid);
     if (list->count > GRID_CELLS_MAX / GRID_COLUMNS_MAX)
-        printf("and %zu more: --json shows all\n", list->count - GRID_CELLS_MAX / GRID_COLUMNS_MAX);
+        printf("and %zu more: use --json to see all\n",
+               list->count - GRID_CELLS_MAX / GRID_COLUMNS_MAX);
 }
 
 enum err space_commands_show_peers(struct session *session, struct errmsg *detail)
@@ -112,20 +113,20 @@ static void print_stability(const json_t *answer)
     else
         printf("primary      none\n");
     if (json_is_object(json_object_get(answer, "number")))
-        printf("newest word  %llu of epoch %llu\n", number_at(answer, "number", "sequence"),
+        printf("announcement %llu of epoch %llu\n", number_at(answer, "number", "sequence"),
                number_at(answer, "number", "epoch"));
     else
-        printf("newest word  none yet\n");
-    printf("operations   %llu known here, of %llu origins\n",
-           number_at(answer, "operations", "known"), number_at(answer, "operations", "origins"));
-    printf("             %llu stable, %llu of these under the horizon\n",
+        printf("announcement none yet\n");
+    printf("operations   %llu known, from %llu origins\n", number_at(answer, "operations", "known"),
+           number_at(answer, "operations", "origins"));
+    printf("             %llu stable, of which %llu are below the horizon\n",
            number_at(answer, "operations", "stable"), number_at(answer, "operations", "horizon"));
     printf("             %llu tentative\n", number_at(answer, "operations", "tentative"));
-    printf("versions     %llu live, %llu certificates, %llu covered\n",
+    printf("versions     %llu live, %llu tombstones, %llu superseded\n",
            number_at(answer, "versions", "live"), number_at(answer, "versions", "certificates"),
            number_at(answer, "versions", "covered"));
     if (json_is_true(json_object_get(answer, "damaged")))
-        printf("this node's copy is damaged: it will be mended by an audit\n");
+        printf("this node's copy is damaged: the next audit will repair it\n");
 }
 
 enum err space_commands_show_stability(struct session *session, const char *name,
@@ -187,7 +188,7 @@ enum exit_code exchange_command(struct session *session)
     struct errmsg detail = {0};
     const char *peer = session->word_count > 1 ? session->words[1] : NULL;
     enum err e = space_exchange(&session->client, session->words[0], peer, &detail);
-    return finish(session, e, "began an exchange of", &detail);
+    return finish(session, e, "started an exchange of", &detail);
 }
 
 // --- bundles
@@ -258,9 +259,9 @@ static void print_import(const json_t *answer)
            number_at(answer, NULL, "news"));
     fflush(stdout);
     if (!json_is_true(json_object_get(answer, "closed")))
-        fprintf(stderr,
-                "something is missing that the bundle rests on, or was refused: let the node "
-                "exchange, or import an older bundle too\n");
+        fprintf(
+            stderr,
+            "the bundle depends on operations that are missing or were rejected: sync the node with a peer, or also import an older bundle\n");
 }
 
 enum exit_code bundle_import_command(struct session *session)

@@ -1,6 +1,7 @@
 #include "cli/commands/token_commands.h"
 
 #include "base/percent.h"
+#include "model/permit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,10 +35,10 @@ static void add_keyspaces(struct grid *grid, const json_t *token)
 
 static void print_list(const struct session *session, const json_t *tokens)
 {
-    static const char *const titles[] = {"NAME", "ROLE", "KEYSPACES", "PREFIX", "MADE"};
+    static const char *const titles[] = {"NAME", "ROLE", "KEYSPACES", "PREFIX", "CREATED"};
     struct grid grid;
     if (json_array_size(tokens) == 0) {
-        printf("there is the cluster's own token alone; brusio tokens create makes others\n");
+        printf("there are no named tokens; use 'brusio tokens create' to create one\n");
         return;
     }
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
@@ -100,7 +101,7 @@ static json_t *wanted(const struct session *session)
 // The token alone goes to standard output, so that a script can take it.
 static void print_made(const json_t *answer)
 {
-    fprintf(stderr, "made a token with the role %s; it is shown this once:\n",
+    fprintf(stderr, "created a token with the role %s; it is shown only once:\n",
             text_of(answer, "role"));
     printf("%s\n", text_of(answer, "token"));
 }
@@ -111,7 +112,7 @@ enum exit_code tokens_create_command(struct session *session)
     json_t *answer = NULL;
     json_t *body = wanted(session);
     if (body == NULL)
-        return session_usage(session, "the name and the prefix must be UTF-8");
+        return session_usage(session, "the name and the prefix must be valid UTF-8");
     enum err e =
         client_ask_json(&session->client, METHOD_POST, tokens_path, body, &answer, &detail);
     json_decref(body);
@@ -135,7 +136,9 @@ enum exit_code tokens_revoke_command(struct session *session)
     buf_append_format(&path, "%s/", tokens_path);
     percent_append(&path, slice_of_text(session->words[0]));
     buf_append_u8(&path, 0);
-    enum err e = path.overflown ? errmsg_set(&detail, ERR_TOO_LARGE, "no token has so long a name")
+    enum err e = path.overflown ? errmsg_set(&detail, ERR_TOO_LARGE,
+                                             "the token name is too long: the limit is %d bytes",
+                                             PERMIT_NAME_BYTES_MAX)
                                 : client_ask_json(&session->client, METHOD_DELETE,
                                                   (const char *)path.bytes, NULL, NULL, &detail);
     buf_release(&path);

@@ -37,11 +37,12 @@ static void tell_stall(struct wait *wait, const struct moves_goal *goal)
 {
     progress_end(&wait->progress);
     if (goal->kind == MOVES_MEMBER)
-        fprintf(stderr, "still waiting for a node at %s; Ctrl-C ends the waiting\n",
+        fprintf(stderr, "still waiting for a node at %s; press Ctrl-C to stop waiting\n",
                 goal->peer_address);
     else
-        fprintf(stderr, "nothing has moved for a while: perhaps a node that is down alone holds "
-                        "what is to move ('brusio nodes' shows it); Ctrl-C ends the waiting\n");
+        fprintf(
+            stderr,
+            "no data has moved for a while: a node that is down may have the only copy (see 'brusio nodes'); press Ctrl-C to stop waiting\n");
     wait->stall_told = true;
 }
 
@@ -96,19 +97,18 @@ static void advise_stranded(const struct session *session, uint64_t id)
     snprintf(node, sizeof node, "%llu", (unsigned long long)id);
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
-    buf_append_format(&text,
-                      "node %s leaves once it is back and has handed over what it holds. If "
-                      "its data are lost for ever, ",
-                      node);
+    buf_append_format(
+        &text,
+        "node %s will leave after it returns and hands over its data. If its data is permanently lost, ",
+        node);
     if (absolute != NULL) {
-        buf_append_slice(&text, slice_of_text("the others go on without them with\n"));
+        buf_append_slice(&text, slice_of_text("continue without it by running\n"));
         advice_recover(&text, absolute, node, 1, true);
     } else {
-        buf_append_format(&text,
-                          "stop all nodes, run 'brusio recover-voters --destroyed %s "
-                          "--accept-loss' on the data directories of the others, and start "
-                          "these again",
-                          node);
+        buf_append_format(
+            &text,
+            "stop all nodes, run 'brusio recover-voters --destroyed %s --accept-loss' on the data directories of the other nodes, and restart those nodes",
+            node);
     }
     fprintf(stderr, "%.*s\n", (int)text.length, (const char *)text.bytes);
     buf_release(&text);
@@ -134,9 +134,10 @@ static bool look(const struct session *session, struct wait *wait, struct client
     progress_end(&wait->progress);
     if (!wait->progress.output->json)
         advise_stranded(session, goal->id);
-    *e = errmsg_set(detail, ERR_UNAVAILABLE,
-                    "node %llu is down, and nobody else has what it holds: it is not removed yet",
-                    (unsigned long long)goal->id);
+    *e =
+        errmsg_set(detail, ERR_UNAVAILABLE,
+                   "node %llu is down and has the only copy of some keys, so it is not removed yet",
+                   (unsigned long long)goal->id);
     return true;
 }
 
@@ -149,8 +150,9 @@ enum err moves_await(const struct session *session, struct client *client, struc
     enum err e;
     while (!look(session, &wait, client, goal, &e, detail)) {
         if (interrupt_seen()) {
-            e = errmsg_set(detail, ERR_RETRY,
-                           "interrupted: what was begun goes on; 'brusio nodes' shows it");
+            e = errmsg_set(
+                detail, ERR_RETRY,
+                "interrupted: the operation continues in the cluster; see 'brusio nodes'");
             break;
         }
         interrupt_sleep(MOVES_POLL_MS);

@@ -49,7 +49,7 @@ enum exit_code session_fail(const struct session *session, enum err e, const str
     const char *hint = strstr(detail->text, " (");
     if (e == ERR_NETWORK && directory != NULL && is_stopped(directory)) {
         advice_set(&advice, e, directory, "cluster start",
-                   "%.*s; no node of the cluster in %.150s runs; this starts them",
+                   "%.*s; no node of the cluster in %.150s is running; to start the nodes, run",
                    (int)(hint != NULL ? (size_t)(hint - detail->text) : strlen(detail->text)),
                    detail->text, directory);
         detail = &advice;

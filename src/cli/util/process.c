@@ -208,7 +208,7 @@ enum err process_stop(const struct process *process, uint64_t grace_ms, bool *fo
         ended = process_wait(process, KILLED_WAIT_MS);
     }
     return ended ? ERR_OK
-                 : errmsg_set(detail, ERR_TIMEOUT, "process %ld does not end", (long)process->pid);
+                 : errmsg_set(detail, ERR_TIMEOUT, "process %ld did not exit", (long)process->pid);
 }
 
 bool process_reap(const struct process *process, char *how, size_t how_bytes)

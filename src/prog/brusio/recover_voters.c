@@ -95,29 +95,28 @@ static enum err describe_survivor(const struct rescue *rescue, struct errmsg *de
     const char *directory = rescue->directories[rescue->recovery.survivor];
     switch (rescue->recovery.verdict) {
     case RECOVERY_FOREIGN:
-        return errmsg_set(detail, ERR_FOREIGN, "%.200s is of another cluster than the others",
+        return errmsg_set(detail, ERR_FOREIGN,
+                          "%.200s belongs to a different cluster than the other directories",
                           directory);
     case RECOVERY_REPEATED:
         return errmsg_set(detail, ERR_INVALID,
-                          "%.200s is a copy of another directory that was given: give each node "
-                          "once",
+                          "%.200s is a copy of another given directory: give each node only once",
                           directory);
     case RECOVERY_DIVIDED:
-        return errmsg_set(detail, ERR_FOREIGN,
-                          "%.200s has another map of the same epoch than a directory before it: "
-                          "two parts of the cluster were recovered apart. Choose one part, and let "
-                          "the nodes of the other join it anew",
-                          directory);
+        return errmsg_set(
+            detail, ERR_FOREIGN,
+            "%.200s has a different map for the same epoch than an earlier directory: two parts of the cluster were recovered separately. Choose one part, and rejoin the other part's nodes as new nodes",
+            directory);
     case RECOVERY_STRANGER:
-        return errmsg_set(detail, ERR_FOREIGN,
-                          "the node in %.200s is no member of the cluster by its newest map: leave "
-                          "it out",
-                          directory);
+        return errmsg_set(
+            detail, ERR_FOREIGN,
+            "the node in %.200s is not a member according to the newest cluster map: omit it",
+            directory);
     default:
-        return errmsg_set(detail, ERR_FOREIGN,
-                          "%.200s is an old copy: the node was started again since. Give its own "
-                          "directory, or attest that the node is destroyed",
-                          directory);
+        return errmsg_set(
+            detail, ERR_FOREIGN,
+            "%.200s is an old copy: the node has restarted since it was made. Give the current directory, or list the node in --destroyed",
+            directory);
     }
 }
 
@@ -146,21 +145,21 @@ static enum err describe(const struct rescue *rescue, struct errmsg *detail)
     case RECOVERY_UNKNOWN:
         return errmsg_set(detail, ERR_NOT_FOUND, "the cluster has no node %s", nodes);
     case RECOVERY_PRESENT:
-        return errmsg_set(detail, ERR_INVALID,
-                          "node %s cannot be destroyed: its data directory was given", nodes);
+        return errmsg_set(
+            detail, ERR_INVALID,
+            "node %s cannot be listed as destroyed, because its data directory was given", nodes);
     case RECOVERY_MISSING:
         return errmsg_set(
             detail, ERR_ILLEGAL,
-            "a voter is missing: node %s. Give its data directory, or attest with --destroyed "
-            "that it is lost for ever",
+            "a voter is missing: node %s. Give its data directory, or list it in --destroyed if it is permanently lost",
             nodes);
     case RECOVERY_LOSS:
-        return errmsg_set(detail, ERR_ILLEGAL,
-                          "no survivor has the data of these slots: %s. Bring back one of the "
-                          "nodes that had them, or give them up with --accept-loss",
-                          losses_text(recovery, losses));
+        return errmsg_set(
+            detail, ERR_ILLEGAL,
+            "no survivor has the data of these slots: %s. Bring back a node that had them, or discard them with --accept-loss",
+            losses_text(recovery, losses));
     case RECOVERY_EXHAUSTED:
-        return errmsg_set(detail, ERR_TOO_LARGE, "the cluster's epochs are used up");
+        return errmsg_set(detail, ERR_TOO_LARGE, "the cluster has run out of epoch numbers");
     default:
         return describe_survivor(rescue, detail);
     }
@@ -205,17 +204,17 @@ static void print_plan(const struct rescue *rescue)
            (unsigned long long)taken->generation, (unsigned long long)taken->epoch,
            recovery->taken_was_accepted ? " (accepted by a survivor)" : "",
            nodes_text(taken->voters, nodes));
-    printf("Destroyed, as you attest: %s.\n", nodes_text(rescue->request.destroyed, nodes));
+    printf("Declared destroyed: %s.\n", nodes_text(rescue->request.destroyed, nodes));
     printf("New map: generation %llu, epoch %llu; ", (unsigned long long)map->generation,
            (unsigned long long)map->epoch);
     printf("nodes: %s; ", nodes_text(cluster_map_members(map), nodes));
     printf("voters: %s.\n", nodes_text(map->voters, nodes));
     if (recovery->absent != 0)
-        printf("Not given, and not destroyed: node %s. If it knows of a newer map, writes of that "
-               "time are lost.\n",
-               nodes_text(recovery->absent, nodes));
-    printf("A write is lost if only destroyed nodes had acknowledged it. A destroyed node must "
-           "never be started on its old data again.\n");
+        printf(
+            "Neither given nor destroyed: node %s. If it has a newer map, the writes made under that map are lost.\n",
+            nodes_text(recovery->absent, nodes));
+    printf(
+        "A write is lost if only destroyed nodes had acknowledged it. Never start a destroyed node on its old data again.\n");
 }
 
 // A loss is said wherever people look, whether they asked for JSON or not.
@@ -248,10 +247,10 @@ static enum err write_all(struct rescue *rescue, struct errmsg *detail)
         struct errmsg reason = {""};
         enum err error = offline_voter_write(rescue->voters[i], &rescue->recovery.map, &reason);
         if (error != ERR_OK)
-            return errmsg_set(detail, error,
-                              "%.350s. Start NO node before this command has "
-                              "succeeded: mend it, and run it again",
-                              reason.text);
+            return errmsg_set(
+                detail, error,
+                "%.350s. Do NOT start any node until this command succeeds: fix the cause and run it again",
+                reason.text);
     }
     return ERR_OK;
 }
@@ -277,15 +276,13 @@ static void print_done(const struct rescue *rescue)
     }
     if (rescue->cluster != NULL) {
         printf(
-            "\nWritten (voter stores: %u). 'brusio cluster start' starts these nodes, and 'brusio "
-            "cluster add' new ones.\n",
+            "\nWritten (voter stores: %u). Run 'brusio cluster start' to start these nodes, and 'brusio cluster add' to add new ones.\n",
             rescue->request.survivor_count);
         return;
     }
-    printf("\nWritten (voter stores: %u). Copies belong back in their data directories.\n"
-           "Now start these nodes as ever; they serve once a lease of %u ms is over. New nodes can "
-           "then join, on empty directories.\n",
-           rescue->request.survivor_count, map->lease_ms);
+    printf(
+        "\nWritten (voter stores: %u). If you used copies, move them back to their data directories.\nThen start these nodes as usual. They serve after one lease period (%u ms). New nodes can then join with empty directories.\n",
+        rescue->request.survivor_count, map->lease_ms);
 }
 
 static enum exit_code plan_and_write(struct rescue *rescue)
@@ -307,13 +304,14 @@ static enum exit_code plan_and_write(struct rescue *rescue)
     if (rescue->recovery.verdict != RECOVERY_OK) {
         enum exit_code code = session_fail(session, describe(rescue, &detail), &detail);
         if (rescue->recovery.verdict == RECOVERY_LOSS)
-            advise(rescue, "To give them up", true);
+            advise(rescue, "To discard them", true);
         return code;
     }
     warn_of_loss(rescue);
     if (!is_agreed(rescue))
-        return session_fail(session, ERR_INVALID,
-                            &(struct errmsg){"nothing was written: it takes your 'yes', or --yes"});
+        return session_fail(
+            session, ERR_INVALID,
+            &(struct errmsg){"nothing was written: type 'yes' to confirm, or pass --yes"});
     error = write_all(rescue, &detail);
     if (error == ERR_OK && rescue->cluster != NULL)
         error = cluster_forget(rescue->cluster, rescue->destroyed, &detail);
@@ -331,8 +329,9 @@ static enum exit_code find_directories(struct rescue *rescue)
     for (node_id id = 1; id <= NODES_MAX; id++)
         rescue->destroyed[id] = node_set_has(rescue->request.destroyed, id);
     if (options_have(&session->options, OPTION_DIR) == (session->word_count > 0))
-        return session_usage(session, "name either the data directories of the survivors, or the "
-                                      "directory of a local cluster with --dir");
+        return session_usage(
+            session,
+            "give either the data directories of the survivors, or a local cluster's directory with --dir");
     rescue->directory_count = (unsigned)session->word_count;
     if (session->word_count == 0) {
         rescue->cluster = cluster_commands_open(session, true, &code);
@@ -345,7 +344,7 @@ static enum exit_code find_directories(struct rescue *rescue)
         rescue->directories[i] = session->word_count > 0 ? session->words[i] : rescue->paths[i];
     return rescue->directory_count > 0
                ? EXIT_CODE_OK
-               : session_usage(session, "--destroyed names every node: nobody is left to go on");
+               : session_usage(session, "--destroyed lists every node, so no survivor is left");
 }
 
 enum exit_code recover_voters_command(struct session *session)
@@ -353,9 +352,11 @@ enum exit_code recover_voters_command(struct session *session)
     const struct options *options = &session->options;
     node_set destroyed;
     if (!options_have(options, OPTION_DESTROYED))
-        return session_usage(session, "--destroyed must name the nodes that are lost for ever");
+        return session_usage(session,
+                             "missing --destroyed: list the nodes that are permanently lost");
     if (!parse_nodes(options->text[OPTION_DESTROYED], &destroyed))
-        return session_usage(session, "--destroyed takes node numbers, such as 2,3: not '%s'",
+        return session_usage(session,
+                             "--destroyed must be a list of node ids such as 2,3, not '%s'",
                              options->text[OPTION_DESTROYED]);
     struct rescue *rescue = memory_zeroed(1, sizeof *rescue);
     rescue->session = session;

@@ -40,7 +40,7 @@ static enum err take_text(const struct session *session, size_t at, struct buf *
         return ERR_OK;
     enum err e = read_text(given, detail);
     if (e == ERR_OK && given->length > 0 && memchr(given->bytes, 0, given->length) != NULL)
-        e = errmsg_set(detail, ERR_INVALID, "the text holds a zero byte");
+        e = errmsg_set(detail, ERR_INVALID, "the text contains a NUL byte");
     buf_append_u8(given, 0);
     *text = (const char *)given->bytes;
     return e;
@@ -83,7 +83,7 @@ enum exit_code annotate_add_command(struct session *session)
     json_t *annotation = NULL;
     struct annotation_words words = words_of(session);
     if (words.channel == NULL)
-        return session_usage(session, "name the channel: --channel NAME");
+        return session_usage(session, "missing channel: use --channel NAME");
     buf_init(&given, TEXT_BYTES_MAX);
     words.link = session->words[0];
     enum err e = take_text(session, 1, &given, &words.text, &detail);
@@ -129,7 +129,7 @@ enum exit_code annotate_edit_command(struct session *session)
     struct annotation_words words = words_of(session);
     words.channel = NULL;
     if (session->word_count < 2 && words.rating == NULL && words.tags == NULL)
-        return session_usage(session, "say what to change: TEXT, --rating or --tags");
+        return session_usage(session, "nothing to change: give TEXT, --rating or --tags");
     buf_init(&given, TEXT_BYTES_MAX);
     enum err e = take_text(session, 1, &given, &words.text, &detail);
     json_t *body = e == ERR_OK ? annotations_body(&words, &detail) : NULL;

@@ -22,7 +22,7 @@ static void print_event(const struct session *session, const char *name, const j
         annotation_view_print_text(json_object_get(data, "channel"));
         putchar('\n');
     } else if (strcmp(name, "lagged") == 0) {
-        printf("something was missed: see brusio annotate ls\n");
+        printf("some annotations were missed: use 'brusio annotate ls' to see them\n");
     }
 }
 

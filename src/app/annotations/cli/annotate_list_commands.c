@@ -180,7 +180,7 @@ enum exit_code annotate_ls_command(struct session *session)
     if (session->output.json)
         printf("], \"complete\": %s}\n", e == ERR_OK ? "true" : "false");
     else if (e == ERR_OK && listing.shown == 0 && session->output.terminal)
-        printf("there are no such annotations\n");
+        printf("no annotations found\n");
     return e == ERR_OK ? session_finish(session) : session_fail(session, e, &detail);
 }
 
@@ -218,7 +218,7 @@ static void print_channels(const struct session *session, const json_t *answer)
     grid_print(&grid, &session->output);
     grid_release(&grid);
     for (size_t i = 0; i < json_array_size(nearby); i++) {
-        printf(i == 0 ? "kept by neighbours, to be subscribed to: " : ", ");
+        printf(i == 0 ? "available from nearby peers: " : ", ");
         annotation_view_print_text(json_array_get(nearby, i));
     }
     if (json_array_size(nearby) > 0)
@@ -234,7 +234,7 @@ static enum exit_code ask_and_print(struct session *session, const char *path, c
     json_t *answer = NULL;
     enum err e = client_ask_json(&session->client, METHOD_GET, path, NULL, &answer, &detail);
     if (e == ERR_OK && !json_is_array(json_object_get(answer, member)))
-        e = errmsg_set(&detail, ERR_CORRUPT, "the server's answer holds no %s", member);
+        e = errmsg_set(&detail, ERR_CORRUPT, "the server's reply contains no %s", member);
     if (e != ERR_OK) {
         json_decref(answer);
         return session_fail(session, e, &detail);

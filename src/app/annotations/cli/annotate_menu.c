@@ -12,7 +12,7 @@ static void write_annotation(struct menu *menu)
     char *channel = menu_ask(menu, "Channel: ");
     char *link = channel != NULL ? menu_ask(menu, "Link: ") : NULL;
     char *text = link != NULL ? menu_ask(menu, "Text: ") : NULL;
-    char *rating = text != NULL ? menu_ask(menu, "Rating (0 to 5, empty: none): ") : NULL;
+    char *rating = text != NULL ? menu_ask(menu, "Rating (0 to 5, or empty for none): ") : NULL;
     struct annotation_words words = {.channel = channel, .link = link, .text = text};
     if (rating != NULL && rating[0] != '\0')
         words.rating = rating;
@@ -33,7 +33,7 @@ static void read_annotations(struct menu *menu)
     struct errmsg detail = {0};
     struct buf path;
     json_t *page = NULL;
-    char *link = menu_ask(menu, "Link (empty: all): ");
+    char *link = menu_ask(menu, "Link (empty for all): ");
     if (link == NULL)
         return;
     annotations_path_begin(&path, "/v1/annotations");
@@ -55,6 +55,6 @@ static void read_annotations(struct menu *menu)
 }
 
 const struct menu_choice annotate_choices[ANNOTATE_CHOICES] = {
-    {"Write an annotation on a link", write_annotation},
+    {"Annotate a link", write_annotation},
     {"Read annotations", read_annotations},
 };

@@ -44,7 +44,7 @@ static enum err fetch_page(const char *address, long timeout_ms, json_t **page,
                 ? json_loadb((const char *)bytes.bytes, bytes.length, JSON_ALLOW_NUL, &error)
                 : NULL;
     if (e == ERR_OK && *page == NULL)
-        e = errmsg_set(detail, ERR_INVALID, "%.300s is no good JSON: %.160s (line %d)", address,
+        e = errmsg_set(detail, ERR_INVALID, "%.300s is not valid JSON: %.160s (line %d)", address,
                        error.text, error.line);
     buf_release(&bytes);
     return e;
@@ -66,7 +66,8 @@ enum err annotation_pages_fetch(json_t **document, const char *address, long tim
         }
         e = count < PAGES_MAX
                 ? fetch_page(next, timeout_ms, &page, detail)
-                : errmsg_set(detail, ERR_TOO_LARGE, "%.300s has too many pages", address);
+                : errmsg_set(detail, ERR_TOO_LARGE, "cannot import more than %d pages from %.300s",
+                             PAGES_MAX, address);
         if (e == ERR_OK)
             CHECK(json_array_append_new(*document, page) == 0);
     }

@@ -114,9 +114,9 @@ static void print_said_by(const json_t *annotation)
     bool is_same =
         via.length > signer.length &&
         slice_equal(slice_of(via.bytes + via.length - signer.length, signer.length), signer);
-    print_named("said and signed by ", signer);
+    print_named("originally written and signed by ", signer);
     if (signer.length == 0 || !is_same)
-        print_named("said by ", via);
+        print_named("originally written by ", via);
 }
 
 static void print_conflicts(const struct output *output, const json_t *annotation)
@@ -125,14 +125,14 @@ static void print_conflicts(const struct output *output, const json_t *annotatio
     size_t total = count_conflicts(annotation);
     for (size_t i = 0; i < json_array_size(conflicts); i++) {
         const json_t *version = json_array_get(conflicts, i);
-        printf("%sin conflict with it:%s ", output_color(output, COLOR_YELLOW),
+        printf("%sin conflict with:%s ", output_color(output, COLOR_YELLOW),
                output_plain(output));
         print_head(output, version);
         print_said(version);
         print_named("version: ", members_slice(version, "version"));
     }
     if (total > json_array_size(conflicts))
-        printf("%zu of %zu versions in conflict are shown: --conflicts shows all\n",
+        printf("showing %zu of %zu conflicting versions; use --conflicts to see all\n",
                json_array_size(conflicts), total);
 }
 
@@ -153,7 +153,7 @@ void annotation_view_print(const struct output *output, const json_t *annotation
     print_named("created: ", members_slice(annotation, "created"));
     print_named("modified: ", members_slice(annotation, "modified"));
     print_named("author: ", members_slice(annotation, "author"));
-    print_named("identity of the link: ", members_slice(link, "identity"));
+    print_named("canonical link: ", members_slice(link, "identity"));
     print_named("version: ", members_slice(annotation, "version"));
     print_conflicts(output, annotation);
 }

@@ -34,7 +34,8 @@ const char *annotations_path_end(struct buf *path, struct errmsg *detail)
     buf_append_u8(path, 0);
     if (!path->overflown)
         return (const char *)path->bytes;
-    errmsg_set(detail, ERR_TOO_LARGE, "what is asked for is too long");
+    errmsg_set(detail, ERR_TOO_LARGE,
+               "the arguments are too long: the limit is %zu bytes after encoding", path->max);
     return NULL;
 }
 
@@ -46,7 +47,7 @@ static bool put_text(json_t *body, const char *name, const char *text, struct er
         CHECK(json_object_set_new(body, name, json_string(text)) == 0);
         return true;
     }
-    errmsg_set(detail, ERR_INVALID, "the %s is not UTF-8", name);
+    errmsg_set(detail, ERR_INVALID, "the %s is not valid UTF-8", name);
     return false;
 }
 
@@ -57,7 +58,7 @@ static bool put_rating(json_t *body, const char *rating, struct errmsg *detail)
         return true;
     bool none = strcmp(rating, "none") == 0;
     if (!none && !number_parse(rating, 0, 5, &number)) {
-        errmsg_set(detail, ERR_INVALID, "the rating is 0 to 5, or none, not '%.60s'", rating);
+        errmsg_set(detail, ERR_INVALID, "the rating must be 0 to 5 or none, not '%.60s'", rating);
         return false;
     }
     json_t *value = none ? json_null() : json_integer((json_int_t)number);
@@ -70,7 +71,7 @@ static bool put_tags(json_t *body, const char *tags, struct errmsg *detail)
     if (tags == NULL)
         return true;
     if (!utf8_is_valid(slice_of_text(tags))) {
-        errmsg_set(detail, ERR_INVALID, "the tags are not UTF-8");
+        errmsg_set(detail, ERR_INVALID, "the tags are not valid UTF-8");
         return false;
     }
     json_t *array = json_array();
@@ -105,7 +106,7 @@ enum err annotations_take(json_t *answer, json_t **annotation, struct errmsg *de
         return ERR_OK;
     json_decref(*annotation);
     *annotation = NULL;
-    return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no annotation");
+    return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no annotation");
 }
 
 enum err annotations_add(struct client *client, const struct annotation_words *words,
@@ -128,7 +129,7 @@ enum err annotations_page(struct client *client, const char *path, json_t **page
         return e;
     json_decref(*page);
     *page = NULL;
-    return errmsg_set(detail, ERR_CORRUPT, "the server's answer holds no annotations");
+    return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no annotations");
 }
 
 json_t *annotations_document(const char *id, json_t *items)
