@@ -143,7 +143,7 @@ enum err client_send(struct client *client, const struct request *request, struc
                                   request->take != NULL ? FEED_PATIENCE_MS : READ_PATIENCE_MS};
     struct transfer transfer = {.multi = client->multi,
                                 .timeout_ms = client->timeout_ms,
-                                .goes_on = !changes && count > 1 ? reads_on : NULL,
+                                .keep_waiting = !changes && count > 1 ? reads_on : NULL,
                                 .context = &reading};
     enum err e = ERR_OK;
     for (size_t tried = 1; tried <= count; tried++) {

@@ -49,7 +49,8 @@ void connection_close(struct connection *connection)
     connection->curl = NULL;
 }
 
-// Until the connection may take or give something; CURLE_OK then.
+// Waits until the socket is ready for `events`. Returns CURLE_OPERATION_TIMEDOUT at `end_ms`, or
+// after an interrupt.
 static CURLcode await(const struct connection *connection, short events, uint64_t end_ms)
 {
     curl_socket_t descriptor = CURL_SOCKET_BAD;

@@ -1,7 +1,7 @@
-// A TCP connection for protocols that are not HTTP, over libcurl.
+// A raw TCP connection over libcurl, for protocols other than HTTP.
 //
-// Promise: each call ends within `timeout_ms`, and soon when an interrupt is seen. After an error
-// the connection can only be closed.
+// Every call returns within `timeout_ms`, and promptly after an interrupt. After an error, the
+// connection can only be closed.
 #ifndef BRUSIO_CLI_CLIENT_CONNECTION_H
 #define BRUSIO_CLI_CLIENT_CONNECTION_H
 
@@ -13,13 +13,14 @@ struct connection {
     long timeout_ms;
 };
 
-// To "host:port". ERR_INVALID when that is no address, ERR_NETWORK, ERR_TIMEOUT, ERR_RETRY when
-// interrupted.
+// Connects to "host:port". Returns ERR_INVALID for a malformed address, ERR_NETWORK, ERR_TIMEOUT,
+// or ERR_RETRY after an interrupt.
 WARN_UNUSED enum err connection_open(struct connection *connection, const char *address,
                                      long timeout_ms, struct errmsg *detail);
 void connection_close(struct connection *connection);
 
-// All of `bytes`, or exactly `length`. Errors as above, but for ERR_INVALID.
+// Sends all of `bytes`, or receives exactly `length` bytes. Returns ERR_NETWORK, ERR_TIMEOUT or
+// ERR_RETRY.
 WARN_UNUSED enum err connection_send(struct connection *connection, struct slice bytes,
                                      struct errmsg *detail);
 WARN_UNUSED enum err connection_receive(struct connection *connection, uint8_t *out, size_t length,

@@ -1,4 +1,4 @@
-// Where the next page of a listing begins: the server tells it with each page but the last.
+// The pagination cursor of a listing. The server returns one with every page except the last.
 #ifndef BRUSIO_CLI_CLIENT_CURSOR_H
 #define BRUSIO_CLI_CLIENT_CURSOR_H
 
@@ -9,8 +9,8 @@
 
 enum { CURSOR_BYTES_MAX = 8192 };
 
-// `cursor` is that of `page`, "" for the first one. Whether there is a next page is told by `more`;
-// then `cursor` is the next one's. ERR_CORRUPT when that cannot be.
+// Advances `cursor` ("" for the first page) past `page`, and sets `more` if another page follows.
+// Returns ERR_CORRUPT if the new cursor is too long or equals the old one.
 WARN_UNUSED enum err cursor_move(char cursor[CURSOR_BYTES_MAX], const json_t *page, bool *more,
                                  struct errmsg *detail);
 

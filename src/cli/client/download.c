@@ -70,7 +70,7 @@ enum err download(struct buf *out, const char *address, const char *accept, long
     return e;
 }
 
-static bool have_one(CURLU *a, CURLU *b, CURLUPart part)
+static bool is_same_part(CURLU *a, CURLU *b, CURLUPart part)
 {
     char *left = NULL;
     char *right = NULL;
@@ -91,8 +91,8 @@ bool download_resolve(const char *base, const char *reference, char out[DOWNLOAD
     bool found = curl_url_set(from, CURLUPART_URL, base, 0) == CURLUE_OK &&
                  curl_url_set(to, CURLUPART_URL, base, 0) == CURLUE_OK &&
                  curl_url_set(to, CURLUPART_URL, reference, CURLU_URLENCODE) == CURLUE_OK &&
-                 have_one(from, to, CURLUPART_SCHEME) && have_one(from, to, CURLUPART_HOST) &&
-                 have_one(from, to, CURLUPART_PORT) &&
+                 is_same_part(from, to, CURLUPART_SCHEME) &&
+                 is_same_part(from, to, CURLUPART_HOST) && is_same_part(from, to, CURLUPART_PORT) &&
                  curl_url_get(to, CURLUPART_URL, &text, 0) == CURLUE_OK &&
                  strlen(text) < DOWNLOAD_ADDRESS_BYTES_MAX;
     if (found)

@@ -12,14 +12,14 @@ enum { STEP_MS = 250 };
 struct probe {
     CURLM *multi;
     const struct target *target;
-    CURL *handles[OPTION_ENDPOINTS_MAX]; // in the order in which they were asked
+    CURL *handles[OPTION_ENDPOINTS_MAX]; // in the order of the requests
     size_t first;
     size_t asked;
     size_t failed;
     CURLcode reason; // of the last failure
 };
 
-static size_t place_of(const struct probe *probe, size_t order)
+static size_t endpoint_index(const struct probe *probe, size_t order)
 {
     CHECK(probe->target->endpoint_count > 0);
     return (probe->first + order) % probe->target->endpoint_count;
@@ -35,19 +35,20 @@ static size_t drop(char *bytes, size_t size, size_t count, void *context)
 static void ask_next(struct probe *probe, long timeout_ms)
 {
     char url[ENDPOINT_BYTES_MAX + 8];
-    snprintf(url, sizeof url, "%s/livez", probe->target->endpoints[place_of(probe, probe->asked)]);
+    snprintf(url, sizeof url, "%s/livez",
+             probe->target->endpoints[endpoint_index(probe, probe->asked)]);
     CURL *curl = curl_easy_init();
     CHECK(curl != NULL);
     curl_easy_setopt(curl, CURLOPT_URL, url);
-    transfer_set_way(curl);
+    transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, timeout_ms);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, drop);
     CHECK(curl_multi_add_handle(probe->multi, curl) == CURLM_OK);
     probe->handles[probe->asked++] = curl;
 }
 
-// The order of an endpoint that has answered; `asked` while there is none.
-static size_t look(struct probe *probe)
+// Returns the position in `handles` of a request that has succeeded, or `asked` if there is none.
+static size_t collect_results(struct probe *probe)
 {
     int left;
     for (const CURLMsg *message = curl_multi_info_read(probe->multi, &left); message != NULL;
@@ -63,10 +64,10 @@ static size_t look(struct probe *probe)
     return probe->asked;
 }
 
-static enum err explain_silence(const struct probe *probe, struct errmsg *detail)
+static enum err explain_failure(const struct probe *probe, struct errmsg *detail)
 {
     size_t count = probe->target->endpoint_count;
-    const char *last = probe->target->endpoints[place_of(probe, count - 1)];
+    const char *last = probe->target->endpoints[endpoint_index(probe, count - 1)];
     const char *reason = curl_easy_strerror(probe->reason);
     if (probe->reason == CURLE_URL_MALFORMAT || probe->reason == CURLE_UNSUPPORTED_PROTOCOL)
         return errmsg_set(detail, ERR_INVALID, "'%s' is not a valid endpoint address", last);
@@ -92,13 +93,13 @@ static enum err run(struct probe *probe, uint64_t patience_ms, long timeout_ms, 
             next_ms = now_ms + (probe->asked == 1 ? patience_ms : STEP_MS);
         }
         curl_multi_perform(probe->multi, &running);
-        size_t order = look(probe);
+        size_t order = collect_results(probe);
         if (order < probe->asked) {
-            *found = place_of(probe, order);
+            *found = endpoint_index(probe, order);
             return ERR_OK;
         }
         if (probe->failed == count)
-            return explain_silence(probe, detail);
+            return explain_failure(probe, detail);
         if (interrupt_seen())
             return errmsg_set(detail, ERR_RETRY, "interrupted");
         if (probe->failed < probe->asked)

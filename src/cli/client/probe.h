@@ -1,15 +1,16 @@
-// Which of a cluster's endpoints answers now.
+// Finds an endpoint that responds, by sending staggered requests to /livez.
 //
-// Promise: one endpoint is asked after the other, each while those before it may still answer: the
-// second after `patience_ms`, the others a little later, and each at once when all before it have
-// failed. The first answer counts, whatever it says. Nothing is changed by asking.
+// The second endpoint is tried after `patience_ms` and each further one shortly afterwards, while
+// the earlier requests stay open. If all earlier requests have failed, the next one starts
+// immediately. The first reply wins, whatever its status.
 #ifndef BRUSIO_CLI_CLIENT_PROBE_H
 #define BRUSIO_CLI_CLIENT_PROBE_H
 
 #include "cli/client/client.h"
 
-// Begins with endpoint `first`. ERR_NETWORK when none can be reached, ERR_TIMEOUT when none has
-// answered after `timeout_ms`, ERR_RETRY when interrupted, ERR_INVALID when one is no address.
+// Starts with endpoint `first`, and sets `found` to the index of the winner. Returns ERR_NETWORK if
+// no endpoint replies within `timeout_ms`, ERR_RETRY after an interrupt, or ERR_INVALID for a
+// malformed address.
 WARN_UNUSED enum err probe_endpoints(const struct target *target, size_t first,
                                      uint64_t patience_ms, long timeout_ms, size_t *found,
                                      struct errmsg *detail);

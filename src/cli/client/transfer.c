@@ -40,8 +40,8 @@ static size_t take_body(char *bytes, size_t size, size_t count, void *context)
     return exchange->answer->body.overflown ? 0 : size * count;
 }
 
-// Copies the value of the header `name` (with its colon), without blanks and quotes around it, if
-// the line is that header and it fits.
+// If `line` is the header `name` (which includes the colon), copies its value without the
+// surrounding spaces and quotes. A value that does not fit is ignored.
 static void take_value(struct slice line, const char *name, char *value, size_t value_bytes_max)
 {
     const char *bytes = (const char *)line.bytes;
@@ -112,7 +112,7 @@ static void set_body(CURL *curl, const struct request *request)
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, bytes);
 }
 
-void transfer_set_way(void *curl)
+void transfer_set_transport(void *curl)
 {
     const char *authorities = getenv("BRUSIO_CA_FILE");
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -125,13 +125,13 @@ void transfer_set_way(void *curl)
 static void set_options(CURL *curl, const struct request *request, long timeout_ms)
 {
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
-    transfer_set_way(curl);
+    transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,
                      timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, request->take != NULL ? 0L : timeout_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
-    // libcurl repeats a request by itself when a kept connection turns out to be closed, even one
-    // that changes something and may have been carried out. On a fresh connection it does not.
+    // libcurl resends a request if a reused connection turns out to be closed, even a write that
+    // may have been applied. It never does that on a fresh connection.
     curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, request->method == METHOD_GET ? 0L : 1L);
     set_body(curl, request);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method_names[request->method]);
@@ -144,7 +144,7 @@ static curl_off_t received(CURL *curl)
     return bytes;
 }
 
-// Until the answer is whole, or the exchange is given up.
+// Runs the transfer until the reply is complete or the transfer is aborted.
 static CURLcode perform(const struct transfer *transfer, CURL *curl, bool is_stream)
 {
     int running = 1;
@@ -163,8 +163,8 @@ static CURLcode perform(const struct transfer *transfer, CURL *curl, bool is_str
         }
         if (is_stream && now_ms - received_ms >= STREAM_SILENCE_MS_MAX)
             return CURLE_OPERATION_TIMEDOUT;
-        if (transfer->goes_on != NULL && now_ms - heard_ms >= patience_ms) {
-            if (!transfer->goes_on(transfer->context))
+        if (transfer->keep_waiting != NULL && now_ms - heard_ms >= patience_ms) {
+            if (!transfer->keep_waiting(transfer->context))
                 return CURLE_OPERATION_TIMEDOUT;
             heard_ms = interrupt_now_ms();
             patience_ms = 2 * patience_ms < SILENCE_MS_MAX ? 2 * patience_ms : SILENCE_MS_MAX;

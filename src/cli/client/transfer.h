@@ -1,7 +1,7 @@
-// One request to one endpoint, over libcurl.
+// Sends one HTTP request to one endpoint, over libcurl.
 //
-// Promise: it ends within `timeout_ms`, but for an answer that goes on, and at once when an
-// interrupt is seen. A request is sent once: what became of one without an answer is not known.
+// A transfer finishes within `timeout_ms` unless the reply is a stream, and immediately after an
+// interrupt. The request is never resent, so its outcome is unknown if no reply arrives.
 #ifndef BRUSIO_CLI_CLIENT_TRANSFER_H
 #define BRUSIO_CLI_CLIENT_TRANSFER_H
 
@@ -10,26 +10,26 @@
 enum transfer_end {
     TRANSFER_ANSWERED,
     TRANSFER_UNSENT,     // nothing of the request was sent
-    TRANSFER_UNANSWERED, // it was sent, in part at least
-    TRANSFER_NO_ADDRESS, // the endpoint is none
-    TRANSFER_TOO_LARGE,  // the answer is
+    TRANSFER_UNANSWERED, // at least part of it was sent, but no complete reply arrived
+    TRANSFER_NO_ADDRESS, // the endpoint is not a valid URL
+    TRANSFER_TOO_LARGE,  // the reply exceeds ANSWER_BYTES_MAX
 };
 
 struct transfer {
-    void *multi; // borrowed; keeps connections
+    void *multi; // borrowed; libcurl's connection pool
     long timeout_ms;
-    // Asked when nothing has come for a while, ever more seldom: false ends the exchange. May be
-    // NULL.
-    bool (*goes_on)(void *context);
+    // Called at growing intervals while no data arrives. Returning false aborts the transfer. May
+    // be NULL.
+    bool (*keep_waiting)(void *context);
     void *context;
-    // Of an exchange without an answer:
+    // Set when a transfer fails:
     const char *reason; // static
     bool timed_out;
 };
 
-// How any request goes to a node: directly, and over TLS only to one that BRUSIO_CA_FILE, or else
-// the system, vouches for. `curl` is libcurl's handle.
-void transfer_set_way(void *curl);
+// Sets the options that every request to a node needs: no proxy, and TLS certificates verified
+// against BRUSIO_CA_FILE or else the system's store. `curl` is a libcurl easy handle.
+void transfer_set_transport(void *curl);
 
 enum transfer_end transfer_run(struct transfer *transfer, const struct target *target, size_t at,
                                const struct request *request, struct answer *answer);

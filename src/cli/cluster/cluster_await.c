@@ -9,9 +9,9 @@
 enum {
     POLL_MS = 100,
     PROBE_TIMEOUT_MS = 2000,
-    LOG_LINES = 1, // the last one says why
+    LOG_LINES = 1, // the last log line has the reason for an exit
     VOTERS_TEXT_BYTES = 200,
-    CUT_OFF_MS = 2000, // a node may learn of a newer map, with other voters
+    CUT_OFF_MS = 2000, // time for a node to receive a newer map with other voters
 };
 
 static enum err check_listed(const struct node_list *list, unsigned id, struct errmsg *detail)
@@ -36,12 +36,12 @@ static enum err check_ready(struct client *client, struct errmsg *detail)
     return e;
 }
 
-// ERR_CUT_OFF when so many voters do not run that the others have no majority. Voters that this
-// directory does not have may run elsewhere.
+// Returns ERR_CUT_OFF if the running voters are not a majority. A voter that is not in this
+// directory is assumed to be running elsewhere.
 static enum err check_voters(const struct cluster_file *file, const struct node_list *list,
                              struct errmsg *detail)
 {
-    char away[VOTERS_TEXT_BYTES] = "";
+    char stopped[VOTERS_TEXT_BYTES] = "";
     size_t length = 0;
     size_t voters = 0;
     size_t missing = 0;
@@ -52,18 +52,19 @@ static enum err check_voters(const struct cluster_file *file, const struct node_
             process_state(&file->nodes[at].process) == PROCESS_RUNS)
             continue;
         missing++;
-        if (length < sizeof away)
-            length += (size_t)snprintf(away + length, sizeof away - length, "%s%u",
+        if (length < sizeof stopped)
+            length += (size_t)snprintf(stopped + length, sizeof stopped - length, "%s%u",
                                        missing > 1 ? ", " : "", file->nodes[at].number);
     }
     if (missing == 0 || 2 * (voters - missing) > voters)
         return ERR_OK;
     return errmsg_set(detail, ERR_CUT_OFF,
                       "a majority of the %zu voters must be running, but node %s %s not", voters,
-                      away, missing > 1 ? "are" : "is");
+                      stopped, missing > 1 ? "are" : "is");
 }
 
-// ERR_OK once the node is as cluster_await wants it, otherwise what is still missing.
+// Returns ERR_OK if the node meets the conditions of cluster_await. Otherwise `detail` describes
+// the unmet condition.
 static enum err probe(struct client *client, const struct cluster_file *file, unsigned number,
                       bool others, struct errmsg *detail)
 {
@@ -85,7 +86,7 @@ static enum err probe(struct client *client, const struct cluster_file *file, un
             process_state(&file->nodes[i].process) == PROCESS_RUNS)
             e = check_listed(&list, file->nodes[i].number, detail);
     }
-    // A node that a drill made fail runs, but is not ready before it is recovered.
+    // A node in a drill is running, but /readyz fails until it is recovered.
     bool drilled = e == ERR_OK && !node_entry_up(node_list_find(&list, number));
     if (e == ERR_OK && !drilled)
         e = check_ready(client, detail);
@@ -94,9 +95,9 @@ done:
     return e;
 }
 
-// Why a node's process ended: another command did it, or the last lines that it logged.
-static enum err explain_end(const struct cluster *cluster, const struct cluster_file_node *node,
-                            struct errmsg *detail)
+// Explains why a node's process exited: another command stopped it, or else its log has the reason.
+static enum err explain_exit(const struct cluster *cluster, const struct cluster_file_node *node,
+                             struct errmsg *detail)
 {
     if (node->record != NODE_RUNNING)
         return errmsg_set(detail, ERR_LOCKED, "node %u was stopped by another command",
@@ -120,9 +121,9 @@ static enum err explain_removal(unsigned number, struct errmsg *detail)
     return errmsg_set(detail, ERR_LOCKED, "node %u was removed by another command", number);
 }
 
-// One look at the node. ERR_BUSY while it is worth waiting for; `missing` says for what.
-static enum err look(struct cluster *cluster, struct client *client, unsigned number, bool others,
-                     struct errmsg *missing, struct errmsg *detail)
+// Checks the node once. Returns ERR_BUSY if waiting may help, and sets `missing` to the reason.
+static enum err check_once(struct cluster *cluster, struct client *client, unsigned number,
+                           bool others, struct errmsg *missing, struct errmsg *detail)
 {
     struct cluster_file *latest = memory_zeroed(1, sizeof *latest);
     if (cluster_file_load(latest, cluster->directory, NULL) == ERR_OK)
@@ -132,13 +133,13 @@ static enum err look(struct cluster *cluster, struct client *client, unsigned nu
     if (at == cluster->file.node_count)
         return explain_removal(number, detail);
     if (!process_running(&cluster->file.nodes[at].process))
-        return explain_end(cluster, &cluster->file.nodes[at], detail);
+        return explain_exit(cluster, &cluster->file.nodes[at], detail);
     enum err e = probe(client, &cluster->file, number, others, missing);
     if (e == ERR_OK)
         return e;
     if (e == ERR_CUT_OFF)
         return errmsg_set(detail, e, "%s", missing->text);
-    // Neither gets better by waiting.
+    // Waiting cannot fix a wrong token or a wrong node.
     if (e == ERR_DENIED || e == ERR_FOREIGN)
         return errmsg_set(detail, e, "node %u: %s", number, missing->text);
     return ERR_BUSY;
@@ -153,13 +154,13 @@ enum err cluster_await(struct cluster *cluster, unsigned number, bool others, ui
     enum err e = at < cluster->file.node_count
                      ? cluster_client(cluster, at, PROBE_TIMEOUT_MS, client, detail)
                      : explain_removal(number, detail);
-    uint64_t reached_ms = interrupt_now_ms(); // when a majority of the voters last ran
+    uint64_t reached_ms = interrupt_now_ms(); // when a quorum was last running
     while (e == ERR_OK) {
         if (interrupt_seen()) {
             e = errmsg_set(detail, ERR_RETRY, "interrupted");
             break;
         }
-        e = look(cluster, client, number, others, &missing, detail);
+        e = check_once(cluster, client, number, others, &missing, detail);
         uint64_t now_ms = interrupt_now_ms();
         if (e != ERR_CUT_OFF)
             reached_ms = now_ms;

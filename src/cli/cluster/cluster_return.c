@@ -10,138 +10,139 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum fate {
-    FATE_NONE,   // not to be started
-    FATE_RAN,    // before this command
-    FATE_BEGUN,  // by this command
-    FATE_FROZEN, // its process neither runs nor ends
-    FATE_LOST,   // there is no node in its directory
-    FATE_ENDED,  // its process ended instead of serving
-    FATE_BROKEN, // its process could not be started
+enum outcome {
+    OUTCOME_NONE,         // not chosen
+    OUTCOME_RUNNING,      // was already running
+    OUTCOME_STARTED,      // started by this command
+    OUTCOME_FROZEN,       // its process is suspended
+    OUTCOME_LOST,         // its data directory is missing or empty
+    OUTCOME_EXITED,       // its process exited during startup
+    OUTCOME_SPAWN_FAILED, // its process could not be started
 };
 
-struct returning {
+struct restart {
     const struct session *session;
     struct cluster *cluster;
-    enum fate fates[CLUSTER_NODES_MAX + 1]; // by number
+    enum outcome outcomes[CLUSTER_NODES_MAX + 1]; // indexed by node id
     size_t chosen;
-    size_t faults;
-    bool stuck; // no majority of the voters runs
+    size_t errors;
+    bool lacks_quorum; // no majority of the voters is running
 };
 
-static void fault(struct returning *returning, enum err e, const char *text)
+static void report_error(struct restart *restart, enum err e, const char *text)
 {
-    returning->faults++;
-    output_error(&returning->session->output, err_name(e), text);
+    restart->errors++;
+    output_error(&restart->session->output, err_name(e), text);
 }
 
-static void tell(const struct returning *returning, unsigned number, const char *what)
+static void report(const struct restart *restart, unsigned number, const char *what)
 {
-    if (returning->session->output.json)
+    if (restart->session->output.json)
         return;
     printf("node %u %s\n", number, what);
     fflush(stdout);
 }
 
-static bool holds_node(const struct cluster *cluster, unsigned number)
+static bool has_data(const struct cluster *cluster, unsigned number)
 {
     char path[FILE_PATH_BYTES_MAX];
     return file_path(path, NULL, "%s/node-%u/voter", cluster->directory, number) != ERR_OK ||
            access(path, F_OK) == 0 || errno != ENOENT;
 }
 
-static enum fate begin(struct returning *returning, size_t at)
+static enum outcome start_node(struct restart *restart, size_t at)
 {
-    struct cluster *cluster = returning->cluster;
+    struct cluster *cluster = restart->cluster;
     const struct cluster_file_node *node = &cluster->file.nodes[at];
     struct errmsg detail = {0};
     enum process_state state = process_state(&node->process);
     if (state != PROCESS_ENDED)
-        return state == PROCESS_FROZEN ? FATE_FROZEN : FATE_RAN;
-    if (!holds_node(cluster, node->number))
-        return FATE_LOST;
+        return state == PROCESS_FROZEN ? OUTCOME_FROZEN : OUTCOME_RUNNING;
+    if (!has_data(cluster, node->number))
+        return OUTCOME_LOST;
     enum err e = cluster_ports_check(node, &detail);
     if (e == ERR_OK)
         e = cluster_spawn(cluster, at, CLUSTER_RETURNS, &detail);
     if (e == ERR_OK)
-        return FATE_BEGUN;
-    fault(returning, e, detail.text);
-    return FATE_BROKEN;
+        return OUTCOME_STARTED;
+    report_error(restart, e, detail.text);
+    return OUTCOME_SPAWN_FAILED;
 }
 
-static void await(struct returning *returning, unsigned number, uint64_t end_ms)
+static void await(struct restart *restart, unsigned number, uint64_t end_ms)
 {
-    struct cluster *cluster = returning->cluster;
+    struct cluster *cluster = restart->cluster;
     struct errmsg detail = {0};
     size_t at = cluster_file_find(&cluster->file, number);
     if (at < cluster->file.node_count && cluster->file.nodes[at].record == NODE_LEAVING) {
-        // It ends by itself, perhaps at once.
-        tell(returning, number, "is leaving");
+        // A leaving node exits by itself, possibly right away.
+        report(restart, number, "is leaving");
         return;
     }
-    enum err e = cluster_await(cluster, number, returning->chosen > 1, end_ms, &detail);
+    enum err e = cluster_await(cluster, number, restart->chosen > 1, end_ms, &detail);
     if (e == ERR_OK) {
-        tell(returning, number,
-             returning->fates[number] == FATE_BEGUN ? "is serving again" : "was already running");
+        report(restart, number,
+               restart->outcomes[number] == OUTCOME_STARTED ? "is serving again"
+                                                            : "was already running");
     } else if (e == ERR_CUT_OFF) {
-        returning->stuck = true;
+        restart->lacks_quorum = true;
         char sentence[ERRMSG_BYTES_MAX + 32];
         snprintf(sentence, sizeof sentence, "is running but waiting: %s", detail.text);
-        tell(returning, number, sentence);
+        report(restart, number, sentence);
     } else if (e != ERR_RETRY) {
-        fault(returning, e, detail.text);
+        report_error(restart, e, detail.text);
         if (e == ERR_IO)
-            returning->fates[number] = FATE_ENDED;
+            restart->outcomes[number] = OUTCOME_EXITED;
     }
 }
 
-static void advise_frozen(struct returning *returning, unsigned number)
+static void advise_frozen(struct restart *restart, unsigned number)
 {
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
     buf_append_format(&text, "node %u is frozen: its process is suspended. To restart it, run\n",
                       number);
-    advice_add(&text, returning->cluster->directory, "cluster restart %u", number);
+    advice_add(&text, restart->cluster->directory, "cluster restart %u", number);
     buf_append_u8(&text, 0);
-    fault(returning, ERR_UNAVAILABLE, (const char *)text.bytes);
+    report_error(restart, ERR_UNAVAILABLE, (const char *)text.bytes);
     buf_release(&text);
 }
 
-// Another node may have to take its place.
-static bool is_lost(const struct returning *returning, unsigned number)
+// Returns whether the node may have to be replaced.
+static bool is_lost(const struct restart *restart, unsigned number)
 {
-    return returning->fates[number] == FATE_LOST || returning->fates[number] == FATE_ENDED;
+    return restart->outcomes[number] == OUTCOME_LOST || restart->outcomes[number] == OUTCOME_EXITED;
 }
 
-// "2,3": the nodes that are lost. Gives how many.
-static size_t list_lost(const struct returning *returning, struct buf *out)
+// Appends the ids of the lost nodes, such as "2,3", and returns their number.
+static size_t list_lost(const struct restart *restart, struct buf *out)
 {
     size_t count = 0;
     for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
-        if (is_lost(returning, number))
+        if (is_lost(restart, number))
             buf_append_format(out, "%s%u", count++ > 0 ? "," : "", number);
     }
     buf_append_u8(out, 0);
     return count;
 }
 
-// What was lost, and the commands that bring new nodes in place of those.
-static void advise_lost(struct returning *returning)
+// Reports the lost nodes, with the commands that replace them.
+static void advise_lost(struct restart *restart)
 {
-    const char *directory = returning->cluster->directory;
+    const char *directory = restart->cluster->directory;
     struct buf text;
     struct buf numbers;
     buf_init(&text, ADVICE_BYTES_MAX);
     buf_init(&numbers, ADVICE_BYTES_MAX);
-    size_t count = list_lost(returning, &numbers);
+    size_t count = list_lost(restart, &numbers);
     for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
-        if (returning->fates[number] == FATE_LOST)
+        if (restart->outcomes[number] == OUTCOME_LOST)
             buf_append_format(&text, "node %u has lost its data: %s/node-%u is missing or empty\n",
                               number, directory, number);
-        else if (returning->fates[number] == FATE_ENDED)
+        else if (restart->outcomes[number] == OUTCOME_EXITED)
             buf_append_format(&text, "If node %u cannot be repaired, replace it.\n", number);
     }
-    if (returning->stuck) {
+    if (restart->lacks_quorum) {
         buf_append_format(
             &text,
             "If most voters are permanently lost, recover the cluster and replace them with\n");
@@ -150,32 +151,32 @@ static void advise_lost(struct returning *returning)
         buf_append_format(&text, "%s with\n",
                           count > 1 ? "Replace the lost nodes" : "Replace the lost node");
         for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
-            if (is_lost(returning, number))
+            if (is_lost(restart, number))
                 advice_add(&text, directory, "cluster remove %u", number);
         }
         advice_add(&text, directory, "cluster add --count %zu", count);
     }
     buf_append_u8(&text, 0);
     if (count > 0)
-        fault(returning, ERR_NOT_FOUND, (const char *)text.bytes);
+        report_error(restart, ERR_NOT_FOUND, (const char *)text.bytes);
     buf_release(&numbers);
     buf_release(&text);
 }
 
-// Ends the processes that this command began, if they are still the same.
-static void undo(const struct returning *returning)
+// Stops the nodes that this command started.
+static void undo(const struct restart *restart)
 {
-    struct cluster *cluster = returning->cluster;
+    struct cluster *cluster = restart->cluster;
     struct errmsg detail = {0};
-    bool begun[CLUSTER_NODES_MAX] = {0};
+    bool started[CLUSTER_NODES_MAX] = {0};
     interrupt_clear();
     enum err e = cluster_lock(cluster, &detail);
     if (e == ERR_OK)
         e = cluster_load(cluster, &detail);
     for (size_t i = 0; e == ERR_OK && i < cluster->file.node_count; i++)
-        begun[i] = returning->fates[cluster->file.nodes[i].number] == FATE_BEGUN;
+        started[i] = restart->outcomes[cluster->file.nodes[i].number] == OUTCOME_STARTED;
     if (e == ERR_OK)
-        e = cluster_stop_nodes(cluster, begun, NULL, &detail);
+        e = cluster_stop_nodes(cluster, started, NULL, &detail);
     cluster_unlock(cluster);
     if (e != ERR_OK)
         fprintf(stderr, "brusio: cannot stop a node that this command started: %s\n", detail.text);
@@ -195,30 +196,30 @@ static enum exit_code refuse_unfinished(const struct session *session,
 enum exit_code cluster_return(const struct session *session, struct cluster *cluster,
                               const bool *chosen)
 {
-    struct returning returning = {.session = session, .cluster = cluster};
+    struct restart restart = {.session = session, .cluster = cluster};
     if (!cluster->file.complete)
         return refuse_unfinished(session, cluster);
     for (size_t i = 0; i < cluster->file.node_count; i++) {
         if (!chosen[i])
             continue;
-        returning.chosen++;
-        returning.fates[cluster->file.nodes[i].number] = begin(&returning, i);
+        restart.chosen++;
+        restart.outcomes[cluster->file.nodes[i].number] = start_node(&restart, i);
     }
     cluster_unlock(cluster);
     uint64_t end_ms = interrupt_now_ms() + CLUSTER_READY_MS;
     for (unsigned number = 1; number <= CLUSTER_NODES_MAX; number++) {
-        enum fate fate = returning.fates[number];
-        if (!interrupt_seen() && (fate == FATE_BEGUN || fate == FATE_RAN))
-            await(&returning, number, end_ms);
-        else if (fate == FATE_FROZEN)
-            advise_frozen(&returning, number);
+        enum outcome outcome = restart.outcomes[number];
+        if (!interrupt_seen() && (outcome == OUTCOME_STARTED || outcome == OUTCOME_RUNNING))
+            await(&restart, number, end_ms);
+        else if (outcome == OUTCOME_FROZEN)
+            advise_frozen(&restart, number);
     }
     if (interrupt_seen()) {
-        undo(&returning);
+        undo(&restart);
         return session_fail(session, ERR_RETRY, &(struct errmsg){"interrupted"});
     }
-    advise_lost(&returning);
-    return returning.faults == 0 ? EXIT_CODE_OK : EXIT_CODE_FAILED;
+    advise_lost(&restart);
+    return restart.errors == 0 ? EXIT_CODE_OK : EXIT_CODE_FAILED;
 }
 
 enum exit_code cluster_return_all(const struct session *session, struct cluster *cluster)

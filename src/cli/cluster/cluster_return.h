@@ -1,20 +1,21 @@
-// Nodes of a local cluster that are started again, on the data that they have.
+// Restarts the nodes of a local cluster on their existing data.
 //
-// Promise: each is started whatever keeps another from it. What keeps one is said, with the command
-// that helps. The lock is held while processes are started, and not while they get ready.
+// A node that cannot start does not prevent the others from starting. Each failure is reported with
+// a command that fixes it. The directory's lock is held while the processes are spawned, but not
+// while they become ready.
 #ifndef BRUSIO_CLI_CLUSTER_CLUSTER_RETURN_H
 #define BRUSIO_CLI_CLUSTER_CLUSTER_RETURN_H
 
 #include "cli/cluster/cluster.h"
 #include "cli/session/session.h"
 
-// Starts the nodes of `chosen` (one bool for each) that do not run, gives the lock back, and waits
-// until all that run serve. Prints what becomes of each node. EXIT_CODE_OK when all of `chosen`
-// serve, or run and wait for others. When it is interrupted it stops what it began.
+// Starts the stopped nodes among `chosen` (one flag per node), releases the lock, and waits until
+// the running nodes serve. Prints the result for each node. Returns EXIT_CODE_OK if every chosen
+// node serves or is waiting for a quorum. After an interrupt, it stops the nodes that it started.
 enum exit_code cluster_return(const struct session *session, struct cluster *cluster,
                               const bool *chosen);
 
-// The same for all nodes.
+// Calls cluster_return with all nodes chosen.
 enum exit_code cluster_return_all(const struct session *session, struct cluster *cluster);
 
 #endif

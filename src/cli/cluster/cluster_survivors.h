@@ -1,18 +1,18 @@
-// The nodes of a local cluster that go on when others are lost for ever.
+// Supports `brusio recover-voters` on a local cluster, some of whose nodes are permanently lost.
 #ifndef BRUSIO_CLI_CLUSTER_CLUSTER_SURVIVORS_H
 #define BRUSIO_CLI_CLUSTER_CLUSTER_SURVIVORS_H
 
 #include "cli/cluster/cluster.h"
 
-// By number: whether the node is destroyed.
+// Whether each node is destroyed, indexed by node id.
 typedef bool cluster_destroyed[CLUSTER_NODES_MAX + 1];
 
-// The data directories of all other nodes, into `paths`. Gives how many.
+// Fills `paths` with the data directories of the surviving nodes, and returns their number.
 size_t cluster_survivors(const struct cluster *cluster, const cluster_destroyed destroyed,
                          char paths[CLUSTER_NODES_MAX][FILE_PATH_BYTES_MAX]);
 
-// Takes the destroyed nodes out of the locked cluster's file. What is left of their data goes
-// aside, to node-N.destroyed-1 and on, so that no process starts on it again.
+// Removes the destroyed nodes from the cluster file; the caller holds the lock. Renames what is
+// left of their data to node-N.destroyed-K, so that no process starts on it again.
 WARN_UNUSED enum err cluster_forget(struct cluster *cluster, const cluster_destroyed destroyed,
                                     struct errmsg *detail);
 

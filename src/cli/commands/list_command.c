@@ -1,5 +1,5 @@
-// The command `list`. Scripts get keys as they come, in whatever order; people get them sorted,
-// with size and ETag, and are told when there are more.
+// The command `list`. In a pipe it streams the keys in the server's order. On a terminal it sorts
+// them, adds sizes and ETags, and reports if the listing is truncated.
 
 #include "cli/commands/kv_commands.h"
 
@@ -12,20 +12,20 @@
 enum {
     PAGE_KEYS = 1000,
     PAGES_MAX = 1 << 24,
-    SORTED_KEYS_MAX = 100000 // what a terminal shows without --limit
+    SORTED_KEYS_MAX = 100000 // the limit on a terminal
 };
 
 struct listing {
     struct session *session;
     bool sorts;
-    json_t *sorted;                // keys that wait for their order
-    uint64_t left;                 // so many more are wanted
-    bool is_first;                 // none was printed yet
-    bool has_more;                 // than were wanted
-    char cursor[CURSOR_BYTES_MAX]; // "": from the beginning
+    json_t *sorted;                // keys collected for sorting
+    uint64_t left;                 // keys that may still be listed
+    bool is_first;                 // no key has been printed yet
+    bool has_more;                 // keys exist beyond the limit
+    char cursor[CURSOR_BYTES_MAX]; // "" for the first page
 };
 
-// ETags go out as put and get print them: without the quotes of HTTP.
+// Removes the HTTP quotes from the ETags, to match the output of put and get.
 static void strip_etags(json_t *keys)
 {
     for (size_t i = 0; i < json_array_size(keys); i++) {
@@ -124,7 +124,8 @@ static enum err take_page(struct listing *listing, json_t *page, uint64_t wanted
     return ERR_OK;
 }
 
-// Until the last page, or as many keys as are wanted. One more is asked for, to know of it.
+// Fetches pages until the end or the limit. At the limit, requests one more key to learn whether
+// the listing is truncated.
 static enum err list_pages(struct listing *listing, struct errmsg *detail)
 {
     const struct session *session = listing->session;

@@ -1,4 +1,4 @@
-// Runs a program while it holds a lock.
+// The command `lock`, which runs a program while holding a lock.
 #ifndef BRUSIO_CLI_COMMANDS_LOCK_COMMAND_H
 #define BRUSIO_CLI_COMMANDS_LOCK_COMMAND_H
 

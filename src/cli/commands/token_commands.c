@@ -72,7 +72,7 @@ enum exit_code tokens_list_command(struct session *session)
 
 // --- create
 
-// Names between commas.
+// Splits a comma-separated list into a JSON array.
 static json_t *split(const char *names)
 {
     json_t *list = json_array();
@@ -85,7 +85,7 @@ static json_t *split(const char *names)
     return list;
 }
 
-static json_t *wanted(const struct session *session)
+static json_t *request_body(const struct session *session)
 {
     const struct options *options = &session->options;
     const char *role = options->text[OPTION_ROLE];
@@ -98,8 +98,8 @@ static json_t *wanted(const struct session *session)
     return body;
 }
 
-// The token alone goes to standard output, so that a script can take it.
-static void print_made(const json_t *answer)
+// Prints only the token to standard output, so that a script can capture it.
+static void print_created(const json_t *answer)
 {
     fprintf(stderr, "created a token with the role %s; it is shown only once:\n",
             text_of(answer, "role"));
@@ -110,7 +110,7 @@ enum exit_code tokens_create_command(struct session *session)
 {
     struct errmsg detail = {0};
     json_t *answer = NULL;
-    json_t *body = wanted(session);
+    json_t *body = request_body(session);
     if (body == NULL)
         return session_usage(session, "the name and the prefix must be valid UTF-8");
     enum err e =
@@ -121,7 +121,7 @@ enum exit_code tokens_create_command(struct session *session)
     if (session->output.json)
         output_json(json_incref(answer));
     else
-        print_made(answer);
+        print_created(answer);
     json_decref(answer);
     return session_finish(session);
 }

@@ -1,4 +1,4 @@
-// The commands about named tokens: tokens list, tokens create, tokens revoke.
+// The commands `tokens list`, `tokens create` and `tokens revoke`.
 #ifndef BRUSIO_CLI_COMMANDS_TOKEN_COMMANDS_H
 #define BRUSIO_CLI_COMMANDS_TOKEN_COMMANDS_H
 

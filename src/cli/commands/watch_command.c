@@ -1,4 +1,4 @@
-// The command `watch`: what changes in a keyspace, as it changes.
+// The command `watch`, which prints the changes of a keyspace as they happen.
 #include "cli/session/following.h"
 #include "cli/client/kv.h"
 #include "cli/commands/kv_commands.h"

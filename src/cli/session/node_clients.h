@@ -1,4 +1,4 @@
-// Asking every node of the cluster by itself, with the session's token.
+// Opens a separate client for each node of the cluster, with the session's token.
 #ifndef BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 #define BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 
@@ -6,16 +6,16 @@
 #include "model/node_set.h"
 
 struct node_clients {
-    struct client clients[NODES_MAX]; // of the nodes that are not down: these serve nobody
+    struct client clients[NODES_MAX]; // one per node that is not down
     size_t count;
-    bool all; // none of these is missing
+    bool all; // a client could be opened for each of those nodes
 };
 
-// A client of the node at `endpoint` alone, to be released.
+// Opens a client that talks only to `endpoint`. The caller calls client_release.
 WARN_UNUSED enum err node_client_open(struct session *session, const char *endpoint,
                                       struct client *client, struct errmsg *detail);
 
-// To be closed.
+// Gives the clients to the caller, who calls node_clients_close.
 WARN_UNUSED enum err node_clients_open(struct session *session, struct node_clients **out,
                                        struct errmsg *detail);
 void node_clients_close(struct node_clients *nodes);

@@ -1,7 +1,7 @@
-// Command lines that a message shows, to be pasted into a shell as they stand.
+// Builds command lines for error messages, which the user can paste into a shell.
 //
-// Promise: this program is named as it was called, and the directory of a local cluster by its
-// absolute path; words are quoted where a shell needs it.
+// The program is named as it was invoked, a local cluster's directory is given by its absolute
+// path, and words are quoted where necessary.
 #ifndef BRUSIO_CLI_UTIL_ADVICE_H
 #define BRUSIO_CLI_UTIL_ADVICE_H
 
@@ -11,21 +11,22 @@
 
 enum { ADVICE_BYTES_MAX = 1024 * 1024 };
 
-// Appends "PROGRAM COMMAND --dir DIRECTORY", with " && " before it unless it is the first of its
-// line. `format` makes the command; it is taken as it is.
+// Appends "PROGRAM COMMAND --dir DIRECTORY", preceded by " && " unless it starts a line. `format`
+// produces COMMAND, which is not quoted.
 void advice_add(struct buf *out, const char *directory, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-// Appends the commands by which a local cluster goes on without `nodes` ("2,3"), which are lost for
-// ever with their data, and gets `count` new ones.
+// Appends the commands that recover a local cluster from the permanent loss of `nodes` (such as
+// "2,3") and add `count` new nodes.
 void advice_recover(struct buf *out, const char *directory, const char *nodes, size_t count,
                     bool accept_loss);
 
-// Makes `detail` say what is wrong and, on a line of its own, the command that helps. Returns `e`.
+// Sets `detail` to the formatted problem, followed by a line with the command that fixes it.
+// Returns `e`.
 enum err advice_set(struct errmsg *detail, enum err e, const char *directory, const char *command,
                     const char *format, ...) __attribute__((format(printf, 5, 6)));
 
-// Appends a word as a shell takes it.
+// Appends `word`, quoted for a shell if necessary.
 void advice_quote(struct buf *out, const char *word);
 
 #endif

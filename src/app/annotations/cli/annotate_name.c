@@ -1,4 +1,4 @@
-// What one is called at the node that is asked.
+// The command `annotate name`, which shows or sets the display name of the node's user.
 #include "app/annotations/cli/annotate_commands.h"
 #include "app/annotations/cli/annotation_view.h"
 #include "base/check.h"

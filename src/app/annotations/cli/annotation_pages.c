@@ -7,7 +7,7 @@
 
 enum { PAGES_MAX = 10000, PAGE_BYTES_MAX = 64 * 1024 * 1024 };
 
-// The address of a page that is not here; NULL when it is, or when there is none.
+// Returns the URL of a linked page, or NULL if the page is embedded or missing.
 static const char *address_of(const json_t *page)
 {
     const json_t *id = json_object_get(page, "id");
@@ -18,8 +18,8 @@ static const char *address_of(const json_t *page)
     return json_string_value(json_is_string(page) ? page : id);
 }
 
-// Takes the address of the page that follows out of a document; false when there is none on that
-// server.
+// Removes the link to the next page from `document` and stores its URL in `address`. Returns false
+// if there is no next page on the same server.
 static bool take_next(json_t *document, char address[DOWNLOAD_ADDRESS_BYTES_MAX])
 {
     json_t *first = json_object_get(document, "first");

@@ -1,7 +1,8 @@
-// Web Annotations that a server gives page by page.
+// Downloads a paginated Web Annotation collection.
 //
-// A document names the page that begins it (`first`), and each page the one that follows (`next`).
-// Only pages of the same server are asked for: the address of another stays, and is told.
+// The collection links to its first page (`first`), and each page links to the following one
+// (`next`). Only links to the same server are followed. Other links stay in the document, and the
+// import reports them.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATION_PAGES_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATION_PAGES_H
 
@@ -9,11 +10,12 @@
 
 #include <jansson.h>
 
-// What is asked for before others.
+// The Accept header for these downloads.
 #define ANNOTATION_PAGES_ACCEPT "application/ld+json, application/json;q=0.9, */*;q=0.1"
 
-// Fetches what follows the document from `address`: then it becomes an array, it and all pages. On
-// an error it is as it was, or has some of them.
+// Fetches the pages that follow `*document`, which came from `address`. If there are any,
+// `*document` becomes an array of the original document and all pages. After an error it may hold
+// only some of them.
 WARN_UNUSED enum err annotation_pages_fetch(json_t **document, const char *address, long timeout_ms,
                                             struct errmsg *detail);
 
