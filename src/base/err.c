@@ -22,7 +22,7 @@ const char *err_name(enum err e)
 
 const char *err_sentence(enum err e)
 {
-    return (unsigned)e < ERR_COUNT ? sentences[e] : "an unnamed error";
+    return (unsigned)e < ERR_COUNT ? sentences[e] : "an unknown error occurred";
 }
 
 enum err errmsg_set(struct errmsg *detail, enum err e, const char *format, ...)

@@ -9,36 +9,35 @@
 #include "base/level.h"
 
 #define ERR_TABLE(X)                                                                               \
-    X(OK, "ok", "done")                                                                            \
+    X(OK, "ok", "success")                                                                         \
     X(INVALID, "invalid", "the input is malformed")                                                \
-    X(TOO_LARGE, "too_large", "the input is over a limit")                                         \
-    X(NOT_FOUND, "not_found", "there is no such thing")                                            \
-    X(EXISTS, "exists", "it is there already")                                                     \
-    X(MISMATCH, "mismatch", "the condition does not hold")                                         \
-    X(ILLEGAL, "illegal", "the cluster map does not allow this step")                              \
-    X(UNAVAILABLE, "unavailable", "no replica can answer now")                                     \
-    X(CUT_OFF, "cut_off", "this node cannot reach a majority of the voters")                       \
-    X(RETRY, "retry", "not taken: ask again, elsewhere or later")                                  \
-    X(UNDECIDED, "undecided",                                                                      \
-      "taken, but its primary changed: ask the next one what became of it")                        \
+    X(TOO_LARGE, "too_large", "the input exceeds a size limit")                                    \
+    X(NOT_FOUND, "not_found", "the requested item does not exist")                                 \
+    X(EXISTS, "exists", "the item already exists")                                                 \
+    X(MISMATCH, "mismatch", "the request's condition failed")                                      \
+    X(ILLEGAL, "illegal", "this change is not allowed in the cluster's current state")             \
+    X(UNAVAILABLE, "unavailable", "no replica is available")                                       \
+    X(CUT_OFF, "cut_off", "this node cannot reach a quorum of voters")                             \
+    X(RETRY, "retry", "the request was not applied and is safe to retry")                          \
+    X(UNDECIDED, "undecided", "the primary failed over before it confirmed the write")             \
     X(UNKNOWN, "outcome_unknown", "the operation may or may not have taken effect")                \
-    X(TIMEOUT, "timeout", "no answer in time")                                                     \
-    X(BUSY, "busy", "a queue is full: slow down and ask again")                                    \
+    X(TIMEOUT, "timeout", "the request timed out")                                                 \
+    X(BUSY, "busy", "the node is overloaded")                                                      \
     X(FULL, "full", "the disk or the store is full")                                               \
-    X(IO, "io", "the disk reported an error")                                                      \
-    X(CORRUPT, "corrupt", "stored bytes are damaged")                                              \
-    X(LOCKED, "locked", "another process holds the data directory")                                \
+    X(IO, "io", "an I/O error occurred")                                                           \
+    X(CORRUPT, "corrupt", "the stored data is corrupt")                                            \
+    X(LOCKED, "locked", "another process is using the data directory")                             \
     X(FOREIGN, "foreign", "the data belongs to another cluster or store")                          \
     X(REMOVED, "removed", "this node was removed from the cluster")                                \
-    X(VERSION, "version", "the data was written by a newer version")                               \
-    X(ROAMING, "roaming", "this node is a roaming peer: ask a member of the cluster")              \
-    X(NETWORK, "network", "a connection failed")                                                   \
-    X(DENIED, "denied", "the peer did not prove that it knows the cluster key")                    \
-    X(NOT_YET, "not_yet", "some members still run an older release, which does not know this")     \
+    X(VERSION, "version", "the data was written by a newer release")                               \
+    X(ROAMING, "roaming", "this node is a roaming peer, and the request needs a cluster member")   \
+    X(NETWORK, "network", "a network connection failed")                                           \
+    X(DENIED, "denied", "the peer could not authenticate with the cluster key")                    \
+    X(NOT_YET, "not_yet", "some members still run an older release that lacks this feature")       \
     X(NOT_INTEGER, "not_integer", "value is not an integer or out of range")                       \
     X(TYPE, "type", "the key holds a value of another type")                                       \
-    X(FORBIDDEN, "forbidden", "the token does not count for this keyspace or key")                 \
-    IF_MADE_UP(X(MADE_UP, "made_up", "there is no such thing, in words that no release knows"))
+    X(FORBIDDEN, "forbidden", "the token has no permission for this keyspace or key")              \
+    IF_MADE_UP(X(MADE_UP, "made_up", "a test error that no release knows"))
 
 enum err {
 #define X(name, text, sentence) ERR_##name,
