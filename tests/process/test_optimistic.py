@@ -478,7 +478,7 @@ class CommandLine(OptimisticTest):
         self.assertRegex(shown["expires"], r"^\d{4}-\d\d-\d\dT")
         self.run_command(OK, *put, "--keyspace", "slow")
         self.assertNotIn("expires", self.read(1, "cli/ttl", "slow", Accept="application/json").json())
-        for bad in ("0", "-1", "1h", ""):
+        for bad in ("0", "-1", "1x", "1500ms", ""):
             self.run_command(USAGE, *put, "--keyspace", "slow", "--ttl", bad)
 
     def test_get_shows_what_is_stable(self):
@@ -592,6 +592,12 @@ class Roaming(unittest.TestCase):
         # It holds nothing of strong keyspaces.
         answer = self.expect(peer.put("key", b"value"), 503)
         self.assertEqual(answer.json()["error"], "roaming")
+        peer = self.network.client(2)
+        self.assertEqual(peer.ask("GET", "/v1/watch/default").json()["error"], "roaming")
+        shown = cluster.run_program(cluster.BRUSIO, "nodes", "--endpoint", f"127.0.0.1:{peer.port}",
+                                    "--token", peer.token).output
+        self.assertIn("this node is a roaming peer", shown)
+        self.assertNotIn("cut off", shown)
 
         # Another channel, in which it writes while nobody hears it.
         path = "/v1/keyspaces/notes%2Faway/subscription"
