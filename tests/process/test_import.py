@@ -96,3 +96,12 @@ class Import(cluster.ClusterTest):
         for keyspace in ("default", "loose"):
             self.cluster.succeed("import", path, "--keyspace", keyspace)
             self.assertEqual(self.stored("--keyspace", keyspace), values)
+
+    def test_a_scoped_read_token_exports_its_keys(self) -> None:
+        self.cluster.succeed("import", self.write("a.csv", "key,value\nshop:a,1\nother,2\n"))
+        token = self.cluster.succeed("--json", "tokens", "create", "shop", "--role", "read", "--keyspace", "default",
+                                     "--prefix", "shop:").json()["token"]
+        self.assertEqual(self.stored("--token", token, "--prefix", "shop:"), {"shop:a": "1"})
+        reader = cluster.Client(self.cluster.http_port(1), token)
+        self.addCleanup(reader.close)
+        self.assertEqual(reader.ask("GET", "/v1/values/default?key=shop:a&key=other").status, 403)

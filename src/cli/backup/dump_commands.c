@@ -1,6 +1,7 @@
 // `brusio export` and `brusio delete --prefix`. Both list the keys and hand them to a worker pool.
 #include "cli/backup/dump_commands.h"
 
+#include "base/utc_time.h"
 #include "cli/client/kv.h"
 #include "cli/client/values.h"
 #include "cli/keyfile/key_file.h"
@@ -21,10 +22,11 @@ struct dump {
     struct buf keys; // for the next job, as buf_append_counted writes them
     size_t key_count;
 
-    FILE *file;
     const struct key_format *format;
-    pthread_mutex_t mutex; // guards `file` and `done`
-    uint64_t done;         // keys exported or deleted
+    pthread_mutex_t mutex; // guards the fields below
+    FILE *file;
+    struct buf text; // of the entry that is being written
+    uint64_t done;   // keys exported or deleted
 };
 
 // A job has the keys in `key`, and the endpoint that listed them in `number`. Its `value` is a
@@ -100,26 +102,30 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
 
 // --- export
 
+static enum err write_entry(struct dump *dump, struct snapshot_entry *entry, struct errmsg *detail)
+{
+    // Redis clients can set a later expiry than a text file can express.
+    if (entry->expiry_ms > UTC_TIME_MS_MAX)
+        entry->expiry_ms = UTC_TIME_MS_MAX;
+    buf_clear(&dump->text);
+    dump->format->write(&dump->text, entry);
+    dump->done++;
+    if (fwrite(dump->text.bytes, 1, dump->text.length, dump->file) == dump->text.length)
+        return ERR_OK;
+    return errmsg_set(detail, ERR_IO, "cannot write %.300s: %s", dump->session->words[0],
+                      strerror(errno));
+}
+
 static enum err write_entries(struct dump *dump, struct slice entries, struct errmsg *detail)
 {
     struct cursor in = cursor_of(entries);
     struct snapshot_entry entry;
-    struct buf text;
-    uint64_t count = 0;
     enum err error = ERR_OK;
-    buf_init(&text, SIZE_MAX);
-    for (; snapshot_entry_next(&in, &entry); count++)
-        dump->format->write(&text, &entry);
     pthread_mutex_lock(&dump->mutex);
-    dump->done += count;
-    if (in.failed)
-        error = errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
-    else if (count > 0 && fwrite(text.bytes, 1, text.length, dump->file) != text.length)
-        error = errmsg_set(detail, ERR_IO, "cannot write %.300s: %s", dump->session->words[0],
-                           strerror(errno));
+    while (error == ERR_OK && snapshot_entry_next(&in, &entry))
+        error = write_entry(dump, &entry, detail);
     pthread_mutex_unlock(&dump->mutex);
-    buf_release(&text);
-    return error;
+    return in.failed ? errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values") : error;
 }
 
 static enum err export_keys(void *context, struct client *client, const struct crew_job *job,
@@ -134,14 +140,13 @@ static enum err export_keys(void *context, struct client *client, const struct c
     // In an optimistic keyspace, other nodes may not have the listed keys yet.
     client->current = job->number;
     while (error == ERR_OK && cursor_left(&keys) > 0) {
-        buf_clear(&entries);
         error = values_read(client, session_keyspace(dump->session), &keys, &has_route, &entries,
                             detail);
         if (error == ERR_OK)
             error = write_entries(dump, buf_slice(&entries), detail);
+        buf_release(&entries);
     }
     memcpy(job->value.bytes, &keys, sizeof keys);
-    buf_release(&entries);
     return error;
 }
 
@@ -161,7 +166,9 @@ enum exit_code export_command(struct session *session)
     if (error == ERR_OK) {
         dump.file = file.stream;
         fputs(dump.format->header, dump.file); // part_file_end reports a failure
+        buf_init(&dump.text, SIZE_MAX);
         error = part_file_end(&file, work_on_keys(&dump, export_keys, &detail), &detail);
+        buf_release(&dump.text);
     }
     return finish(&dump, "exported", error, &detail);
 }

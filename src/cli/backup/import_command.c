@@ -13,7 +13,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <malloc.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -311,8 +310,6 @@ enum exit_code import_command(struct session *session)
                             .path = session->words[0],
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
-    // Each worker's own malloc arena would reserve 64 MiB, which counts against `ulimit -v`.
-    mallopt(M_ARENA_MAX, 1);
     enum err error = open_input(&import, &detail);
     if (error == ERR_OK && import.dry_run)
         error = check_keyspace(session, &detail);

@@ -37,7 +37,9 @@ static enum err read_many(struct client *client, const char *keyspace, struct cu
     if (error == ERR_OK && (answered == 0 || answered > requested))
         error = errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
     if (error == ERR_OK) {
-        buf_append(entries, body.next, cursor_left(&body));
+        buf_consume(&answer.body, 1);
+        *entries = answer.body; // moved, because a value can be large
+        buf_init(&answer.body, 0);
         for (size_t i = 0; i < answered; i++)
             cursor_counted(keys);
     }

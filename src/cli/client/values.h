@@ -8,7 +8,7 @@
 enum { VALUES_KEYS_MAX = 128 };
 
 // Reads one or more keys from the front of `keys`, which holds them as buf_append_counted writes
-// them, and advances it past those keys. Appends the keys that exist to `entries`, as
+// them, and advances it past those keys. Fills the empty `entries` with the keys that exist, as
 // snapshot_entry_append writes them. After an error, `keys` and `entries` are unchanged.
 //
 // Earlier releases do not have the route. `has_route` starts as true; it is set to false when the

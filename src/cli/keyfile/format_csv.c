@@ -156,6 +156,12 @@ static struct slice interpret_cell(const struct table *table, const struct csv *
     return remove_guard(table, cell, quoted);
 }
 
+static bool is_total_label(struct slice cell)
+{
+    return (csv_is_named(cell, "total") && cell.bytes[0] == 'T') ||
+           csv_is_named(cell, "grand total");
+}
+
 static enum err check_shape(const struct table *table, const struct csv *csv)
 {
     struct key_reader *reader = table->reader;
@@ -172,6 +178,8 @@ static enum err check_shape(const struct table *table, const struct csv *csv)
             csv->cell_count, csv->cell_count == 1 ? "" : "s", table->header.cell_count,
             filled > table->header.cell_count ? "quote cells that contain the separator"
                                               : "each row needs a key and a value");
+    if (!table->is_export && is_total_label(csv->cells[0]))
+        key_reader_warn(reader, KEY_WARNING_TOTAL_ROW);
     if (csv->has_stray_quote)
         key_reader_warn(reader, KEY_WARNING_QUOTES_KEPT);
     if (csv->cell_count != table->header.cell_count)

@@ -17,6 +17,7 @@
     X(NULL_VALUE, "null_value", "skipped because the value is null")                               \
     X(ZERO_TTL, "zero_ttl", "a TTL of 0 was read as no expiry")                                    \
     X(NOT_DATA, "not_data", "skipped as a title, a comment or a repeated header")                  \
+    X(TOTAL_ROW, "total_row", "the row was read as a key, but may be a spreadsheet's total")       \
     X(JSON_VALUE, "json_value", "the value is an object or array and was read as its JSON text")   \
     X(BASE64_KEY, "base64_key", "both the key and the value were decoded from Base64")             \
     X(CONSUL, "consul", "read as Consul output: the value was decoded from Base64")                \

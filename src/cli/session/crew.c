@@ -4,10 +4,11 @@
 #include "cli/util/interrupt.h"
 #include "model/record.h"
 
+#include <malloc.h>
 #include <pthread.h>
 #include <stdlib.h>
 
-enum { REFUSED_MS_MAX = 30000, PAUSE_MS = 100 };
+enum { REFUSED_MS_MAX = 30000, PAUSE_MS = 100, STACK_BYTES = 1 << 20 };
 
 struct crew {
     crew_work *work;
@@ -51,11 +52,20 @@ static bool take(struct crew *crew, struct crew_job *job)
         *job = crew->jobs[crew->first];
         crew->first = (crew->first + 1) % CREW_JOBS_MAX;
         crew->count--;
-        crew->bytes -= bytes_of(job);
         pthread_cond_signal(&crew->taken);
     }
     pthread_mutex_unlock(&crew->mutex);
     return some;
+}
+
+static void finish_job(struct crew *crew, struct crew_job *job)
+{
+    size_t bytes = bytes_of(job);
+    release_job(job);
+    pthread_mutex_lock(&crew->mutex);
+    crew->bytes -= bytes;
+    pthread_cond_signal(&crew->taken);
+    pthread_mutex_unlock(&crew->mutex);
 }
 
 static void fail(struct crew *crew, enum err error, uint64_t number, const struct errmsg *detail)
@@ -106,7 +116,7 @@ static void *run(void *argument)
                                           : work_on(worker.crew, worker.client, &job, &detail);
         if (error != ERR_OK)
             fail(worker.crew, error, job.number, &detail);
-        release_job(&job);
+        finish_job(worker.crew, &job);
     }
     return NULL;
 }
@@ -121,7 +131,13 @@ static enum err add_client(struct crew *crew, const struct session *session, str
     client->current = crew->client_count % session->client.target.endpoint_count;
     struct worker *worker = memory_new(sizeof *worker);
     *worker = (struct worker){.crew = crew, .client = client};
-    if (pthread_create(&crew->threads[crew->client_count], NULL, run, worker) != 0) {
+    pthread_attr_t attributes;
+    CHECK(pthread_attr_init(&attributes) == 0 &&
+          pthread_attr_setstacksize(&attributes, STACK_BYTES) == 0);
+    bool started =
+        pthread_create(&crew->threads[crew->client_count], &attributes, run, worker) == 0;
+    pthread_attr_destroy(&attributes);
+    if (!started) {
         free(worker);
         client_release(client);
         return errmsg_set(detail, ERR_IO, "cannot start a thread");
@@ -135,6 +151,8 @@ enum err crew_begin(const struct session *session, crew_work *work, void *contex
 {
     struct crew *crew = memory_zeroed(1, sizeof *crew);
     enum err error = ERR_OK;
+    // Each thread's own malloc arena would reserve 64 MiB, which counts against `ulimit -v`.
+    mallopt(M_ARENA_MAX, 1);
     crew->work = work;
     crew->context = context;
     CHECK(pthread_mutex_init(&crew->mutex, NULL) == 0 &&
@@ -153,8 +171,8 @@ bool crew_give(struct crew *crew, struct crew_job *job)
 {
     size_t bytes = bytes_of(job);
     pthread_mutex_lock(&crew->mutex);
-    while (crew->error == ERR_OK && crew->count > 0 &&
-           (crew->count == CREW_JOBS_MAX || crew->bytes + bytes > CREW_BYTES_MAX))
+    while (crew->error == ERR_OK && (crew->count == CREW_JOBS_MAX ||
+                                     (crew->bytes > 0 && crew->bytes + bytes > CREW_BYTES_MAX)))
         pthread_cond_wait(&crew->taken, &crew->mutex);
     bool goes_on = crew->error == ERR_OK;
     if (goes_on) {

@@ -4,7 +4,8 @@
 // (busy, or between two primaries) is made again for a while. After the first error, or an
 // interrupt, nothing more is begun.
 //
-// Invariant: jobs that wait hold CREW_BYTES_MAX together, or one is alone.
+// Invariant: queued and running jobs hold at most CREW_BYTES_MAX in total, unless there is only
+// one.
 #ifndef BRUSIO_CLI_SESSION_CREW_H
 #define BRUSIO_CLI_SESSION_CREW_H
 

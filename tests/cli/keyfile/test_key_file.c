@@ -86,6 +86,7 @@ TEST(test_key_file__reads_tables_as_people_save_them)
     expect_bytes("a.csv", slice_of("k\0e\0y\0,\0v\0a\0l\0u\0e\0\n\0a\0,\0001\0", 26), "a=1;");
     expect("a.csv", "key,value\na,1\n\xef\xbb\xbfkey,value\nb,2\n", "a=1;b=2; not_data");
     expect("a.csv", "|key|value|\n|---|---|\n|a|1|\n", "a=1; not_data");
+    expect("a.csv", "key,value\na,1\nTotal,1\n", "a=1;Total=1; total_row");
     expect("a.csv", "key, value\na, 1\n", "a=1; spaces_removed");
     expect("a.csv", "key,value\na, 1\n", "a= 1; spaces_kept");
     expect("a.csv", "key,value,note,,unused\na,1,x,y,\n",
