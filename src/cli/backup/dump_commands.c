@@ -193,7 +193,7 @@ enum exit_code delete_many(struct session *session)
     struct errmsg detail = {0};
     struct dump dump = {.session = session, .keys_per_job = 1, .mutex = PTHREAD_MUTEX_INITIALIZER};
     const char *prefix = session->options.text[OPTION_PREFIX];
-    if (!session_confirm(session, "Delete every key of '%s' that begins with '%s'?",
+    if (!session_confirm(session, "Delete every key of '%s' that starts with '%s'?",
                          session_keyspace(session), prefix)) {
         printf("nothing was changed\n");
         return EXIT_CODE_FAILED;

@@ -4,12 +4,13 @@
 
 #include <time.h>
 
-// As many as a node works on at once for one request.
+// ENTRIES_MAX is the number of writes that a node runs concurrently for one request.
 enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + ENTRY_BYTES)
-// What fits into a request with others, or alone with its key; the largest values do not.
+// A larger value is sent in a request of its own.
 #define ALONE_BYTES (1u << 20)
+// A larger job may exceed the body limit of earlier releases.
 #define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
 
 void batch_init(struct batch *batch, struct crew *crew)
@@ -18,37 +19,37 @@ void batch_init(struct batch *batch, struct crew *crew)
     buf_init(&batch->entries, BATCH_BYTES_MAX);
 }
 
-static bool give(struct batch *batch)
+static bool submit(struct batch *batch)
 {
     struct crew_job job = {.number = batch->number, .value = batch->entries};
-    bool some = batch->count > 0;
+    bool has_entries = batch->count > 0;
     buf_init(&job.key, 0);
-    if (some)
+    if (has_entries)
         buf_init(&batch->entries, BATCH_BYTES_MAX);
     batch->count = 0;
-    return !some || crew_give(batch->crew, &job);
+    return !has_entries || crew_give(batch->crew, &job);
 }
 
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
 {
     bool is_large = entry->value.length > ALONE_BYTES;
-    if ((is_large || number != batch->number) && !give(batch))
+    if ((is_large || number != batch->number) && !submit(batch))
         return false;
     batch->number = number;
     batch->count++;
     snapshot_entry_append(&batch->entries, entry);
     CHECK(!batch->entries.overflown);
-    return (batch->count < ENTRIES_MAX && batch->entries.length < FULL_BYTES) || give(batch);
+    return (batch->count < ENTRIES_MAX && batch->entries.length < FULL_BYTES) || submit(batch);
 }
 
 bool batch_end(struct batch *batch)
 {
-    bool given = give(batch);
+    bool submitted = submit(batch);
     buf_release(&batch->entries);
-    return given;
+    return submitted;
 }
 
-// Seconds until then; 0 when that is over.
+// Returns the seconds until `time_ms`, rounded up, or 0 if that time has passed.
 static uint64_t seconds_until(uint64_t time_ms)
 {
     uint64_t now_ms = (uint64_t)time(NULL) * 1000;

@@ -1,7 +1,7 @@
-// Keys and values on their way to a crew, so many to a request that a write's wait is shared.
+// Groups entries into jobs for the worker pool (crew.h), so that one request writes many keys.
 //
-// Promise: all that was added is given, in some order, once batch_end has returned; large values
-// go alone.
+// Promise: every entry has been submitted when batch_end returns. A large value gets a job of its
+// own. Jobs run in no particular order, so the caller must not add a key twice.
 #ifndef BRUSIO_CLI_SESSION_BATCH_H
 #define BRUSIO_CLI_SESSION_BATCH_H
 
@@ -13,24 +13,25 @@ struct batch {
     struct crew *crew; // borrowed
     struct buf entries;
     unsigned count;
-    uint64_t number; // of the job: the entries of one job have it in common
+    uint64_t number; // the job's number; only entries with the same number share a job
 };
 
 void batch_init(struct batch *batch, struct crew *crew);
 
-// False when the crew takes no more: crew_end says why.
+// Copies the entry. Returns false if the pool has failed; crew_end then returns the error.
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry);
 
-// Gives what is left, and releases the batch.
+// Submits the remaining entries and releases the batch. Returns false as batch_add does.
 bool batch_end(struct batch *batch);
 
-// One entry by itself, its bytes as snapshot_entry_append writes them. `written` is 0 when it has
-// expired. `condition` may be NULL.
+// Writes one entry, encoded by snapshot_entry_append, with a PUT. Sets `written` to 1, or to 0 if
+// the entry has expired. `condition` may be NULL.
 WARN_UNUSED enum err batch_write_one(struct client *client, const char *keyspace,
                                      struct slice bytes, const struct kv_condition *condition,
                                      uint64_t *written, struct errmsg *detail);
 
-// For the crew: writes a job of a batch. `written` is how many keys it had that have not expired.
+// Writes the entries of a job, on a worker thread. Sets `written` to the number of keys written,
+// which excludes expired keys.
 WARN_UNUSED enum err batch_write(struct client *client, const char *keyspace,
                                  const struct crew_job *job, uint64_t *written,
                                  struct errmsg *detail);

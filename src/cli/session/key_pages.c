@@ -10,14 +10,14 @@ static bool visit_page(const json_t *keys, key_pages_visit *visit, void *context
 {
     struct buf key;
     buf_init(&key, CURSOR_BYTES_MAX);
-    bool goes_on = true;
-    for (size_t i = 0; i < json_array_size(keys) && goes_on; i++) {
+    bool proceed = true;
+    for (size_t i = 0; i < json_array_size(keys) && proceed; i++) {
         buf_clear(&key);
         output_read_bytes(&key, json_array_get(keys, i), "key");
-        goes_on = visit(context, buf_slice(&key));
+        proceed = visit(context, buf_slice(&key));
     }
     buf_release(&key);
-    return goes_on && !interrupt_seen();
+    return proceed && !interrupt_seen();
 }
 
 enum err key_pages_walk(struct client *client, const char *keyspace, const char *prefix,

@@ -1,13 +1,13 @@
-// The keys of a keyspace for a program: each page in turn.
+// Iterates over the keys of a keyspace, fetching the listing page by page.
 #ifndef BRUSIO_CLI_SESSION_KEY_PAGES_H
 #define BRUSIO_CLI_SESSION_KEY_PAGES_H
 
 #include "cli/session/session.h"
 
-// Called for each key; false ends it.
+// Called for each key, which borrows for the call. Returning false stops the iteration.
 typedef bool key_pages_visit(void *context, struct slice key);
 
-// Those that begin with `prefix` (NULL: all), in no certain order.
+// Visits the keys that start with `prefix`, or all keys if it is NULL, in no particular order.
 WARN_UNUSED enum err key_pages_walk(struct client *client, const char *keyspace, const char *prefix,
                                     key_pages_visit *visit, void *context, struct errmsg *detail);
 

@@ -25,7 +25,8 @@ static bool take_cursor(struct exchange *exchange, uint8_t bytes[CURSOR_BYTES_MA
         if (out->slot < SLOTS)
             return true;
     }
-    exchange_fail(exchange, 400, "invalid", "the cursor must be one that an earlier listing gave");
+    exchange_fail(exchange, 400, "invalid",
+                  "invalid cursor; pass the cursor that the previous page returned");
     return false;
 }
 
@@ -36,7 +37,8 @@ static bool take_prefix(struct exchange *exchange, struct slice *out)
     if (text.bytes != NULL &&
         percent_decode(text, exchange->key_bytes, KEY_BYTES_MAX, &length) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid",
-                      "the prefix must be percent-encoded, at most %d bytes", KEY_BYTES_MAX);
+                      "the prefix must be percent-encoded and at most %d bytes long",
+                      KEY_BYTES_MAX);
         return false;
     }
     *out = slice_of(exchange->key_bytes, length);
@@ -89,7 +91,7 @@ static void respond_list(struct exchange *exchange, const struct reply *reply)
     json_append_raw(out, "}");
     if (in.failed)
         exchange_fail(exchange, 500, "corrupt",
-                      "the node that answered sent a damaged listing: ask again");
+                      "another node sent a malformed listing; retry the request");
 }
 
 // What a listing of an optimistic keyspace has not.
@@ -99,8 +101,8 @@ static bool refuse_arguments(struct exchange *exchange)
         exchange_argument(exchange, "view").bytes == NULL)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "an optimistic keyspace is listed as this node has it: leave out consistency and "
-                  "view");
+                  "a listing of an optimistic keyspace always reads this node's copy; omit the "
+                  "parameters consistency and view");
     return false;
 }
 

@@ -1,5 +1,7 @@
-// Many keys at once, for those who bring in files: each is a write of its own, and several are
-// under way together, so that they share what a write waits for. What has expired is left out.
+// POST /v1/kv/<keyspace> writes many keys in one request, for imports and restores.
+//
+// Each key is a separate write. The writes run concurrently, so that they share disk syncs and
+// network round trips. Entries that have already expired are skipped.
 #include "base/check.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -12,11 +14,11 @@ struct work {
     uint32_t keyspace;
     uint8_t channel_bytes[KEYSPACE_NAME_BYTES_MAX];
     struct slice channel;
-    struct cursor in; // of the body, from the next entry on
+    struct cursor in; // the entries of the body that have not been submitted
     uint64_t now_ms;
     uint64_t written;
-    bool writing;        // in the midst of asking
-    struct reply failed; // the first write that was refused; else ERR_OK
+    bool writing;        // write_more is running, so a reply must not call it again
+    struct reply failed; // the reply to the first write that failed, or ERR_OK
 };
 
 static void write_more(struct exchange *exchange);
@@ -62,8 +64,8 @@ static void write_more(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-// So that a body with a fault changes nothing.
-static bool is_good(struct exchange *exchange)
+// Validates the whole body before the first write, so that a malformed request changes nothing.
+static bool is_well_formed(struct exchange *exchange)
 {
     struct cursor in = cursor_of(buf_slice(&exchange->body));
     struct snapshot_entry entry;
@@ -72,8 +74,9 @@ static bool is_good(struct exchange *exchange)
         good = entry.type == 0;
     if (good && !in.failed)
         return true;
-    exchange_fail(exchange, 400, "invalid",
-                  "the body must hold keys and values as /v1/snapshots gives them, of type 0");
+    exchange_fail(
+        exchange, 400, "invalid",
+        "the body must contain entries of type 0 in the format that /v1/snapshots returns");
     return false;
 }
 
@@ -94,8 +97,8 @@ static bool is_in_scope(struct exchange *exchange, uint32_t keyspace)
 void handle_kv_post(struct exchange *exchange)
 {
     struct named named;
-    // A channel comes to be by this.
-    if (!target_holder(exchange, exchange->rest, &named) || !is_good(exchange))
+    // This node need not have the channel yet: the first write creates it.
+    if (!target_holder(exchange, exchange->rest, &named) || !is_well_formed(exchange))
         return;
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
     if (!is_in_scope(exchange, keyspace))
