@@ -56,7 +56,7 @@ static enum err read_utf16(struct slice text, enum charset charset, struct buf *
 {
     size_t used = 0;
     if (!charset_convert_utf16(text, charset, out, &used) || used < text.length)
-        return errmsg_set(problem, ERR_INVALID, "the text is malformed UTF-16; save it as UTF-8");
+        return errmsg_set(problem, ERR_INVALID, "the text is malformed UTF-16; use UTF-8");
     if (out->overflown)
         return errmsg_set(problem, ERR_TOO_LARGE, "the text exceeds the limit of %zu bytes",
                           out->max);
@@ -80,8 +80,7 @@ enum err charset_read(struct slice bytes, struct buf *room, struct slice *out,
     uint32_t point;
     for (size_t length; (length = utf8_read(without(*out, at), &point)) > 0;)
         at += length;
-    return errmsg_set(problem, ERR_INVALID,
-                      "the text is not UTF-8 at byte %zu (0x%02x); save it as UTF-8",
+    return errmsg_set(problem, ERR_INVALID, "the text is not UTF-8 at byte %zu (0x%02x); use UTF-8",
                       at + 1 + (size_t)(out->bytes - bytes.bytes), out->bytes[at]);
 }
 
