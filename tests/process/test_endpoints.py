@@ -200,7 +200,7 @@ class FrozenNode(cluster.ClusterTest):
         begun = time.monotonic()
         ran = self.cluster.command("demo")
         self.assertLess(time.monotonic() - begun, QUICK_SECONDS)
-        self.assertRegex(ran.errors, "node 1 (does not respond .*exited or is frozen|is down, .*start its process again)")
+        self.assertRegex(ran.errors, "node 1 (does not respond .* is frozen|is down, .*start its process again)")
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import cluster
 
 
 def run(*words: str, text: str = "") -> str:
-    """What it prints; it must succeed without a complaint."""
+    """Returns the output of a command, which must succeed and print nothing to standard error."""
     ran = subprocess.run(words, input=text, capture_output=True, encoding="utf-8", check=False,
                          env={**os.environ, "LC_ALL": "C.UTF-8", "MANWIDTH": "100", "HOME": "/nonexistent"})
     if ran.returncode != 0 or ran.stderr:
@@ -21,7 +21,7 @@ def run(*words: str, text: str = "") -> str:
 
 
 def suggested(*words: str) -> list[str]:
-    """What the last word can become."""
+    """Returns the completions of the last word."""
     lines = run(cluster.BRUSIO, "completion", "suggest", "--", *words).splitlines()
     return [line.partition("\t")[0] for line in lines]
 
@@ -48,7 +48,7 @@ class Completion(unittest.TestCase):
                          ["start status stop", "complete -o default -F _brusio brusio"])
 
     def test_zsh(self) -> None:
-        """The function that the script defines, with what zsh would hand it."""
+        """Calls the script's completion function with the variables that zsh would set."""
         typed = f"""compdef() {{ }}; _describe() {{ print -l -- $found }}
             eval "$({cluster.BRUSIO} completion zsh)"
             words=({cluster.BRUSIO} cluster sto); CURRENT=3; _brusio"""
@@ -94,7 +94,7 @@ class Help(unittest.TestCase):
 class Manual(unittest.TestCase):
     def test_the_pages_are_clean_and_tell_all(self) -> None:
         for program, words, told in ((cluster.BRUSIO, ["manual"], "brusio cluster start --dir DIR"),
-                                     (cluster.BRUSIOD, ["--manual"], "--repair-delay S")):
+                                     (cluster.BRUSIOD, ["--manual"], "--repair-delay TIME")):
             page = run(program, *words)
             run("groff", "-man", "-Tutf8", "-ww", "-z", text=page)
             self.assertIn(told, run("man", "-l", "-", text=page))

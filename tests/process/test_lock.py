@@ -86,7 +86,12 @@ class LockTest(cluster.ClusterTest):
 
     def test_a_repeated_sigterm_kills_the_job(self) -> None:
         holder, child = self.begin_stubborn("terminated", "1m")
-        cluster.wait_for("the holder to exit", lambda: holder.terminate() or holder.poll() is not None)
+
+        def exits_on_sigterm() -> bool:
+            holder.terminate()
+            return holder.poll() is not None
+
+        cluster.wait_for("the holder to exit", exits_on_sigterm)
         self.assertEqual(holder.returncode, 128 + signal.SIGTERM)
         self.assertFalse(cluster.is_alive(child))
         self.expect(self.cluster.client(1).get("terminated"), 404)

@@ -148,13 +148,15 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_SYNC_RATE] = SPEC_NUMBER("sync-rate", "N", 1, SYNC_MIB_PER_S_MAX,
                                      "limit for copying data while catching up, in MiB per\n"
                                      "second (default 64)"),
-    [OPTION_REPAIR_DELAY] = SPEC_NUMBER("repair-delay", "S", 1, REPAIR_DELAY_S_MAX,
-                                        "seconds that a node must be down before its data is\n"
-                                        "re-replicated (default 60)"),
-    [OPTION_LEASE] = SPEC_NUMBER("lease-ms", "L", LEASE_MS_LEAST, LEASE_MS_MOST,
-                                 "with --init: failure-detection timeout in\n"
-                                 "milliseconds, 200 to 60000 (default 1000). Must\n"
-                                 "exceed twice the longest round trip between nodes"),
+    [OPTION_REPAIR_DELAY] = SPEC_SECONDS("repair-delay", 1, REPAIR_DELAY_S_MAX,
+                                         "how long a node must be down before its data is\n"
+                                         "re-replicated, such as 90s or 5m (default 60s).\n"
+                                         "A number without a unit means seconds"),
+    [OPTION_LEASE] = SPEC_MILLISECONDS("lease-ms", LEASE_MS_LEAST, LEASE_MS_MOST,
+                                       "with --init: failure-detection timeout, 200ms to\n"
+                                       "60s (default 1s). A number without a unit means\n"
+                                       "milliseconds. Must exceed twice the longest round\n"
+                                       "trip between nodes"),
     [OPTION_STORE_BYTES] = SPEC_NUMBER("store-bytes-max", "N", UINT64_C(1) << 20, UINT64_C(1) << 46,
                                        "size limit of the store (default 64 GiB; the file\n"
                                        "grows as needed)"),
