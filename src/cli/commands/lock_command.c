@@ -232,14 +232,16 @@ static enum err run(struct lock *lock, int *status, struct errmsg *detail)
 enum exit_code lock_command(struct session *session)
 {
     const struct options *options = &session->options;
-    uint64_t ttl_s = options_have(options, OPTION_TTL) ? options->number[OPTION_TTL] : TTL_S_DEFAULT;
+    uint64_t ttl_s =
+        options_have(options, OPTION_TTL) ? options->number[OPTION_TTL] : TTL_S_DEFAULT;
     struct lock lock = {
         .session = session, .name = slice_of_text(session->words[0]), .ttl_ms = ttl_s * 1000};
     struct errmsg detail = {0};
     int status = 0;
     // A request that hangs must leave time for another attempt within the lease.
-    uint64_t timeout_ms =
-        options_have(options, OPTION_TIMEOUT) ? (uint64_t)session->client.timeout_ms : REQUEST_MS_MAX;
+    uint64_t timeout_ms = options_have(options, OPTION_TIMEOUT)
+                              ? (uint64_t)session->client.timeout_ms
+                              : REQUEST_MS_MAX;
     session->client.timeout_ms = (long)at_most(lock.ttl_ms / 4, timeout_ms);
     name_owner(&lock);
     interrupt_init();

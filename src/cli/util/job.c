@@ -17,9 +17,9 @@
 enum {
     POLL_MS = 20,
     WAIT_MS_MAX = 1000, // poll() does not count the time that the machine is suspended
-    GRACE_MS = 10000, // between SIGTERM and SIGKILL, unless the deadline comes first
-    DETACH_MS = 200,  // for a daemon to call setsid() after its parent has exited
-    REPEAT_MS = 1000, // signals this close together count as one: timeout(1) sends two
+    GRACE_MS = 10000,   // between SIGTERM and SIGKILL, unless the deadline comes first
+    DETACH_MS = 200,    // for a daemon to call setsid() after its parent has exited
+    REPEAT_MS = 1000,   // signals this close together count as one: timeout(1) sends two
     STATUS_NOT_RUN = 127,
     STATUS_SIGNAL = 128,
 };

@@ -125,8 +125,7 @@ static void print_conflicts(const struct output *output, const json_t *annotatio
     size_t total = count_conflicts(annotation);
     for (size_t i = 0; i < json_array_size(conflicts); i++) {
         const json_t *version = json_array_get(conflicts, i);
-        printf("%sin conflict with:%s ", output_color(output, COLOR_YELLOW),
-               output_plain(output));
+        printf("%sin conflict with:%s ", output_color(output, COLOR_YELLOW), output_plain(output));
         print_head(output, version);
         print_said(version);
         print_named("version: ", members_slice(version, "version"));

@@ -62,10 +62,12 @@ TEST(test_annotations__refuse_what_is_none)
     static const struct {
         struct annotation_words words;
         const char *what;
-    } cases[] = {
-        {{.rating = "6"}, "rating must be 0 to 5"},    {{.rating = ""}, "rating must be 0 to 5"},
-        {{.rating = "-1"}, "rating must be 0 to 5"},   {{.text = "\xff"}, "text is not valid UTF-8"},
-        {{.link = "a\xc3"}, "link is not valid UTF-8"}, {{.tags = "a,\xff"}, "tags are not valid UTF-8"}};
+    } cases[] = {{{.rating = "6"}, "rating must be 0 to 5"},
+                 {{.rating = ""}, "rating must be 0 to 5"},
+                 {{.rating = "-1"}, "rating must be 0 to 5"},
+                 {{.text = "\xff"}, "text is not valid UTF-8"},
+                 {{.link = "a\xc3"}, "link is not valid UTF-8"},
+                 {{.tags = "a,\xff"}, "tags are not valid UTF-8"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct errmsg detail = {0};
         assert_null(annotations_body(&cases[i].words, &detail));
