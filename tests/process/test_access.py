@@ -22,7 +22,7 @@ class AccessTest(cluster.ClusterTest):
         self.root = self.nodes.client(1)
 
     def create_token(self, name: str, **scope: object) -> str:
-        answer = self.expect(self.root.post("/v1/tokens", {"name": name, "role": "write", **scope}), 201)
+        answer = self.expect(self.root.post("/v1/tokens", dict(scope, name=name, role="write")), 201)
         return str(answer.json()["token"])
 
     def http(self, token: str) -> cluster.Client:
@@ -129,8 +129,9 @@ class AccessTest(cluster.ClusterTest):
         root = self.redis(self.nodes.token)
         root.mset({"shop:a": 1, "foreign": 1})
         self.assertEqual(root.info("keyspace")["db0"]["keys"], 2)
-        for name, scope in (("shop", {"prefix": "shop:"}), ("elsewhere", {"keyspaces": ["other"]})):
-            scoped = self.redis(self.create_token(name, **scope))
+        for name, token in (("shop", self.create_token("shop", prefix="shop:")),
+                            ("elsewhere", self.create_token("elsewhere", keyspaces=["other"]))):
+            scoped = self.redis(token)
             self.assertNotIn("db0", scoped.info("keyspace"))
             self.assertEqual([client["user"] for client in scoped.client_list()], [name])
         self.assertEqual(len(root.client_list()), 3)

@@ -267,7 +267,7 @@ void client_fail(struct client *client, enum err error)
     case ERR_UNKNOWN:
         // Avoid TRYAGAIN and similar prefixes, on which clients retry automatically.
         writer_error(out, "ERR outcome unknown: the command may or may not have taken effect; read "
-                          "the key before you repeat it");
+                          "before you repeat it");
         break;
     default:
         writer_error(out, "ERR %s", err_sentence(error));
