@@ -42,10 +42,10 @@ static enum err next_number(const struct cluster *cluster, unsigned *number, str
         e = errmsg_set(detail, ERR_BUSY,
                        "node %u is still joining: wait for it before adding another node", next);
     else if (e == ERR_OK && at < cluster->file.node_count)
-        e = errmsg_set(
-            detail, ERR_EXISTS,
-            "node %u is no longer a member: run 'brusio cluster remove %u --dir %.200s' to clean up",
-            next, next, cluster->directory);
+        e = errmsg_set(detail, ERR_EXISTS,
+                       "node %u is no longer a member: run 'brusio cluster remove %u --dir %.200s' "
+                       "to clean up",
+                       next, next, cluster->directory);
     *number = next;
     node_list_release(&list);
     client_release(client);

@@ -188,7 +188,8 @@ static enum exit_code refuse_unfinished(const struct session *session,
     struct errmsg detail;
     errmsg_set(
         &detail, ERR_ILLEGAL,
-        "the first start of this cluster did not finish: run 'brusio cluster stop --dir %.200s', remove that directory, and start again",
+        "the first start of this cluster did not finish: run 'brusio cluster stop --dir %.200s', "
+        "remove that directory, and start again",
         cluster->directory);
     return session_fail(session, ERR_ILLEGAL, &detail);
 }

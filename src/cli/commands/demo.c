@@ -337,10 +337,10 @@ static enum err prepare(struct demo *demo, struct errmsg *detail)
 static void report_gone(const struct demo *demo)
 {
     char text[SENTENCE_BYTES];
-    snprintf(
-        text, sizeof text,
-        "node %llu exited or froze during the demo, so the result is not valid: the demo needs every node",
-        (unsigned long long)demo->gone);
+    snprintf(text, sizeof text,
+             "node %llu exited or froze during the demo, so the result is not valid: the demo "
+             "needs every node",
+             (unsigned long long)demo->gone);
     output_error(&demo->session->output, "node_gone", text);
 }
 

@@ -122,7 +122,8 @@ enum err demo_nodes_find(struct demo_nodes *nodes, struct client *client, struct
         else
             e = errmsg_set(
                 detail, ERR_NETWORK,
-                "node %llu does not respond at %s: it has exited or is frozen; if it has another address, pass that with --endpoint",
+                "node %llu does not respond at %s: it has exited or is frozen; if it has another "
+                "address, pass that with --endpoint",
                 (unsigned long long)entry->id, entry->address);
     }
 done:

@@ -150,8 +150,8 @@ enum exit_code keyspaces_change_command(struct session *session)
     if (settings.strategy == NULL && settings.replication_factor == 0 &&
         settings.min_in_sync == 0 && settings.primaries == NULL)
         return session_usage(
-            session,
-            "nothing to change: use --strategy, --replication-factor, --min-in-sync or --primaries");
+            session, "nothing to change: use --strategy, --replication-factor, --min-in-sync or "
+                     "--primaries");
     enum err e = keyspace_change(&session->client, session->words[0], &settings, &copies, &detail);
     return finish(session, e, "changed", &copies, &detail);
 }

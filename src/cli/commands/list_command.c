@@ -100,9 +100,9 @@ static void print_sorted(const struct listing *listing)
     grid_release(&grid);
     free(rows);
     if (listing->has_more)
-        printf(
-            "Only %zu keys are shown. Use --prefix, or a larger --limit (a terminal shows at most %d).\n",
-            count, SORTED_KEYS_MAX);
+        printf("Only %zu keys are shown. Use --prefix, or a larger --limit (a terminal shows at "
+               "most %d).\n",
+               count, SORTED_KEYS_MAX);
 }
 
 // --- pages

@@ -121,7 +121,8 @@ static void print_command(const struct join_command *command, const struct node_
            text.length > 0 ? (const char *)text.bytes : "");
     buf_release(&text);
     printf(
-        "It needs the root token and the cluster key in these files, and an empty or missing data directory.\n");
+        "It needs the root token and the cluster key in these files, and an empty or missing data "
+        "directory.\n");
     const char *through = command->words[command->count - 1];
     const char *before = "It can also join through";
     for (size_t i = 0; i < list->count; i++) {
@@ -214,11 +215,11 @@ static void print_removed(const struct session *session, uint64_t id, bool gone)
         output_json(json_pack("{ss sI sb}", "status", "success", "node_id", (json_int_t)id, "gone",
                               (int)gone));
     else
-        printf(
-            gone
-                ? "node %llu was removed\nIts process exits by itself. Keep its data directory until then.\n"
-                : "node %llu will leave when other nodes have copied its data (see 'brusio nodes')\n",
-            (unsigned long long)id);
+        printf(gone ? "node %llu was removed\nIts process exits by itself. Keep its data directory "
+                      "until then.\n"
+                    : "node %llu will leave when other nodes have copied its data (see "
+                      "'brusio nodes')\n",
+               (unsigned long long)id);
 }
 
 enum err membership_remove(struct session *session, uint64_t id, bool no_wait,

@@ -13,7 +13,8 @@ enum exit_code nodes_add_command(struct session *session)
     if (!membership_is_address(address))
         return session_usage(
             session,
-            "'%s' is not a valid peer address: give HOST:PORT with a host that other nodes can reach",
+            "'%s' is not a valid peer address: give HOST:PORT with a host that other "
+            "nodes can reach",
             address);
     struct errmsg detail = {0};
     enum err e =
@@ -29,7 +30,8 @@ enum exit_code nodes_remove_command(struct session *session)
         return session_usage(session, "'%s' is not a node id", session->words[0]);
     if (!session_confirm(
             session,
-            "Permanently remove node %llu from the cluster? Its process will exit, and its data cannot be reused.",
+            "Permanently remove node %llu from the cluster? Its process will exit, and its data "
+            "cannot be reused.",
             (unsigned long long)id)) {
         printf("nothing was changed\n");
         return EXIT_CODE_FAILED;

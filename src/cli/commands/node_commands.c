@@ -58,8 +58,8 @@ static void add_status(struct grid *grid, const struct node_list *list,
 void node_commands_print_cut_off(const struct node_list *list)
 {
     if (list->roaming)
-        printf(
-            "this node is a roaming peer, not a member: the list is its last known view of the cluster\n");
+        printf("this node is a roaming peer, not a member: the list is its last known view of "
+               "the cluster\n");
     if (!list->cut_off || list->roaming)
         return;
     printf("node %llu is cut off", (unsigned long long)list->answered_by);
@@ -76,9 +76,9 @@ static void print_drills(const struct node_list *list)
                               : entry->voter   ? "but it still votes"
                                                : "but its process is running";
         if (strcmp(entry->state, "failed") == 0)
-            printf(
-                "node %llu is in a drill: its replicas are offline, %s; 'brusio recover %llu' ends the drill\n",
-                (unsigned long long)entry->id, process, (unsigned long long)entry->id);
+            printf("node %llu is in a drill: its replicas are offline, %s; 'brusio recover %llu' "
+                   "ends the drill\n",
+                   (unsigned long long)entry->id, process, (unsigned long long)entry->id);
     }
 }
 
@@ -149,9 +149,9 @@ enum exit_code fail_command(struct session *session)
     enum err e = node_fail(&session->client, id, &detail);
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
-    print_node(
-        session, id,
-        "is failed: its replicas are offline until 'brusio recover', but its process keeps running and voting");
+    print_node(session, id,
+               "is failed: its replicas are offline until 'brusio recover', but its process keeps "
+               "running and voting");
     return session_finish(session);
 }
 

@@ -259,9 +259,9 @@ static void print_import(const json_t *answer)
            number_at(answer, NULL, "news"));
     fflush(stdout);
     if (!json_is_true(json_object_get(answer, "closed")))
-        fprintf(
-            stderr,
-            "the bundle depends on operations that are missing or were rejected: sync the node with a peer, or also import an older bundle\n");
+        fprintf(stderr,
+                "the bundle depends on operations that are missing or were rejected: sync the node "
+                "with a peer, or also import an older bundle\n");
 }
 
 enum exit_code bundle_import_command(struct session *session)

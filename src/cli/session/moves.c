@@ -40,9 +40,9 @@ static void tell_stall(struct wait *wait, const struct moves_goal *goal)
         fprintf(stderr, "still waiting for a node at %s; press Ctrl-C to stop waiting\n",
                 goal->peer_address);
     else
-        fprintf(
-            stderr,
-            "no data has moved for a while: a node that is down may have the only copy (see 'brusio nodes'); press Ctrl-C to stop waiting\n");
+        fprintf(stderr,
+                "no data has moved for a while: a node that is down may have the only copy (see "
+                "'brusio nodes'); press Ctrl-C to stop waiting\n");
     wait->stall_told = true;
 }
 
@@ -97,17 +97,18 @@ static void advise_stranded(const struct session *session, uint64_t id)
     snprintf(node, sizeof node, "%llu", (unsigned long long)id);
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
-    buf_append_format(
-        &text,
-        "node %s will leave after it returns and hands over its data. If its data is permanently lost, ",
-        node);
+    buf_append_format(&text,
+                      "node %s will leave after it returns and hands over its data. If its data is "
+                      "permanently lost, ",
+                      node);
     if (absolute != NULL) {
         buf_append_slice(&text, slice_of_text("continue without it by running\n"));
         advice_recover(&text, absolute, node, 1, true);
     } else {
         buf_append_format(
             &text,
-            "stop all nodes, run 'brusio recover-voters --destroyed %s --accept-loss' on the data directories of the other nodes, and restart those nodes",
+            "stop all nodes, run 'brusio recover-voters --destroyed %s --accept-loss' on the data "
+            "directories of the other nodes, and restart those nodes",
             node);
     }
     fprintf(stderr, "%.*s\n", (int)text.length, (const char *)text.bytes);

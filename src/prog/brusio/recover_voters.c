@@ -105,7 +105,9 @@ static enum err describe_survivor(const struct rescue *rescue, struct errmsg *de
     case RECOVERY_DIVIDED:
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "%.200s has a different map for the same epoch than an earlier directory: two parts of the cluster were recovered separately. Choose one part, and rejoin the other part's nodes as new nodes",
+            "%.200s has a different map for the same epoch than an earlier directory: two parts "
+            "of the cluster were recovered separately. Choose one part, and rejoin the other "
+            "part's nodes as new nodes",
             directory);
     case RECOVERY_STRANGER:
         return errmsg_set(
@@ -115,7 +117,8 @@ static enum err describe_survivor(const struct rescue *rescue, struct errmsg *de
     default:
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "%.200s is an old copy: the node has restarted since it was made. Give the current directory, or list the node in --destroyed",
+            "%.200s is an old copy: the node has restarted since it was made. Give the current "
+            "directory, or list the node in --destroyed",
             directory);
     }
 }
@@ -151,12 +154,14 @@ static enum err describe(const struct rescue *rescue, struct errmsg *detail)
     case RECOVERY_MISSING:
         return errmsg_set(
             detail, ERR_ILLEGAL,
-            "a voter is missing: node %s. Give its data directory, or list it in --destroyed if it is permanently lost",
+            "a voter is missing: node %s. Give its data directory, or list it in --destroyed if "
+            "it is permanently lost",
             nodes);
     case RECOVERY_LOSS:
         return errmsg_set(
             detail, ERR_ILLEGAL,
-            "no survivor has the data of these slots: %s. Bring back a node that had them, or discard them with --accept-loss",
+            "no survivor has the data of these slots: %s. Bring back a node that had them, or "
+            "discard them with --accept-loss",
             losses_text(recovery, losses));
     case RECOVERY_EXHAUSTED:
         return errmsg_set(detail, ERR_TOO_LARGE, "the cluster has run out of epoch numbers");
@@ -210,11 +215,11 @@ static void print_plan(const struct rescue *rescue)
     printf("nodes: %s; ", nodes_text(cluster_map_members(map), nodes));
     printf("voters: %s.\n", nodes_text(map->voters, nodes));
     if (recovery->absent != 0)
-        printf(
-            "Neither given nor destroyed: node %s. If it has a newer map, the writes made under that map are lost.\n",
-            nodes_text(recovery->absent, nodes));
-    printf(
-        "A write is lost if only destroyed nodes had acknowledged it. Never start a destroyed node on its old data again.\n");
+        printf("Neither given nor destroyed: node %s. If it has a newer map, the writes made under "
+               "that map are lost.\n",
+               nodes_text(recovery->absent, nodes));
+    printf("A write is lost if only destroyed nodes had acknowledged it. Never start a destroyed "
+           "node on its old data again.\n");
 }
 
 // A loss is said wherever people look, whether they asked for JSON or not.
@@ -249,7 +254,8 @@ static enum err write_all(struct rescue *rescue, struct errmsg *detail)
         if (error != ERR_OK)
             return errmsg_set(
                 detail, error,
-                "%.350s. Do NOT start any node until this command succeeds: fix the cause and run it again",
+                "%.350s. Do NOT start any node until this command succeeds: fix the cause and "
+                "run it again",
                 reason.text);
     }
     return ERR_OK;
@@ -275,14 +281,15 @@ static void print_done(const struct rescue *rescue)
         return;
     }
     if (rescue->cluster != NULL) {
-        printf(
-            "\nWritten (voter stores: %u). Run 'brusio cluster start' to start these nodes, and 'brusio cluster add' to add new ones.\n",
-            rescue->request.survivor_count);
+        printf("\nWritten (voter stores: %u). Run 'brusio cluster start' to start these nodes, and "
+               "'brusio cluster add' to add new ones.\n",
+               rescue->request.survivor_count);
         return;
     }
-    printf(
-        "\nWritten (voter stores: %u). If you used copies, move them back to their data directories.\nThen start these nodes as usual. They serve after one lease period (%u ms). New nodes can then join with empty directories.\n",
-        rescue->request.survivor_count, map->lease_ms);
+    printf("\nWritten (voter stores: %u). If you used copies, move them back to their data "
+           "directories.\nThen start these nodes as usual. They serve after one lease period (%u "
+           "ms). New nodes can then join with empty directories.\n",
+           rescue->request.survivor_count, map->lease_ms);
 }
 
 static enum exit_code plan_and_write(struct rescue *rescue)
@@ -330,8 +337,8 @@ static enum exit_code find_directories(struct rescue *rescue)
         rescue->destroyed[id] = node_set_has(rescue->request.destroyed, id);
     if (options_have(&session->options, OPTION_DIR) == (session->word_count > 0))
         return session_usage(
-            session,
-            "give either the data directories of the survivors, or a local cluster's directory with --dir");
+            session, "give either the data directories of the survivors, or a local cluster's "
+                     "directory with --dir");
     rescue->directory_count = (unsigned)session->word_count;
     if (session->word_count == 0) {
         rescue->cluster = cluster_commands_open(session, true, &code);
