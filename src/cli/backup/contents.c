@@ -6,7 +6,7 @@
 #include "cli/backup/cut.h"
 #include "cli/client/kv.h"
 #include "cli/client/version_list.h"
-#include "cli/session/crew.h"
+#include "cli/session/worker_pool.h"
 #include "cli/session/key_pages.h"
 #include "json/members.h"
 #include "model/slot.h"
@@ -185,7 +185,7 @@ struct walk {
     size_t item;          // the optimistic keyspace that is being read
     uint64_t behind;      // the number of slots in the keyspaces after the current one
     pthread_mutex_t mutex;
-    struct crew *crew;
+    struct worker_pool *pool;
 };
 
 static enum err take(struct walk *walk, size_t item, const struct snapshot_entry *entry,
@@ -229,7 +229,7 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
 }
 
 // Runs on a worker thread.
-static enum err read_key(void *context, struct client *client, const struct crew_job *job,
+static enum err read_key(void *context, struct client *client, const struct worker_job *job,
                          struct errmsg *detail)
 {
     struct walk *walk = context;
@@ -274,12 +274,12 @@ static enum err read_keys(struct walk *walk, struct session *session, struct err
 {
     uint64_t number;
     struct errmsg pool_detail = {""};
-    enum err error = crew_begin(session, read_key, walk, &walk->crew, detail);
+    enum err error = worker_pool_start(session, read_key, walk, &walk->pool, detail);
     if (error != ERR_OK)
         return error;
     error = key_pages_walk(&session->client, walk->contents->items[walk->item].name, NULL,
-                           crew_give_key, walk->crew, detail);
-    enum err pool_error = crew_end(walk->crew, &number, &pool_detail);
+                           worker_pool_submit_key, walk->pool, detail);
+    enum err pool_error = worker_pool_finish(walk->pool, &number, &pool_detail);
     if (error != ERR_OK || pool_error == ERR_OK)
         return error;
     *detail = pool_detail;

@@ -5,7 +5,7 @@
 #include "cli/client/kv.h"
 #include "cli/client/values.h"
 #include "cli/keyfile/key_file.h"
-#include "cli/session/crew.h"
+#include "cli/session/worker_pool.h"
 #include "cli/session/key_pages.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/part_file.h"
@@ -17,7 +17,7 @@
 
 struct dump {
     struct session *session;
-    struct crew *crew;
+    struct worker_pool *pool;
     size_t keys_per_job;
     struct buf keys; // for the next job, as buf_append_counted writes them
     size_t key_count;
@@ -36,16 +36,16 @@ static bool submit_keys(struct dump *dump)
 {
     if (dump->key_count == 0)
         return true;
-    struct crew_job job = {.key = dump->keys, .number = dump->session->client.current};
+    struct worker_job job = {.key = dump->keys, .number = dump->session->client.current};
     struct cursor keys = cursor_of(buf_slice(&job.key));
     buf_init(&job.value, sizeof keys);
     buf_append(&job.value, &keys, sizeof keys);
     buf_init(&dump->keys, SIZE_MAX);
     dump->key_count = 0;
-    return crew_give(dump->crew, &job);
+    return worker_pool_submit(dump->pool, &job);
 }
 
-static struct cursor remaining_keys(const struct crew_job *job)
+static struct cursor remaining_keys(const struct worker_job *job)
 {
     struct cursor keys;
     memcpy(&keys, job->value.bytes, sizeof keys);
@@ -60,19 +60,19 @@ static bool add_key(void *context, struct slice key)
 }
 
 // Runs `work` on all keys of the keyspace that start with --prefix.
-static enum err work_on_keys(struct dump *dump, crew_work *work, struct errmsg *detail)
+static enum err work_on_keys(struct dump *dump, worker_task *work, struct errmsg *detail)
 {
     struct session *session = dump->session;
     struct errmsg work_detail = {""};
     uint64_t number;
-    enum err error = crew_begin(session, work, dump, &dump->crew, detail);
+    enum err error = worker_pool_start(session, work, dump, &dump->pool, detail);
     if (error != ERR_OK)
         return error;
     buf_init(&dump->keys, SIZE_MAX);
     error = key_pages_walk(&session->client, session_keyspace(session),
                            session->options.text[OPTION_PREFIX], add_key, dump, detail);
-    submit_keys(dump); // crew_end reports a failure
-    enum err work_error = crew_end(dump->crew, &number, &work_detail);
+    submit_keys(dump); // worker_pool_finish reports a failure
+    enum err work_error = worker_pool_finish(dump->pool, &number, &work_detail);
     if (error == ERR_OK && work_error != ERR_OK) {
         *detail = work_detail;
         error = work_error;
@@ -128,7 +128,7 @@ static enum err write_entries(struct dump *dump, struct slice entries, struct er
     return in.failed ? errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values") : error;
 }
 
-static enum err export_keys(void *context, struct client *client, const struct crew_job *job,
+static enum err export_keys(void *context, struct client *client, const struct worker_job *job,
                             struct errmsg *detail)
 {
     struct dump *dump = context;
@@ -175,7 +175,7 @@ enum exit_code export_command(struct session *session)
 
 // --- delete
 
-static enum err delete_key(void *context, struct client *client, const struct crew_job *job,
+static enum err delete_key(void *context, struct client *client, const struct worker_job *job,
                            struct errmsg *detail)
 {
     struct dump *dump = context;

@@ -36,7 +36,7 @@ struct import {
 
     struct key_reader reader; // of the current pass
     struct progress progress;
-    struct crew *crew;
+    struct worker_pool *pool;
     struct batch batch;
     uint64_t submitted;
     _Atomic uint64_t written;
@@ -119,7 +119,7 @@ static enum err check_file(struct import *import, struct errmsg *detail)
 
 // --- the second pass
 
-static enum err write_batch(void *context, struct client *client, const struct crew_job *job,
+static enum err write_batch(void *context, struct client *client, const struct worker_job *job,
                             struct errmsg *detail)
 {
     struct import *import = context;
@@ -130,7 +130,7 @@ static enum err write_batch(void *context, struct client *client, const struct c
     return error;
 }
 
-static enum err write_if_absent(void *context, struct client *client, const struct crew_job *job,
+static enum err write_if_absent(void *context, struct client *client, const struct worker_job *job,
                                 struct errmsg *detail)
 {
     struct import *import = context;
@@ -145,7 +145,7 @@ static enum err write_if_absent(void *context, struct client *client, const stru
 }
 
 // The dry run of write_if_absent.
-static enum err check_absent(void *context, struct client *client, const struct crew_job *job,
+static enum err check_absent(void *context, struct client *client, const struct worker_job *job,
                              struct errmsg *detail)
 {
     struct import *import = context;
@@ -167,17 +167,17 @@ static bool submit(struct import *import, const struct snapshot_entry *entry)
     if (import->dry_run && entry->expiry_ms != 0 && entry->expiry_ms <= import->reader.now_ms)
         return true;
     if (import->dry_run && import->if_absent)
-        return crew_give_key(import->crew, entry->key);
+        return worker_pool_submit_key(import->pool, entry->key);
     if (import->dry_run) {
         import->written++;
         return true;
     }
     if (!import->if_absent)
         return batch_add(&import->batch, 0, entry);
-    struct crew_job job = {.number = import->reader.line};
+    struct worker_job job = {.number = import->reader.line};
     buf_init(&job.value, SIZE_MAX);
     snapshot_entry_append(&job.value, entry);
-    return crew_give(import->crew, &job);
+    return worker_pool_submit(import->pool, &job);
 }
 
 static enum err import_entry(void *context, struct key_reader *reader,
@@ -197,26 +197,26 @@ static enum err write_file(struct import *import, struct errmsg *detail)
 {
     struct key_reader *reader = &import->reader;
     FILE *file = import->copy != NULL ? import->copy : import->file;
-    crew_work *work = import->dry_run     ? check_absent
-                      : import->if_absent ? write_if_absent
-                                          : write_batch;
+    worker_task *work = import->dry_run     ? check_absent
+                        : import->if_absent ? write_if_absent
+                                            : write_batch;
     if (fseeko(file, import->start, SEEK_SET) != 0)
         return errmsg_set(detail, ERR_IO, "cannot read %.300s a second time: %s", import->path,
                           strerror(errno));
     interrupt_init();
-    enum err error = crew_begin(import->session, work, import, &import->crew, detail);
+    enum err error = worker_pool_start(import->session, work, import, &import->pool, detail);
     if (error != ERR_OK)
         return error;
     progress_init(&import->progress, &import->session->output, "bytes");
-    batch_init(&import->batch, import->crew);
+    batch_init(&import->batch, import->pool);
     key_reader_init(reader, file, wall_clock_ms(), import_entry, import);
     error = key_file_read(reader, import->path);
     key_reader_release(reader);
-    batch_end(&import->batch); // crew_end reports a failure
+    batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
     uint64_t line = 0; // stays 0 for a batch, whose keys come from many lines
-    enum err write_error = crew_end(import->crew, &line, &problem);
+    enum err write_error = worker_pool_finish(import->pool, &line, &problem);
     progress_end(&import->progress);
     if (write_error != ERR_OK) {
         reader->problem = problem;

@@ -18,7 +18,7 @@ enum { SIGNED_BATCH_ITEMS = 2000, KEY_HASHES_INITIAL = 1 << 16 };
 
 struct writer {
     struct restore *restore;
-    struct crew *crew;
+    struct worker_pool *pool;
     struct batch batch;
     struct progress progress;
     pthread_mutex_t mutex; // guards restore->keys
@@ -40,17 +40,18 @@ static void count_keys(struct writer *writer, uint64_t keys)
 }
 
 // Runs `work` in the worker pool on every job that `submit` submits.
-static enum err run_pool(struct writer *writer, crew_work *work,
+static enum err run_pool(struct writer *writer, worker_task *work,
                          enum err (*submit)(struct writer *, struct errmsg *),
                          struct errmsg *detail)
 {
     uint64_t number;
     struct errmsg pool_detail = {""};
-    enum err error = crew_begin(writer->restore->session, work, writer, &writer->crew, detail);
+    enum err error =
+        worker_pool_start(writer->restore->session, work, writer, &writer->pool, detail);
     if (error != ERR_OK)
         return error;
     error = submit(writer, detail);
-    enum err pool_error = crew_end(writer->crew, &number, &pool_detail);
+    enum err pool_error = worker_pool_finish(writer->pool, &number, &pool_detail);
     if (pool_error != ERR_OK) {
         *detail = pool_detail;
         return pool_error;
@@ -61,7 +62,7 @@ static enum err run_pool(struct writer *writer, crew_work *work,
 // --- writing
 
 // Runs on a worker thread. The job's number is the index of the keyspace in the backup.
-static enum err write_batch(void *context, struct client *client, const struct crew_job *job,
+static enum err write_batch(void *context, struct client *client, const struct worker_job *job,
                             struct errmsg *detail)
 {
     struct writer *writer = context;
@@ -141,7 +142,7 @@ static enum err submit_entry(void *context, size_t item, const struct snapshot_e
 static enum err submit_entries(struct writer *writer, struct errmsg *detail)
 {
     progress_init(&writer->progress, &writer->restore->session->output, "bytes");
-    batch_init(&writer->batch, writer->crew);
+    batch_init(&writer->batch, writer->pool);
     enum err error = backup_reader_walk(&writer->restore->backup, submit_entry, writer, detail);
     if (error == ERR_OK)
         error = flush_signed(writer, detail);
@@ -171,7 +172,7 @@ static int compare_hashes(const void *a, const void *b)
     return memcmp(a, b, sizeof(struct hash128));
 }
 
-static enum err delete_key(void *context, struct client *client, const struct crew_job *job,
+static enum err delete_key(void *context, struct client *client, const struct worker_job *job,
                            struct errmsg *detail)
 {
     const struct writer *writer = context;
@@ -187,7 +188,7 @@ static bool submit_if_extra(void *context, struct slice key)
     bool is_restored =
         writer->key_count > 0 &&
         bsearch(&hash, writer->key_hashes, writer->key_count, sizeof hash, compare_hashes) != NULL;
-    return is_restored || crew_give_key(writer->crew, key);
+    return is_restored || worker_pool_submit_key(writer->pool, key);
 }
 
 static enum err submit_extra_keys(struct writer *writer, struct errmsg *detail)

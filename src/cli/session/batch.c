@@ -13,21 +13,21 @@ enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 // A larger job may exceed the body limit of earlier releases.
 #define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
 
-void batch_init(struct batch *batch, struct crew *crew)
+void batch_init(struct batch *batch, struct worker_pool *pool)
 {
-    *batch = (struct batch){.crew = crew};
+    *batch = (struct batch){.pool = pool};
     buf_init(&batch->entries, BATCH_BYTES_MAX);
 }
 
 static bool submit(struct batch *batch)
 {
-    struct crew_job job = {.number = batch->number, .value = batch->entries};
+    struct worker_job job = {.number = batch->number, .value = batch->entries};
     bool has_entries = batch->count > 0;
     buf_init(&job.key, 0);
     if (has_entries)
         buf_init(&batch->entries, BATCH_BYTES_MAX);
     batch->count = 0;
-    return !has_entries || crew_give(batch->crew, &job);
+    return !has_entries || worker_pool_submit(batch->pool, &job);
 }
 
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
@@ -71,7 +71,7 @@ enum err batch_write_one(struct client *client, const char *keyspace, struct sli
                                       &outcome, detail);
 }
 
-enum err batch_write(struct client *client, const char *keyspace, const struct crew_job *job,
+enum err batch_write(struct client *client, const char *keyspace, const struct worker_job *job,
                      uint64_t *written, struct errmsg *detail)
 {
     struct slice bytes = buf_slice(&job->value);

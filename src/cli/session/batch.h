@@ -1,24 +1,26 @@
-// Groups entries into jobs for the worker pool (crew.h), so that one request writes many keys.
+// Groups entries into jobs for the worker pool (worker_pool.h), so that one request writes many
+// keys.
 //
 // Promise: every entry has been submitted when batch_end returns. A large value gets a job of its
 // own. Jobs run in no particular order, so the caller must not add a key twice.
 #ifndef BRUSIO_CLI_SESSION_BATCH_H
 #define BRUSIO_CLI_SESSION_BATCH_H
 
-#include "cli/session/crew.h"
+#include "cli/session/worker_pool.h"
 #include "cli/client/kv.h"
 #include "model/snapshot_entry.h"
 
 struct batch {
-    struct crew *crew; // borrowed
+    struct worker_pool *pool; // borrowed
     struct buf entries;
     unsigned count;
     uint64_t number; // the job's number; only entries with the same number share a job
 };
 
-void batch_init(struct batch *batch, struct crew *crew);
+void batch_init(struct batch *batch, struct worker_pool *pool);
 
-// Copies the entry. Returns false if the pool has failed; crew_end then returns the error.
+// Copies the entry. Returns false if the pool has failed; worker_pool_finish then returns the
+// error.
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry);
 
 // Submits the remaining entries and releases the batch. Returns false as batch_add does.
@@ -33,7 +35,7 @@ WARN_UNUSED enum err batch_write_one(struct client *client, const char *keyspace
 // Writes the entries of a job, on a worker thread. Sets `written` to the number of keys written,
 // which excludes expired keys.
 WARN_UNUSED enum err batch_write(struct client *client, const char *keyspace,
-                                 const struct crew_job *job, uint64_t *written,
+                                 const struct worker_job *job, uint64_t *written,
                                  struct errmsg *detail);
 
 #endif
