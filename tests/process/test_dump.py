@@ -118,7 +118,7 @@ class Dump(cluster.ClusterTest):
         for name in ("default", "annotations"):
             refused = self.cluster.command("keyspaces", "delete", name, "--yes")
             self.assertEqual(refused.status, 1)
-            self.assertIn(f'"{name}" stays', refused.errors)
+            self.assertIn(f'built-in keyspace "{name}"', refused.errors)
 
     def test_a_refusal_names_no_line(self) -> None:
         path = self.write(b'{"key":"a","value":"1"}')
