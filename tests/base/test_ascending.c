@@ -9,7 +9,7 @@ struct item {
     uint64_t number;
 };
 
-// Walking over all is the naive twin.
+// The reference implementation is a linear search.
 static uint32_t walk(const struct item *items, uint32_t count, uint32_t start, uint64_t wanted)
 {
     while (start < count && items[start].number < wanted)

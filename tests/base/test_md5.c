@@ -3,7 +3,7 @@
 #include "hex.h"
 #include "testing.h"
 
-// Of the examples in RFC 1321, section A.5.
+// Test vectors from RFC 1321, section A.5.
 TEST(test_md5__gives_the_sums_of_the_standard)
 {
     static const char *const examples[][2] = {

@@ -1,4 +1,4 @@
-"""tools/format wraps what is too long, and leaves alone what was arranged by hand."""
+"""tools/format wraps long comments and keeps deliberate layout."""
 
 import os
 import shutil
@@ -13,7 +13,7 @@ LONG = "as many words as it takes for a line that is longer than one hundred col
 
 class Format(unittest.TestCase):
     def expect(self, before: list[str], after: list[str]) -> None:
-        """In a tree of its own, for the tool takes the style from the one that it stands in."""
+        """Runs a copy of the tool in a temporary tree, because it reads the style from its own checkout."""
         with tempfile.TemporaryDirectory(prefix="brusio-format-") as tree:
             os.mkdir(os.path.join(tree, "tools"))
             tool = shutil.copy(os.path.join(ROOT, "tools", "format"), os.path.join(tree, "tools"))

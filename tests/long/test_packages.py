@@ -1,6 +1,6 @@
-"""The Debian packages in an empty Debian: installed, run as the unit for systemd runs them, installed again, removed.
+"""Installs, runs, reinstalls and purges the Debian packages in a minimal Debian system.
 
-The system is made by debootstrap, from where this machine has its own packages. It has no network but its loopback.
+debootstrap creates the system from this machine's apt mirror. Its only network interface is loopback.
 """
 
 from __future__ import annotations
@@ -24,14 +24,14 @@ BUILD_SECONDS = 1800
 
 
 def mirror() -> tuple[str, str]:
-    """Where apt has Debian from, and which release."""
+    """Returns the address of apt's Debian mirror and the release name."""
     ran = subprocess.run(["apt-get", "indextargets", "--format", "$(REPO_URI) $(RELEASE)", "Created-By: Packages"],
                          check=True, capture_output=True, text=True)
     address, release = next(line.split() for line in ran.stdout.splitlines() if "-" not in line.split()[1])
     return address, release
 
 
-@unittest.skipUnless(os.geteuid() == 0, "a system in a directory needs root")
+@unittest.skipUnless(os.geteuid() == 0, "debootstrap and chroot need root")
 class Packages(unittest.TestCase):
     root: str
     packages: list[str]
@@ -47,13 +47,13 @@ class Packages(unittest.TestCase):
             needed |= {re.split(r"[ |]", part.strip())[0] for part in depends.stdout.split(",")}
         address, release = mirror()
         cls.root = tempfile.mkdtemp(prefix="brusio-packages-")
-        os.chmod(cls.root, 0o755)  # the node is not root
+        os.chmod(cls.root, 0o755)  # the node does not run as root
         cls.addClassCleanup(shutil.rmtree, cls.root, ignore_errors=True)
         subprocess.run(["debootstrap", "--variant=minbase", f"--include={','.join(sorted(needed))}", release, cls.root,
                         address], check=True, stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
         for package in cls.packages:
             shutil.copy(package, cls.path("root"))
-        # A network and mounts of its own, which live as long as a process in them.
+        # This process keeps the network and mount namespaces alive.
         begin = f"mount -t proc proc {cls.path('proc')} && ip link set lo up && echo up && exec sleep inf"
         cls.inner = subprocess.Popen(["unshare", "--net", "--mount", "sh", "-c", begin], stdout=subprocess.PIPE)
         cls.addClassCleanup(cls.inner.wait)
@@ -66,7 +66,7 @@ class Packages(unittest.TestCase):
         return os.path.join(cls.root, name)
 
     def inside(self, *words: str) -> list[str]:
-        """The command line that runs these words in the system."""
+        """Returns a command line that runs `words` inside the test system."""
         return ["nsenter", f"--target={self.inner.pid}", "--net", "--mount", "chroot", self.root, *words]
 
     def run_inside(self, *words: str, status: int = 0) -> str:
@@ -80,7 +80,7 @@ class Packages(unittest.TestCase):
         self.run_inside("dpkg", "--install", *(f"/root/{os.path.basename(name)}" for name in self.packages))
 
     def start_service(self) -> subprocess.Popen[bytes]:
-        """As the unit says, up to the word that it is ready."""
+        """Starts the node as the systemd unit would, and waits for its readiness notification."""
         with open(self.path(UNIT), encoding="utf-8") as stream:
             unit = dict(line.strip().split("=", 1) for line in stream if "=" in line and not line.startswith("#"))
         state = self.path("var/lib/" + unit["StateDirectory"])
@@ -128,7 +128,7 @@ class Packages(unittest.TestCase):
         self.await_value("kept", "value")
         self.stop_service(service)
 
-        # The main job, as from a checkout.
+        # The packaged programs can also run a local cluster.
         self.run_inside("brusio", "cluster", "start", "--dir", "/tmp/run", "--http-port", "0")
         self.run_inside("brusio", "--dir", "/tmp/run", "put", "greeting", "hello")
         self.assertEqual(self.run_inside("brusio", "--dir", "/tmp/run", "get", "greeting"), "hello")
@@ -143,7 +143,7 @@ class Packages(unittest.TestCase):
         self.assertEqual(left, "")
 
     def test_the_container_serves(self) -> None:
-        """What packaging/Containerfile does to a Debian, and what it runs there: all but building and layers."""
+        """Runs the final stage of packaging/Containerfile and its entry point, without a container engine."""
         with open(os.path.join(ROOT, "packaging/Containerfile"), encoding="utf-8") as stream:
             stage = stream.read().replace("\\\n", "").rsplit("\nFROM ", 1)[1]
         steps = {words[0]: words[1] for words in (line.split(" ", 1) for line in stage.splitlines()[1:] if line)}
@@ -151,11 +151,11 @@ class Packages(unittest.TestCase):
         for package in self.packages:
             shutil.copy(package, self.path("packages"))
         self.run_inside("sh", "-ec", steps["RUN"])
-        self.run_inside("test", "!", "-e", "/etc/brusio/token")  # else all containers had the same
+        self.run_inside("test", "!", "-e", "/etc/brusio/token")  # otherwise all containers would share it
         command = self.inside("setpriv", f"--reuid={steps['USER']}", f"--regid={steps['USER']}", "--clear-groups",
                               "env", "-i", "PATH=/usr/bin:/bin", *steps["ENV"].split(),
                               *json.loads(steps["ENTRYPOINT"]), *json.loads(steps["CMD"]))
-        for writes in (True, False):  # the second one finds what the first one left in the volume
+        for writes in (True, False):  # the second run reads the data of the first from the volume
             process = subprocess.Popen(command)
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
@@ -166,7 +166,7 @@ class Packages(unittest.TestCase):
             self.stop_service(process)
 
     def test_the_unit_is_well_formed(self) -> None:
-        """As far as systemd can tell without running it."""
+        """Checks the unit with systemd's offline analysis."""
         self.install()
         ran = subprocess.run(["systemd-analyze", "security", "--offline=yes", f"--root={self.root}", "--threshold=20",
                               "brusiod.service"], capture_output=True, text=True, check=False)

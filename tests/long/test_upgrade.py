@@ -12,16 +12,16 @@ import daemons
 import history
 
 OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
-GONE_OVER = "all members run the new release"
+UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
 
 
 @unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
 class Upgrade(cluster.ClusterTest):
-    """Each test has a cluster of its own, which begins with the older release."""
+    """Each test starts its own cluster on the older release."""
 
     def begin(self, *options: str) -> None:
-        """Three nodes of the older release, under load."""
+        """Starts three nodes of the older release, and a client workload."""
         self.nodes = daemons.Daemons(3, *options)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
@@ -32,51 +32,51 @@ class Upgrade(cluster.ClusterTest):
         self.load.await_writes(self.nodes.numbers(), "before the upgrade")
 
     def change(self, node: int, program: str) -> None:
-        """Stops a node in good order, and starts it with the other program."""
+        """Stops a node gracefully and restarts it with `program`."""
         self.nodes.stop_node(node)
         self.nodes.programs[node] = program
         self.nodes.restart(node)
-        self.load.await_writes(self.nodes.numbers(), f"after node {node} went over")
+        self.load.await_writes(self.nodes.numbers(), f"after node {node} was restarted")
 
-    def went_over(self) -> list[int]:
-        """The nodes whose logs say that nothing older can take part any more."""
-        return [node for node in self.nodes.numbers() if GONE_OVER in self.nodes.log(node)]
+    def upgraded_nodes(self) -> list[int]:
+        """Returns the nodes that have logged the new cluster version, which excludes older releases."""
+        return [node for node in self.nodes.numbers() if UPGRADED in self.nodes.log(node)]
 
     def upgrade_all(self, durability: str) -> None:
-        """Forth, back and forth again while it is possible; then to the end."""
+        """Upgrades two nodes, downgrades one of them while that is still possible, and then upgrades all."""
         self.begin("--durability", durability)
         has_tokens = self.nodes.client(1).ask("GET", "/v1/tokens").status == 200
         self.change(1, cluster.BRUSIOD)
         self.change(2, cluster.BRUSIOD)
         self.change(1, OLDER)
         self.change(3, cluster.BRUSIOD)
-        self.assertEqual(self.went_over(), [])
+        self.assertEqual(self.upgraded_nodes(), [])
         token = {"name": "reader", "role": "read"}
-        if not has_tokens:  # an older member could not read a map with one
+        if not has_tokens:  # an older member could not read a map that contains a token
             self.expect_error(self.nodes.client(2).post("/v1/tokens", token), 503, "a token before all know tokens:")
         self.change(1, cluster.BRUSIOD)
-        cluster.wait_for("the cluster speaks what is new", lambda: len(self.went_over()) >= 2)
+        cluster.wait_for("the cluster speaks what is new", lambda: len(self.upgraded_nodes()) >= 2)
         self.expect(self.nodes.client(2).post("/v1/tokens", token), 201)
         self.nodes.settle()
         self.load.verify(f"upgraded node by node, {durability}")
-        self.expect_understanding()
+        self.expect_no_protocol_errors()
 
-    def expect_understanding(self) -> None:
-        """What a node does not know of another one shows as faults of its store, and as requests without an answer."""
+    def expect_no_protocol_errors(self) -> None:
+        """A message that a node cannot parse would show up as a 500 error or as a timeout."""
         answers = self.load.statuses()
         self.assertNotIn(500, answers)
         self.assertLess(answers.get(504, 0), UNSURE_SHARE_MAX * sum(answers.values()))
 
-    def test_goes_over_node_by_node_with_durability_commit(self) -> None:
+    def test_upgrades_node_by_node_with_durability_commit(self) -> None:
         self.upgrade_all("commit")
-        # And there is no way back.
+        # A downgrade is refused now.
         self.nodes.stop_node(2)
         self.nodes.programs[2] = OLDER
         self.nodes.spawn(2)
         self.assertEqual(self.nodes.processes.pop(2).wait(daemons.ENDS_SECONDS), 1)
         self.assertIn("newer version", self.nodes.log(2).splitlines()[-1])
 
-    def test_goes_over_node_by_node_with_durability_interval(self) -> None:
+    def test_upgrades_node_by_node_with_durability_interval(self) -> None:
         self.upgrade_all("interval")
 
 

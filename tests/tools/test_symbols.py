@@ -1,4 +1,4 @@
-"""The libraries of the daemon: no name is defined in two of them, for a linker takes whichever it meets first."""
+"""No symbol is defined in two of the daemon's libraries, because the linker would silently use the first one."""
 
 import collections
 import glob
