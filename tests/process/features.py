@@ -163,7 +163,7 @@ class Locks(Feature):
 class Tokens(Feature):
     def use(self, site: Site) -> None:
         site.create_keyspace("shop")
-        fields = {"role": "write", "keyspaces": ["shop"], "prefix": "cart/"}
+        fields: dict[str, Any] = {"role": "write", "keyspaces": ["shop"], "prefix": "cart/"}
         self.token = site.http().post("/v1/tokens", {"name": "shop", **fields}).json()["token"]
         self.revoked = site.http().post("/v1/tokens", {"name": "former", **fields}).json()["token"]
         site.http().ask("DELETE", "/v1/tokens/former")

@@ -115,7 +115,8 @@ class Restore(cluster.ClusterTest):
         self.create(nodes, "docs", mode="optimistic", family=True, rumor_ms=3_600_000, anti_entropy_ms=3_600_000)
         cluster.wait_for("node 2 knows the family", lambda: nodes.client(2).put("key", b"1", keyspace="docs/a").status
                          == 201)
-        for saved, selected in ((["--keyspace", "docs/a"], []), ([], ["--keyspace", "docs"])):
+        cases: list[tuple[list[str], list[str]]] = [(["--keyspace", "docs/a"], []), ([], ["--keyspace", "docs"])]
+        for saved, selected in cases:
             path = back_up(nodes, *saved)
             self.expect(nodes.client(1).ask("DELETE", "/v1/keyspaces/docs"), 204)
             outcome = restore(nodes, path, *selected)

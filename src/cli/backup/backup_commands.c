@@ -138,9 +138,9 @@ enum exit_code backup_command(struct session *session)
     struct contents contents = {.count = 0};
     bool to_stdout = part_file_is_stdout(session->words[0]);
     if (to_stdout && (session->output.terminal || session->output.json))
-        return session_usage(
-            session,
-            "cannot write a backup to a terminal or together with --json; name a file or redirect the output");
+        return session_usage(session,
+                             "cannot write a backup to a terminal or together with --json; "
+                             "name a file or redirect the output");
     backup.omissions = json_array();
     interrupt_init();
     enum err error = back_up(session, &backup, &contents, &detail);

@@ -95,6 +95,18 @@ enum err cluster_settings_raise(struct client *client, const char *counter, uint
                                   : error;
 }
 
+// Returns 0 if the node does not answer.
+static uint64_t epoch_at(struct client *client)
+{
+    struct errmsg ignored;
+    json_t *identity = json_object();
+    uint64_t epoch = fetch_identity(client, identity, &ignored) == ERR_OK
+                         ? members_number(identity, "epoch")
+                         : 0;
+    json_decref(identity);
+    return epoch;
+}
+
 static bool is_source(const json_t *saved, const json_t *current)
 {
     return json_equal(json_object_get(saved, "cluster"), json_object_get(current, "cluster"));
@@ -147,6 +159,9 @@ static const char *restore_token(struct client *client, const json_t *token, boo
         return "all of its keyspaces had been deleted";
     if (!is_new_cluster)
         return NOT_NEW ", and the token may have been revoked here";
+    // If the cluster still looked new, a second restore could revive the token once it is revoked.
+    if (epoch_at(client) < EPOCH_MARGIN)
+        return "the epoch could not be raised";
     return client_ask_json(client, METHOD_POST, "/v1/tokens", token, NULL, why) == ERR_OK
                ? NULL
                : why->text;
@@ -193,17 +208,6 @@ static void restore_lease(struct restore *restore, json_t *current, bool is_new_
     json_decref(body);
 }
 
-static uint64_t epoch_at(struct client *client)
-{
-    struct errmsg ignored;
-    json_t *identity = json_object();
-    uint64_t epoch = fetch_identity(client, identity, &ignored) == ERR_OK
-                         ? members_number(identity, "epoch")
-                         : 0;
-    json_decref(identity);
-    return epoch;
-}
-
 // A primary that still has the previous map would give the restored keys versions of the old epoch.
 // An unreachable member is skipped.
 static void await_map_everywhere(struct session *session)
@@ -232,10 +236,9 @@ enum err cluster_settings_restore(struct restore *restore, json_t *tokens, bool 
     enum err error = fetch_identity(&restore->session->client, current, detail);
     if (error == ERR_OK)
         error = restore_epoch(restore, current, detail);
-    // Only the first restore takes the epoch past EPOCH_MARGIN, so only that one restores tokens.
-    *is_new_cluster = error == ERR_OK && restore->is_cluster_empty && !is_source(saved, current) &&
-                      members_number(current, "epoch") < EPOCH_MARGIN &&
-                      epoch_at(&restore->session->client) >= EPOCH_MARGIN;
+    // A restore takes the epoch past EPOCH_MARGIN, which marks the cluster as no longer new.
+    *is_new_cluster = restore->is_cluster_empty && !is_source(saved, current) &&
+                      members_number(current, "epoch") < EPOCH_MARGIN;
     if (error == ERR_OK && restore_is_whole(restore) && saved != NULL) {
         restore_tokens(restore, current, *is_new_cluster, tokens);
         restore_lease(restore, current, *is_new_cluster);

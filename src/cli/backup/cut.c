@@ -183,11 +183,10 @@ static enum err add_shares(struct cut *cut, struct node_clients *members, struct
     }
     if (is_complete(cut))
         return ERR_OK;
-    return last != ERR_OK
-               ? last
-               : errmsg_set(
-                     detail, ERR_UNAVAILABLE,
-                     "cannot take a snapshot: some slots have no reachable in-sync replica; see 'brusio nodes'");
+    return last != ERR_OK ? last
+                          : errmsg_set(detail, ERR_UNAVAILABLE,
+                                       "cannot take a snapshot: some slots have no reachable "
+                                       "in-sync replica; see 'brusio nodes'");
 }
 
 static enum err try_all(struct cut *cut, struct errmsg *detail)

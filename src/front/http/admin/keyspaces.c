@@ -153,10 +153,10 @@ static bool take_name(struct exchange *exchange, const json_t *fields, char *out
         return false;
     }
     if (!keyspace_name_is_valid(name)) {
-        exchange_fail(
-            exchange, 400, "invalid",
-            "the name must have 1 to %d characters from a-z 0-9 - _ . /, and start and end with a letter or digit",
-            KEYSPACE_NAME_BYTES_MAX);
+        exchange_fail(exchange, 400, "invalid",
+                      "the name must have 1 to %d characters from a-z 0-9 - _ . /, and "
+                      "start and end with a letter or digit",
+                      KEYSPACE_NAME_BYTES_MAX);
         return false;
     }
     memcpy(out, name.bytes, name.length);
@@ -380,10 +380,10 @@ static bool may_go(struct exchange *exchange, const struct named *named, const c
         exchange_fail(exchange, 409, "illegal",
                       "cannot delete the built-in keyspace \"%s\"; delete its keys instead", name);
     else if (route != NULL)
-        exchange_fail(
-            exchange, 409, "illegal",
-            "cannot delete the built-in keyspace \"%s\", which stores %s; delete its contents instead",
-            name, route->path);
+        exchange_fail(exchange, 409, "illegal",
+                      "cannot delete the built-in keyspace \"%s\", which stores %s; "
+                      "delete its contents instead",
+                      name, route->path);
     else
         return true;
     return false;

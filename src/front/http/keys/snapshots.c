@@ -142,10 +142,10 @@ static bool take_id(struct exchange *exchange, uint64_t *id)
 {
     if (text_read_hex_u64(exchange->rest, id) && host_snapshot(exchange->front->host, *id) != NULL)
         return true;
-    exchange_fail(
-        exchange, 404, "not_found",
-        "this node has no such snapshot: it was ended, was idle for %d s, or belongs to another node",
-        SNAPSHOT_IDLE_MS / 1000);
+    exchange_fail(exchange, 404, "not_found",
+                  "this node has no such snapshot: it was ended, was idle for %d s, or "
+                  "belongs to another node",
+                  SNAPSHOT_IDLE_MS / 1000);
     return false;
 }
 
@@ -178,10 +178,10 @@ void handle_snapshot_read(struct exchange *exchange)
         exchange_fail(exchange, 409, "mismatch",
                       "pages must be read in order; only the latest page can be read again");
     } else if (error == ERR_FULL) {
-        exchange_fail(
-            exchange, 409, "overrun",
-            "the snapshot was dropped because more than %u MiB of unread values were overwritten; start a new one and read it faster",
-            (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
+        exchange_fail(exchange, 409, "overrun",
+                      "the snapshot was dropped because more than %u MiB of unread values "
+                      "were overwritten; start a new one and read it faster",
+                      (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});
     } else {
