@@ -1,6 +1,6 @@
 #include "core/gossip/answers.h"
 
-#include "core/gossip/late.h"
+#include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
 
 // A page ends past so much.
@@ -118,8 +118,8 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
         effects_reply(effects, handle, &reply);
         return;
     }
-    late_written(gossip, effects, replica, &written);
-    late_reply(gossip, effects, handle, &reply);
+    deferred_written(gossip, effects, replica, &written);
+    deferred_reply(gossip, effects, handle, &reply);
 }
 
 static enum err append_operation(struct replica *replica, const struct gathered *gathered,
@@ -283,7 +283,7 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
         reply.error = ERR_TOO_LARGE;
     if (reply.error == ERR_OK && gossip->room_low && request->value.length > 0)
         reply.error = ERR_FULL;
-    if (reply.error == ERR_OK && late_is_busy(gossip))
+    if (reply.error == ERR_OK && deferred_is_busy(gossip))
         reply.error = ERR_BUSY;
     if (reply.error != ERR_OK) {
         effects_reply(effects, handle, &reply);
@@ -295,5 +295,5 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
     else
         overlay_remove(&gossip->overlay, effects, STORE_META, buf_slice(&name));
     buf_release(&name);
-    late_reply(gossip, effects, handle, &reply);
+    deferred_reply(gossip, effects, handle, &reply);
 }

@@ -1,4 +1,4 @@
-// Answers to those who read and write optimistic keyspaces here.
+// Handlers for client requests on the local replica of an optimistic keyspace.
 #ifndef BRUSIO_CORE_GOSSIP_ANSWERS_H
 #define BRUSIO_CORE_GOSSIP_ANSWERS_H
 
@@ -13,8 +13,9 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
 void answers_scan(struct gossip *gossip, struct effects *effects, struct replica *replica,
                   uint64_t handle, const struct request *request);
 
-// What the users of this node keep for themselves (REQUEST_KEEP, REQUEST_KEPT): it is spread
-// nowhere. A list ends early past some MiB: its cursor, in slot 0, tells where to go on.
+// Writes or lists node-local client settings (REQUEST_KEEP, REQUEST_KEPT), which are never
+// replicated. A listing stops after a few MiB and returns a cursor, in slot 0, at which to
+// continue.
 void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle,
                  const struct request *request);
 

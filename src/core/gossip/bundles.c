@@ -3,22 +3,22 @@
 #include "base/check.h"
 #include "core/gossip/bundle_export.h"
 #include "core/gossip/bundle_import.h"
-#include "core/gossip/late.h"
+#include "core/gossip/deferred.h"
 #include "core/gossip/publishing.h"
 
 #include <stdlib.h>
 
-// A bundle that is under way.
+// A bundle export or import in progress.
 struct carried {
     struct list link;
-    struct replica *replica; // there as long as it is not leaving
+    struct replica *replica; // valid until the replica is being removed
     uint64_t handle;
     bool imports;
     struct bundle_export export;
-    uint64_t restored; // of the world, when it began
+    uint64_t restored; // the repair counter (world.restored) when the export began; see rule R19
     struct bundle_import import;
-    struct buf bytes; // what was written of it; or all of it,
-    size_t at;        // read so far, this time
+    struct buf bytes; // export: the bytes written so far; import: the whole bundle
+    size_t at;        // import: the position in the current pass
 };
 
 static void name_space(const struct replica *replica, struct bundle_header *header)
@@ -48,7 +48,7 @@ static void end_with(struct gossip *gossip, struct effects *effects, struct carr
     end(gossip, carried);
 }
 
-// --- a bundle that is made
+// --- export
 
 static enum err begin_export(struct gossip *gossip, struct replica *replica,
                              const struct request *request, struct carried *carried)
@@ -76,19 +76,20 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
         error = ERR_TOO_LARGE;
     if (error == ERR_OK && !carried->export.over)
         return;
-    // What is carried away must not be lost here.
+    // The reply waits until the exported operations are durable here.
     if (error == ERR_OK)
-        error =
-            late_value(gossip, effects, carried->handle, &(struct reply){.value = buf_slice(out)});
+        error = deferred_value(gossip, effects, carried->handle,
+                               &(struct reply){.value = buf_slice(out)});
     if (error == ERR_OK)
         end(gossip, carried);
     else
         end_with(gossip, effects, carried, error);
 }
 
-// --- a bundle that is brought
+// --- import
 
-// The record is judged whatever became of the close; a horizon may have waited for that.
+// Processes the bundle's stability record, even if the bundle's close was rejected. Then retries a
+// pending horizon, which may have been waiting for the imported operations.
 static void take_stability(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            const struct bundle_import *import)
 {
@@ -114,17 +115,18 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
                           .bundle = {.operations = import->operations,
                                      .news = import->outcomes[SPACE_NEWS],
                                      .closed = verdict == BUNDLE_APPLIED}};
-    late_reply(gossip, effects, carried->handle, &reply);
+    deferred_reply(gossip, effects, carried->handle, &reply);
     end(gossip, carried);
 }
 
-// Waits for the store to take what was applied.
+// Returns whether an import must pause until the store has caught up.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
-    return carried->imports && carried->import.is_checked && late_is_busy(gossip);
+    return carried->imports && carried->import.is_checked && deferred_is_busy(gossip);
 }
 
-// Reads on: once through to check, and once more to apply. False when it is over.
+// Processes the next part of an import. The first pass verifies the bundle, and the second applies
+// it. Returns false when the import has finished or failed.
 static bool go_on_importing(struct gossip *gossip, struct effects *effects, struct carried *carried,
                             size_t *budget_bytes)
 {
@@ -150,9 +152,9 @@ static bool go_on_importing(struct gossip *gossip, struct effects *effects, stru
     return error == ERR_OK && !(is_last && applies);
 }
 
-// --- all of them
+// --- scheduling
 
-// So much of it that nobody else waits for long.
+// Processes at most step_bytes of the bundle, so that the event loop is not blocked for long.
 static void go_on(struct gossip *gossip, struct effects *effects, struct carried *carried)
 {
     size_t budget_bytes = gossip->config.step_bytes;
@@ -193,7 +195,7 @@ void bundles_answer(struct gossip *gossip, struct effects *effects, struct repli
         effects_wake(effects, gossip->now_us + 1);
 }
 
-// The next one that can go on; NULL: none can.
+// Returns the next bundle that can make progress, or NULL.
 static struct carried *next_to_go_on(const struct gossip *gossip)
 {
     for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next)
@@ -219,7 +221,7 @@ void bundles_tick(struct gossip *gossip, struct effects *effects)
     struct carried *carried = next_to_go_on(gossip);
     if (carried == NULL)
         return;
-    // In turns.
+    // Bundles are served round-robin.
     list_remove(&carried->link);
     list_append(&gossip->carried, &carried->link);
     go_on(gossip, effects, carried);

@@ -2,11 +2,11 @@
 
 #include "base/rule.h"
 
-// No clock shows more, and nothing below overflows.
+// Upper limit of accepted clock readings, which keeps the arithmetic below from overflowing.
 #define CLOCKS_MS_MAX (UINT64_C(1) << 52)
 
-// What most clocks say: a majority has reached `reached_ms`, and a majority has not passed
-// `unpassed_ms`. Equal but for an even number of clocks.
+// The median of the clocks, as offsets: a majority is at or past `reached_ms`, and a majority is at
+// or before `unpassed_ms`. The two differ only for an even number of clocks.
 struct most {
     unsigned count;
     int64_t reached_ms;
@@ -41,7 +41,7 @@ static void insert(int64_t *sorted, unsigned count, int64_t ahead_ms)
     sorted[count] = ahead_ms;
 }
 
-// Of the clocks that have been steady for so long.
+// Returns the median of the clocks that have run without a jump for at least `steady_ms`.
 static struct most most_of(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms)
 {
     int64_t sorted[CLOCKS_OTHERS_MAX + 1];
@@ -70,7 +70,8 @@ void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms)
     clocks->own_ahead_ms = ahead_ms;
 }
 
-// Its place, or that of the one which was heard longest ago.
+// Returns the peer's entry. A new peer gets a free entry, or replaces the least recently heard
+// peer.
 static struct clock_told *place_of(struct clocks *clocks, uint64_t peer)
 {
     struct clock_told *oldest = &clocks->others[0];

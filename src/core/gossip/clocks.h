@@ -1,18 +1,17 @@
-// The time of day, by this peer's own clock and by what other peers say of theirs.
+// Estimates the wall-clock time from this peer's clock and the clocks that other peers report.
 //
-// Lifetimes are told in UTC, and clocks are wrong now and then: a time server, a time zone or a
-// battery is. What is removed because it has expired never comes back.
+// Expiry times are in UTC, and a clock can be wrong because of a bad time server, time zone or
+// battery. Deleting an expired key cannot be undone, so it must not depend on one clock.
 //
-// Promise
-//  1. A clock that agrees with most others to CLOCKS_APART_MS is gone by as it is.
-//  2. No time is told as past (clocks_passed_ms) that most of the clocks known here have not
-//     reached; clocks that have jumped, or begun, less than `steady_ms` ago have no vote in this,
-//     so that a jump counts for nobody before it had time to be put right. One peer alone is held
-//     to the same by its own clock.
-//  3. Without anybody to compare with, readers go by the own clock, whatever it shows.
+// Guarantees
+//  1. A clock that is within CLOCKS_APART_MS of the majority is used unchanged.
+//  2. clocks_passed_ms never returns a time that a majority of the known clocks has not reached. It
+//     ignores clocks that jumped or started less than `steady_ms` ago, which leaves time to correct
+//     a jump. The same applies to the clock of a peer that is alone.
+//  3. If no other clock is known, reads use the local clock, even if it is wrong.
 //
-// Times are kept as what a clock is ahead of this peer's monotonic one, which makes old answers as
-// good as new ones until that clock jumps.
+// Each clock is stored as an offset from this peer's monotonic clock, so an old reading stays valid
+// until that clock jumps.
 #ifndef BRUSIO_CORE_GOSSIP_CLOCKS_H
 #define BRUSIO_CORE_GOSSIP_CLOCKS_H
 
@@ -22,59 +21,61 @@
 
 #define CLOCKS_OTHERS_MAX 15u
 #define CLOCKS_APART_MS 30000
-// What a clock said so long ago counts no more.
+// A peer's clock reading is discarded after this time.
 #define CLOCKS_HEARD_US_MAX (UINT64_C(24) * 3600 * 1000 * 1000)
-// A time that came with an answer later than this after the question says too little.
+// A reading with a longer round trip than this is too imprecise to use.
 #define CLOCKS_ANSWER_US_MAX (UINT64_C(5) * 1000 * 1000)
 
 struct clock_told {
     uint64_t peer; // its store id
     int64_t ahead_ms;
     uint64_t heard_us;
-    uint64_t steady_ms; // for so long it had run without a jump when it was heard
+    uint64_t steady_ms; // how long that clock had run without a jump when it was read
 };
 
 struct clocks {
-    bool is_told; // the own clock has shown something
+    bool is_told; // the local clock has been read at least once
     int64_t own_ahead_ms;
-    int64_t steady_ahead_ms; // what it was ahead when it jumped last, or began,
-    uint64_t steady_us;      // and when
-    int64_t jump_ms;         // by how much it jumped last; 0: never
+    int64_t steady_ahead_ms; // the local clock's offset after its last jump, or at startup
+    uint64_t steady_us;      // the time of that jump or startup
+    int64_t jump_ms;         // the size of the last jump; 0 if there was none
     struct clock_told others[CLOCKS_OTHERS_MAX];
     unsigned count;
 };
 
-// All zero is a good beginning.
+// A zero-initialized struct clocks is ready for use.
 
-// What the own clock shows.
+// Records a reading of the local clock.
 void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 
-// What another peer's clock showed when it answered a question that was sent at `asked_us`, and how
-// long that clock has run without a jump. Nothing for an answer that came too late, and for a clock
-// that shows nothing (0).
+// Records a peer's clock reading from the reply to a request sent at `asked_us`, and how long that
+// clock has run without a jump. Ignores late replies and a reading of 0.
 void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t asked_us,
                  uint64_t utc_ms, uint64_t steady_ms);
 
-// All are 0 before clocks_tell. The own clock as it is, and how long it has run without a jump.
+// Return the uncorrected local time, and how long the local clock has run without a jump. These and
+// the following functions return 0 before the first clocks_tell.
 uint64_t clocks_own_ms(const struct clocks *clocks, uint64_t now_us);
 uint64_t clocks_steady_ms(const struct clocks *clocks, uint64_t now_us);
-// What readers go by: the own clock, unless most others say that it is wrong.
+// Returns the time used for reads: the local clock, unless a majority of clocks contradicts it.
 uint64_t clocks_now_ms(const struct clocks *clocks, uint64_t now_us);
-// From when on a lifetime is reckoned: as before; where two disagree, the later time, so that
-// nothing expires too early.
+// Returns the time from which a TTL is counted. It is like clocks_now_ms, but chooses the later
+// time if the clocks are tied, so that nothing expires early.
 uint64_t clocks_begin_ms(const struct clocks *clocks, uint64_t now_us);
-// What is surely past. 0 also while no clock has been steady for so long.
+// Returns a time that a majority of clocks has passed, or 0 if no clock has been steady long
+// enough.
 uint64_t clocks_passed_ms(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms);
 
-// How the own clock compares, for people.
+// The comparison of the local clock with the others, for warnings and status output.
 struct clocks_view {
-    int64_t ahead_ms; // of most others (negative: behind); 0 while it agrees with most
-    unsigned others;  // that it was compared with
-    bool is_outvoted; // else nobody can tell which one is wrong
+    int64_t ahead_ms; // offset from the majority, negative if behind; 0 if they agree
+    unsigned others;  // the number of other clocks
+    bool is_outvoted; // a majority contradicts the local clock; false for a tie
 };
 struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);
 
-// How far another peer's clock is ahead of the own one. False when that is not known.
+// Sets `ahead_ms` to the offset of a peer's clock from the local one. Returns false if it is
+// unknown.
 bool clocks_ahead_of_own(const struct clocks *clocks, uint64_t now_us, uint64_t peer,
                          int64_t *ahead_ms);
 

@@ -4,7 +4,7 @@
 #include "core/gossip/answers.h"
 #include "core/gossip/bundles.h"
 #include "core/gossip/hello.h"
-#include "core/gossip/late.h"
+#include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/publishing.h"
 #include "core/gossip/rumors.h"
@@ -16,11 +16,11 @@
 enum {
     FORGOTTEN_PAIRS = 1024,
     FORGET_MS = 10,
-    IDLE_US = 1000 * 1000, // between looks at sessions in which nothing comes
-    PACED_US = 50 * 1000,  // and at those that may send no more for now
+    IDLE_US = 1000 * 1000, // polling interval for idle sessions
+    PACED_US = 50 * 1000,  // polling interval for sessions that are rate-limited
 };
 
-// --- replicas: joined, and left again (rule R17)
+// --- adding replicas (rule R17)
 
 static void on_change(void *context, struct space *space, struct slice key)
 {
@@ -38,7 +38,8 @@ static void set_clocks(struct gossip *gossip, struct replica *replica)
     replica->next_sweep_us = now_us;
     replica->next_check_us = now_us;
     replica->next_label_us = now_us;
-    // Who is started again every day looks at all slots nevertheless.
+    // Verification starts at a random slot, so that a peer that restarts often still covers all
+    // slots.
     replica->next_checked = (uint16_t)rng_below(&gossip->rng, SLOTS);
 }
 
@@ -100,7 +101,7 @@ static void free_replica(struct gossip *gossip, struct replica *replica)
     free(replica);
 }
 
-// --- leaving
+// --- removing replicas
 
 void gossip_leave_on(struct gossip *gossip, uint64_t id)
 {
@@ -188,7 +189,7 @@ void gossip_release(struct gossip *gossip)
     while (!list_empty(&gossip->replicas))
         free_replica(gossip, LIST_ITEM(gossip->replicas.next, struct replica, link));
     table_release(&gossip->replicas_by_id);
-    late_release(gossip);
+    deferred_release(gossip);
     peers_release(&gossip->peers);
     recent_release(&gossip->feed);
     overlay_release(&gossip->overlay);
@@ -204,11 +205,10 @@ void gossip_tell_utc(struct gossip *gossip, uint64_t now_us, uint64_t utc_ms)
     clocks_tell(&gossip->clocks, now_us, utc_ms);
 }
 
-// --- what may be sent
-
 // --- steps
 
-// A time that has passed is not now: who could do nothing yet would be asked without end.
+// Schedules a tick strictly in the future. An overdue task that cannot run yet would otherwise
+// cause an endless loop at the same timestamp.
 static void wake_at(const struct gossip *gossip, struct effects *effects, uint64_t at_us)
 {
     uint64_t now_us = gossip->now_us;
@@ -269,20 +269,21 @@ static void tick_replicas(struct gossip *gossip, struct effects *effects)
 void gossip_tick(struct gossip *gossip, struct effects *effects)
 {
     pace_begin_step(gossip, effects);
-    // What is under way comes before what begins, so that it ends however little may be sent.
+    // Running sessions get the send budget before new work does, so they finish even at a low rate
+    // limit.
     sessions_pump(gossip, effects);
     hello_tick(gossip, effects);
     bundles_tick(gossip, effects);
     tell_room(gossip);
     tick_replicas(gossip, effects);
-    parting_tick(gossip, effects);
+    handover_tick(gossip, effects);
     end_step(gossip, effects);
 }
 
 void gossip_part(struct gossip *gossip, struct effects *effects, bool for_good)
 {
     gossip->now_us = effects->now_us;
-    parting_begin(gossip, for_good);
+    handover_begin(gossip, for_good);
     gossip_tick(gossip, effects);
 }
 
@@ -290,7 +291,7 @@ void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t 
 {
     pace_begin_step(gossip, effects);
     overlay_on_durable(&gossip->overlay, token);
-    late_on_durable(gossip, effects, token);
+    deferred_on_durable(gossip, effects, token);
     for (struct list *at = gossip->sessions.next; at != &gossip->sessions; at = at->next)
         session_on_durable(LIST_ITEM(at, struct session, link), effects, token);
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next)
@@ -306,7 +307,7 @@ bool gossip_takes(enum message_kind kind)
     return message_is_optimistic(kind);
 }
 
-// The keyspace that a message is about; a hello is about none (0).
+// Returns the id of the keyspace that a message refers to, or 0 for a hello.
 static uint64_t space_of(const struct message *message)
 {
     switch (message->kind) {
@@ -405,7 +406,7 @@ void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t han
         answer(effects, handle, ERR_NOT_FOUND);
     else if (writes && gossip->parts_for_good)
         answer(effects, handle, ERR_RETRY);
-    else if (writes && late_is_busy(gossip))
+    else if (writes && deferred_is_busy(gossip))
         answer(effects, handle, ERR_BUSY);
     else if (request->kind == REQUEST_READ)
         answers_read(gossip, effects, replica, handle, request);

@@ -1,85 +1,90 @@
-// Optimistic replication at one peer: all its keyspaces, whom it knows, rumors, sessions,
-// stability.
+// Optimistic replication on one peer: its replicas, peer list, rumors, anti-entropy sessions and
+// stability records.
 //
-// Promise
-//  1. A write is answered once it is durable here, and never waits for anybody else.
-//  2. As long as peers meet now and then, directly or through others, all come to know the same,
-//     and then show the same (docs/internals/optimistic.md).
-//  3. What goes out is bounded: GOSSIP_SESSIONS_MAX sessions, and the bytes per second that the
-//     configuration names.
+// Guarantees
+//  1. A write is acknowledged as soon as it is durable locally. It never waits for another peer.
+//  2. Peers that communicate occasionally, directly or through others, converge to the same
+//     contents (docs/internals/optimistic.md).
+//  3. Outgoing traffic is limited to GOSSIP_SESSIONS_MAX sessions and the configured bytes per
+//     second.
 //
 // Invariants
-//  1. Each replica's space, and each session's, is one of the list.
-//  2. A reply is given for each request exactly once.
-//  3. No replica's clock is earlier than `wake_us`.
+//  1. Every session belongs to a replica in the replica list.
+//  2. Every request gets exactly one reply.
+//  3. No replica has a timer that is due before `wake_us`.
 //
-// Pure: time, messages, completions and requests come in; effects go out. It does not know the
-// cluster map: its owner says who is a member, which keyspaces there are and who their primary is.
+// This module is pure: it takes time, messages, store completions and requests, and produces
+// effects. It does not read the cluster map. The caller tells it the members, the keyspaces and
+// their primaries.
 #ifndef BRUSIO_CORE_GOSSIP_GOSSIP_H
 #define BRUSIO_CORE_GOSSIP_GOSSIP_H
 
 #include "core/gossip/answers.h"
 #include "core/gossip/hello.h"
-#include "core/gossip/late.h"
+#include "core/gossip/deferred.h"
 #include "core/gossip/nearby.h"
-#include "core/gossip/parting.h"
+#include "core/gossip/handover.h"
 #include "core/gossip/publishing.h"
 #include "core/gossip/replica.h"
 #include "core/gossip/sessions.h"
 
-// Borrows the configuration's text and the store.
+// The configuration's address string and the store must outlive `gossip`.
 void gossip_init(struct gossip *gossip, const struct gossip_config *config,
                  const struct store *store);
 void gossip_release(struct gossip *gossip);
 
-// Takes part in a keyspace (or channel of one) from now on. ERR_EXISTS; ERR_BUSY while it is being
-// left; ERR_FULL past GOSSIP_REPLICAS_MAX; ERR_INVALID for a channel's name that is too long;
-// ERR_CORRUPT, ERR_IO, ERR_VERSION of the store.
+// Starts replicating a keyspace or channel. Returns ERR_EXISTS if it is already replicated,
+// ERR_BUSY while an earlier replica is being removed, ERR_FULL beyond GOSSIP_REPLICAS_MAX,
+// ERR_INVALID if the channel name is too long, and ERR_CORRUPT, ERR_IO or ERR_VERSION for store
+// errors.
 WARN_UNUSED enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace,
                                  struct slice channel, const struct replica_setting *setting,
                                  uint64_t now_us);
-// Takes part no more, and removes what the store has of it, bit by bit (rule R17); on_left tells
-// when that is done. ERR_NOT_FOUND; ERR_RETRY while no member is known to have all that was
-// written here: a session with one that began after the last write must have come to its end, in
-// this run. (Other peers may leave as well.)
+// Stops replicating and removes the local data in batches (rule R17), then calls on_left. Returns
+// ERR_NOT_FOUND for an unknown replica. Returns ERR_RETRY until a member is known to have all local
+// writes, which requires this process to complete a session with a member after the last write. A
+// roaming peer is not enough, because it could unsubscribe too.
 WARN_UNUSED enum err gossip_leave(struct gossip *gossip, uint64_t id);
-// The same without asking: what an earlier run began.
+// Like gossip_leave, but without the check. Used to resume a removal after a restart.
 void gossip_leave_on(struct gossip *gossip, uint64_t id);
 
-// The same of a keyspace that was deleted, whoever has what: nothing stays, not even a clock.
+// Removes the replica of a deleted keyspace unconditionally, including its logical clock.
 void gossip_drop(struct gossip *gossip, uint64_t id);
 
-// What the clock of this machine shows, UTC, of which the core has none; it counts on from there.
-// As long as nobody says it, nothing expires. What readers see is judged by it, unless most peers'
-// clocks disagree, and together with theirs when the primary removes what has expired (rule R16):
-// never what is applied, kept or sent.
+// Supplies the machine's UTC time, which the core then advances with the monotonic clock. Nothing
+// expires before the first call. The time determines which versions reads hide and, together with
+// other peers' clocks, when the primary deletes them (rule R16). It does not affect which
+// operations are applied, stored or sent.
 void gossip_tell_utc(struct gossip *gossip, uint64_t now_us, uint64_t utc_ms);
 
-// At most so many bytes go out each second from now on; 0: no bound.
+// Limits outgoing traffic to `bytes_per_s`. 0 means no limit.
 void gossip_set_rate(struct gossip *gossip, uint64_t bytes_per_s);
 
 // --- events
 
 void gossip_tick(struct gossip *gossip, struct effects *effects);
-// The peer is to stop soon: parting_is_over tells when it may. For good: it was removed from the
-// cluster, and its disk may be gone after that. Then a member has to have all that is here, however
-// long it takes, and users and peers add nothing any more.
+// Prepares for shutdown; handover_is_over reports when the peer may exit. `for_good` means that the
+// node was removed from the cluster and its disk may be discarded. It then refuses new writes and
+// sessions, and waits without a timeout until a member has all of its data.
 void gossip_part(struct gossip *gossip, struct effects *effects, bool for_good);
-// Whether the message is one of these keyspaces: for all others it does nothing.
+// Returns whether the message kind belongs to optimistic replication. gossip_on_message ignores
+// others.
 bool gossip_takes(enum message_kind kind);
 void gossip_on_message(struct gossip *gossip, struct effects *effects, uint64_t peer,
                        const struct message *message);
 void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t token);
 
-// A read, put, delete, list, scan, export, import or exchange of a replica, answered through
-// `effects`, now or once all that it speaks of is durable. Beside the errors of request_check and
-// of the space: ERR_NOT_FOUND: not kept here, or the peer of `since` is not known; ERR_BUSY: too
-// much waits already; ERR_UNAVAILABLE: nobody to exchange with. Of versions of one key, the
-// greatest VERSIONS_LIVE_MAX are shown.
+// Handles a read, put, delete, list, scan, export, import or exchange on a replica. The reply is
+// added to `effects`, immediately or once its data is durable. A read returns at most the
+// VERSIONS_LIVE_MAX greatest versions of a key.
+//
+// In addition to the errors of request_check and space.h, the reply can be ERR_NOT_FOUND (no such
+// replica, or the `since` peer is unknown), ERR_BUSY (too many pending writes) or ERR_UNAVAILABLE
+// (no peer to exchange with).
 void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t handle, uint64_t id,
                     const struct request *request);
 
-// Operations that others are still told of, over all keyspaces.
+// Returns the number of operations still being spread as rumors, in all keyspaces.
 size_t gossip_rumors(const struct gossip *gossip);
 
 void gossip_invariants(const struct gossip *gossip);

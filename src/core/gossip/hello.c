@@ -9,15 +9,15 @@ enum {
     HELLO_MS = 20 * 1000,
     TOLD_PER_TICK = 16,
     TELL_US = 50 * 1000,
-    FOUND_US = 100 * 1000, // between greetings of those whom beacons name
+    FOUND_US = 100 * 1000, // minimum interval between hellos to peers found by beacon
     CHANNEL_BYTES_MAX = 5 + 1 + KEYSPACE_NAME_BYTES_MAX,
 };
 
 _Static_assert(PEERS_MAX + NODES_MAX < NET_ROUTES_MAX,
                "each peer, each member and the seed can be reached");
 
-// The spaces that this peer keeps: of each its keyspace and channel, from which the id follows, and
-// the id itself, which is all that others compare.
+// Appends the id, keyspace and channel of each local replica. Peers compare the ids, and use the
+// keyspace and channel to discover new channels.
 static void put_spaces(struct gossip *gossip, struct buf *out)
 {
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
@@ -30,7 +30,7 @@ static void put_spaces(struct gossip *gossip, struct buf *out)
     }
 }
 
-// Tells what this peer keeps and whom it knows.
+// Sends a hello with this peer's replicas and known peers.
 static void greet(struct gossip *gossip, struct effects *effects, uint64_t peer, bool answer)
 {
     struct buf spaces;
@@ -90,12 +90,14 @@ static void on_told(void *context, uint64_t store_id, struct slice address)
 {
     struct gossip *gossip = context;
     const struct peer *known = peers_find(&gossip->peers, store_id);
-    // Who says something of itself knows better than others do.
+    // A second-hand address is ignored for members and for peers that this peer hears from
+    // directly.
     if (known == NULL || (!known->is_member && !peer_is_heard(known, gossip->now_us)))
         hello_meet(gossip, gossip->effects, store_id, address, false);
 }
 
-// Takes the list apart into ids, which stay with the peer, and channels, which the owner hears of.
+// Parses the replica list of a hello. Stores the ids in `peer`, and reports unknown channels
+// through on_channel.
 static bool take_spaces(struct gossip *gossip, struct peer *peer, struct slice bytes)
 {
     struct cursor in = cursor_of(bytes);
@@ -116,7 +118,7 @@ static bool take_spaces(struct gossip *gossip, struct peer *peer, struct slice b
     return peer_set_spaces(peer, buf_slice(&gossip->scratch)) == ERR_OK;
 }
 
-// By how long the answer took it is known how old the time in it may be.
+// Records the peer's clock. The round-trip time bounds the age of the reading.
 static void hear_clock(struct gossip *gossip, struct peer *peer,
                        const struct message_peer_hello *hello)
 {
@@ -143,7 +145,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
         greet(gossip, effects, from, true);
     if (peers_hear(hello->peers, on_told, gossip) != ERR_OK)
         return;
-    // Back again, or here for the first time: an exchange at once.
+    // If the peer is new or has returned, start anti-entropy sessions with it immediately.
     if (was_away && hello->answer)
         sessions_give_up(gossip, from);
     for (struct list *at = gossip->replicas.next; was_away && at != &gossip->replicas;
@@ -155,7 +157,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
     }
 }
 
-// What this peer keeps has changed: everybody is told anew, some with each tick.
+// Schedules a new hello to every peer, a few per tick.
 void hello_tell_anew(struct gossip *gossip)
 {
     for (uint32_t i = 0; i < gossip->peers.count; i++)
@@ -163,7 +165,8 @@ void hello_tell_anew(struct gossip *gossip)
     gossip->next_hello_us = gossip->now_us;
 }
 
-// Those that are heard and were not told yet. True when some are left.
+// Sends hellos to some reachable peers that lack the current replica list. Returns true if more
+// remain.
 static bool tell_some(struct gossip *gossip, struct effects *effects)
 {
     unsigned told = 0;
@@ -178,7 +181,7 @@ static bool tell_some(struct gossip *gossip, struct effects *effects)
     return false;
 }
 
-// Greets somebody now and then: who was met and not greeted yet is the likeliest.
+// The random choice favors peers that have been discovered but not greeted yet.
 void hello_tick(struct gossip *gossip, struct effects *effects)
 {
     if (gossip->now_us < gossip->next_hello_us)

@@ -1,6 +1,5 @@
-// Channels that other peers were heard to keep in this run, and that this one did not keep then.
-//
-// It is for people who look for something to subscribe to; nothing depends on it.
+// An in-memory list of the channels that other peers have advertised and this peer did not
+// replicate at the time. It only suggests channels to users; replication does not depend on it.
 #ifndef BRUSIO_CORE_GOSSIP_NEARBY_H
 #define BRUSIO_CORE_GOSSIP_NEARBY_H
 
@@ -8,10 +7,11 @@
 
 #define NEARBY_BYTES_MAX (64u << 10)
 
-// Past NEARBY_BYTES_MAX it is left out.
+// Adds a channel, unless it is already listed or the list would exceed NEARBY_BYTES_MAX.
 void nearby_note(struct gossip *gossip, uint32_t keyspace, struct slice channel);
 
-// Each once, from a cursor over gossip->nearby; false at the end. `channel` is borrowed.
+// Reads the next channel from a cursor over gossip->nearby. Returns false at the end. `channel`
+// points into the list.
 bool nearby_next(struct cursor *in, uint32_t *keyspace, struct slice *channel);
 
 #endif

@@ -2,12 +2,12 @@
 
 enum {
     JITTER_SHARE = 4,
-    // What may be saved up while nothing is sent, in milliseconds of the rate.
+    // Burst size of the token bucket, as milliseconds of traffic at the configured rate.
     BURST_MS = 500,
-    BYTE_US = 1000 * 1000, // at a rate of one byte per second
+    BYTE_US = 1000 * 1000, // the time to earn one byte at one byte per second
 };
 
-// A longer pause earns no more.
+// Caps the elapsed time in a refill, so that rate * time cannot overflow.
 #define EARNED_US_MAX (UINT64_C(1) << 31)
 
 uint64_t pace_jittered_us(struct gossip *gossip, uint64_t ms)

@@ -1,23 +1,22 @@
-// The time of a step, and how much may be sent in it.
+// Timers with jitter, and the token bucket that limits outgoing gossip traffic.
 #ifndef BRUSIO_CORE_GOSSIP_PACE_H
 #define BRUSIO_CORE_GOSSIP_PACE_H
 
 #include "core/gossip/state.h"
 
-// What every event begins with.
+// Records the current time and refills the token bucket. Call it at the start of every event.
 void pace_begin_step(struct gossip *gossip, struct effects *effects);
 
-// Sends a message that is no session's, and counts it as control.
+// Sends a message that is not part of a session, and counts it as control traffic.
 void pace_send(struct gossip *gossip, struct effects *effects, uint64_t peer,
                struct message *message);
 
 void pace_count_control(struct gossip *gossip, size_t bytes);
 
-// A time from now, drawn between three quarters and five quarters of `ms`, so that peers do not
-// fall into step.
+// Returns a time between 0.75 and 1.25 times `ms` from now, so that peers do not synchronize.
 uint64_t pace_jittered_us(struct gossip *gossip, uint64_t ms);
 
-// The time by which readers here are shown what has not expired; 0 while nobody has said it.
+// Returns the UTC time that reads use to hide expired versions, or 0 if it is not known yet.
 uint64_t pace_utc_ms(const struct gossip *gossip);
 
 #endif

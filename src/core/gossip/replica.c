@@ -109,7 +109,8 @@ void replica_remember_known(struct replica *replica, uint64_t peer, const struct
         knowledge_release(&friend->known);
         friend->peer = peer;
     }
-    // Less is remembered past the bounds, and then more is carried than need be.
+    // If the merge exceeds the size limit, later bundles merely include operations that the peer
+    // has.
     enum err error = knowledge_merge(&friend->known, known);
     (void)error;
 }

@@ -43,7 +43,8 @@ void rumors_tick(struct gossip *gossip, struct effects *effects, struct replica 
     pace_send(gossip, effects, peer->store_id, &message);
 }
 
-// Whether somebody was asked for it a moment ago; if not, he is from now on.
+// Returns whether this operation was requested from any peer in the last ASKED_US. If not, records
+// that it is being requested now.
 static bool was_asked(struct gossip *gossip, struct replica *replica, struct dot dot)
 {
     uint64_t space = replica->space.id;
@@ -65,7 +66,9 @@ static bool is_refused(const struct gossip *gossip, const struct replica *replic
            knowledge_intervals_with(&replica->space.known, dot) > SPACE_INTERVALS_MAX;
 }
 
-// Of what was asked for a moment ago nothing is said: it may not come, and must not go cold.
+// Replies to a rumor with the operations that are known and those that are wanted. A recently
+// requested operation is in neither list: it may never arrive, so the sender must keep spreading
+// it.
 void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, const struct message_rumor *rumor)
 {
@@ -103,8 +106,8 @@ static void send_operations(struct gossip *gossip, struct effects *effects, stru
     buf_clear(&gossip->scratch);
 }
 
-// What has been superseded since is told of no more; what covers it is hot itself. What may not be
-// sent now stays hot, and is told of again.
+// Sends the operations that the peer wants. A superseded operation is skipped, because its
+// successor has its own rumor. Operations that exceed the rate limit are offered again later.
 void rumors_on_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                       uint64_t peer, const struct message_rumor_answer *answer)
 {
@@ -138,7 +141,7 @@ void rumors_on_operations(struct gossip *gossip, struct effects *effects, struct
 {
     struct cursor in = cursor_of(operations->operations);
     enum space_outcome outcome = SPACE_KNOWN;
-    // Who sends one that is bad is heard no further.
+    // After an invalid operation, the rest of the message is ignored.
     while (cursor_left(&in) > 0 && outcome != SPACE_BAD) {
         struct operation operation;
         enum operation_form form;

@@ -1,5 +1,6 @@
-// Rumor mongering with feedback and counter (Demers et al., 1987, section 1.4): names first, then
-// what the other wants, so that a value crosses the wire about once for each peer.
+// Rumor mongering with feedback and counter (Demers et al., 1987, section 1.4). A peer first offers
+// operation ids and then sends only the requested operations, so each peer receives a value about
+// once.
 #ifndef BRUSIO_CORE_GOSSIP_RUMORS_H
 #define BRUSIO_CORE_GOSSIP_RUMORS_H
 

@@ -1,10 +1,11 @@
-// The part of a session that compares everything.
+// The audit: the phase of an anti-entropy session that compares all live versions (rule R13).
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_AUDIT_H
 #define BRUSIO_CORE_GOSSIP_SESSION_AUDIT_H
 
 #include "core/gossip/session.h"
 
-// The opener begins it when both halves are drained.
+// Advances the audit. The peer that opened the session starts it after both sides have sent their
+// missing operations.
 void session_audit_pump(struct session *session, struct effects *effects);
 
 void session_audit_on_groups(struct session *session, struct effects *effects,

@@ -1,15 +1,15 @@
-// The half of a session that gives.
+// The sending side of an anti-entropy session.
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_SEND_H
 #define BRUSIO_CORE_GOSSIP_SESSION_SEND_H
 
 #include "core/gossip/session.h"
 
-// Begins when the other's knowledge is here; goes on when an audit is over.
+// Sending begins when the other peer's version vector has arrived, and resumes after an audit.
 void session_send_begin(struct session *session);
 
 void session_send_resume(struct session *session);
 
-// Sends a version, by the way, as one that is asked for. False past SESSION_WANTED_MAX.
+// Queues a version that an audit requested. Returns false if SESSION_WANTED_MAX are already queued.
 bool session_send_wanted(struct session *session, const struct space_item *item);
 
 bool session_send_has_wanted(const struct session *session);

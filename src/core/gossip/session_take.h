@@ -1,4 +1,4 @@
-// The half of a session that takes.
+// The receiving side of an anti-entropy session.
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_TAKE_H
 #define BRUSIO_CORE_GOSSIP_SESSION_TAKE_H
 

@@ -16,7 +16,7 @@ void session_send(struct session *session, struct effects *effects, struct messa
     session->control_bytes += bytes - operations;
 }
 
-// --- ends
+// --- ending a session
 
 struct message session_end_message(uint64_t space, uint64_t id, enum session_verdict verdict,
                                    struct stamp stability)
@@ -65,7 +65,7 @@ static void send_end_if_durable(struct session *session, struct effects *effects
     session_send(session, effects, &message);
 }
 
-// What the other now takes for safe here must not go with a crash.
+// The verdict is sent only after the received data is durable, because the sender will rely on it.
 void session_conclude(struct session *session, struct effects *effects,
                       enum session_verdict verdict)
 {

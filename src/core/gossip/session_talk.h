@@ -1,4 +1,4 @@
-// What both halves of a session and its audit say alike: messages, ends, the horizon, items.
+// Helpers shared by the sending side, the receiving side and the audit of an anti-entropy session.
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_TALK_H
 #define BRUSIO_CORE_GOSSIP_SESSION_TALK_H
 
@@ -10,34 +10,34 @@ void session_send(struct session *session, struct effects *effects, struct messa
 struct message session_end_message(uint64_t space, uint64_t id, enum session_verdict verdict,
                                    struct stamp stability);
 
-// Ends the whole session, and tells the other if `tell`. The verdict stands if there is one.
+// Aborts the session, and notifies the other peer if `tell` is set. An existing verdict is kept.
 void session_break(struct session *session, struct effects *effects, enum session_verdict verdict,
                    bool tell);
 
-// Tells the other the verdict of what it sent, once that is durable.
+// Sends the other peer the verdict on the data it sent, once that data is durable.
 void session_conclude(struct session *session, struct effects *effects,
                       enum session_verdict verdict);
 
 void session_audit_release(struct session *session);
 
-// Whether the horizon is another than it was.
+// Returns whether the horizon has changed since its hash was `since`.
 bool session_horizon_moved(const struct session *session, struct hash128 since);
 
 struct hash128 session_horizon_hash(const struct session *session);
 
-// Whether the other knew this peer's horizon, as it is now, when it told what it knows.
+// Returns whether the version vector that the other peer sent includes this peer's current horizon.
 bool session_horizon_is_known(const struct session *session);
 
-// --- items: in lists and verdicts, and in memory
+// --- items, which identify versions in audit lists and verdicts
 
 enum { SESSION_ITEM_BYTES_MIN = 8 + 1 + 8, SESSION_ITEM_BYTES_MAX = 8 + 10 + 8 };
 
 void session_item_put(struct buf *out, const struct space_item *item);
 
-// False at the end, or when the bytes are bad (then `in->failed`).
+// Decodes the next item. Returns false at the end, or with `in->failed` set for malformed bytes.
 bool session_item_next(struct cursor *in, struct space_item *out);
 
-// False when there are `most` already. Keeps no key.
+// Appends a copy of the item without its key. Returns false if the list already has `most` items.
 bool session_items_add(struct session_items *items, const struct space_item *item, uint32_t most);
 
 void session_items_release(struct session_items *items);

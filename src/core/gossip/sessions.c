@@ -4,11 +4,10 @@
 #include "core/gossip/publishing.h"
 
 enum {
-    // So long a session that nobody answered keeps its place when others need one.
+    // An unanswered session can be evicted after this time.
     UNANSWERED_US = 3 * 1000 * 1000,
-    PAUSE_MS = 500, // before somebody is tried again, when nothing may be sent
-    // An audit that does not come to its end, as when the other is away, is tried again after such
-    // a part of the time between two.
+    PAUSE_MS = 500, // delay before the next attempt when the rate limit is exhausted
+    // An unfinished audit is retried after the audit interval divided by this number.
     AUDIT_TRIES = 16,
     AGAIN_SOONER = 8,
 };
@@ -66,8 +65,8 @@ static bool makes_room(const struct gossip *gossip, const struct session *sessio
     return is_unanswered(session) && gossip->now_us >= session->began_us + UNANSWERED_US;
 }
 
-// Whether there is room for one more. Of those that were never answered the oldest makes room: who
-// is away holds up nobody for long.
+// Returns whether another session can start. If the table is full, evicts the oldest unanswered
+// session, so that unreachable peers cannot block the others.
 static bool make_room(struct gossip *gossip)
 {
     if (gossip->session_count < GOSSIP_SESSIONS_MAX)
@@ -121,7 +120,7 @@ enum err sessions_open(struct gossip *gossip, struct effects *effects, struct re
     struct session *session =
         session_open(&replica->space, &gossip->world, peer->store_id, rng_u64(&gossip->rng),
                      rng_u64(&gossip->rng), audit, replica->stability_number, effects);
-    // The summary tells it.
+    // The opening message summarizes this version vector, so remember what it claimed.
     knowledge_copy(&session->told_known, &replica->space.known);
     add_session(gossip, session);
     gossip->counts.sessions_opened++;
@@ -137,7 +136,8 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
     return replica != NULL && sessions_open(gossip, effects, replica, to, audit) == ERR_OK;
 }
 
-// Whether a member has had all that is here, and nothing was added since.
+// Returns whether this session has given a member all local data, after the node stopped accepting
+// more.
 static bool is_handed_over(const struct gossip *gossip, const struct session *session)
 {
     const struct peer *peer = peers_find(&gossip->peers, session->peer);
@@ -161,7 +161,7 @@ void sessions_tick(struct gossip *gossip, struct effects *effects, struct replic
     replica->next_session_us = pace_jittered_us(gossip, replica->setting.anti_entropy_ms);
 }
 
-// What the other is known to know now.
+// Records which operations the other peer is known to have after this session.
 static void note_other(const struct gossip *gossip, struct replica *replica,
                        const struct session *session)
 {
@@ -173,14 +173,14 @@ static void note_other(const struct gossip *gossip, struct replica *replica,
     if (!is_alike && session->out_verdict != SESSION_APPLIED)
         return;
     replica_remember_known(replica, session->peer, told);
-    // All that was written here, up to what the session offered; and it has that for sure.
+    // The other peer now durably has all local writes that the session offered.
     replica->given = (struct replica_gift){
         .is_made = true, .origin = replica->space.origin, .next = session->offered_next};
     if (peer != NULL && peer->is_member)
         replica->entrusted = replica->given;
 }
 
-// What a session that is over leaves behind.
+// Applies the results of a finished session, and frees it.
 static void conclude(struct gossip *gossip, struct effects *effects, struct session *session)
 {
     struct replica *replica = replica_find(gossip, session->space->id);
@@ -191,7 +191,7 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
             replica->clean_audit_us = session->began_us;
     }
     note_other(gossip, replica, session);
-    // Another session will do better, and soon.
+    // The session asked for a retry, so schedule the next one early.
     if (session->opener && session->verdict == SESSION_AGAIN) {
         uint64_t soon_ms = replica->setting.anti_entropy_ms / AGAIN_SOONER;
         uint64_t soon_us = pace_jittered_us(gossip, soon_ms);
@@ -216,7 +216,8 @@ void sessions_pump(struct gossip *gossip, struct effects *effects)
     }
 }
 
-// Who opens a session has ended all that it opened before, whatever became of the end's message.
+// Drops the sessions that this peer opened earlier. Its new session shows that they have ended,
+// even if their final messages were lost.
 static void drop_earlier(struct gossip *gossip, uint64_t peer, const struct space *space)
 {
     for (struct list *at = gossip->sessions.next, *next; at != &gossip->sessions; at = next) {
@@ -231,7 +232,7 @@ void sessions_on_open(struct gossip *gossip, struct effects *effects, struct rep
                       uint64_t peer, const struct message_session_open *open)
 {
     if (find_session(gossip, peer, &replica->space, open->session) != NULL)
-        return; // repeated on the way
+        return; // duplicate message
     publishing_help(gossip, effects, replica, peer, open->stability);
     drop_earlier(gossip, peer, &replica->space);
     bool busy = gossip->parts_for_good || !make_room(gossip);
@@ -248,7 +249,8 @@ void sessions_on_open(struct gossip *gossip, struct effects *effects, struct rep
         replica_remember_known(replica, peer, &replica->space.known);
 }
 
-// A message of a session that is not known here; that somebody has ended one is no news.
+// Tells the sender that its session is unknown here, unless its message was ending that session
+// anyway.
 static void disown(struct gossip *gossip, struct effects *effects, const struct space *space,
                    uint64_t peer, uint64_t id, enum message_kind kind)
 {

@@ -1,18 +1,19 @@
-// Anti-entropy: the sessions that are under way.
+// Schedules and tracks the running anti-entropy sessions.
 #ifndef BRUSIO_CORE_GOSSIP_SESSIONS_H
 #define BRUSIO_CORE_GOSSIP_SESSIONS_H
 
 #include "core/gossip/replica.h"
 
-// Opens a session with a peer now (0: one drawn at random), with an audit if asked. False when
-// there is no such peer or no room for a session, or when one with this peer is under way.
+// Opens a session with `peer`, or with a random peer if it is 0. Returns false if there is no such
+// peer, the session table is full, or a session with that peer is running.
 bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t id, uint64_t peer,
                        bool audit);
 
 void sessions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
-// ERR_NOT_FOUND: no such peer; ERR_UNAVAILABLE: nobody to draw (`peer` is 0); ERR_EXISTS: one is
-// under way; ERR_BUSY: too many are.
+// Like sessions_exchange. Returns ERR_NOT_FOUND for an unknown peer, ERR_UNAVAILABLE if there is no
+// peer to choose, ERR_EXISTS if a session with the peer is running, and ERR_BUSY if the table is
+// full.
 WARN_UNUSED enum err sessions_open(struct gossip *gossip, struct effects *effects,
                                    struct replica *replica, uint64_t peer, bool audit);
 
@@ -20,7 +21,7 @@ void sessions_pump(struct gossip *gossip, struct effects *effects);
 
 void sessions_leave(struct gossip *gossip, const struct space *space);
 
-// Who was away until now has not got what was sent to it.
+// Drops the unanswered sessions with a peer that has just returned, because it never received them.
 void sessions_give_up(struct gossip *gossip, uint64_t peer);
 
 void sessions_on_open(struct gossip *gossip, struct effects *effects, struct replica *replica,

@@ -1,5 +1,4 @@
-// What one peer of optimistic keyspaces has in memory: its keyspaces, whom it knows, and what is
-// under way. gossip.h says what it promises.
+// The in-memory state of optimistic replication on one peer. gossip.h states the guarantees.
 #ifndef BRUSIO_CORE_GOSSIP_STATE_H
 #define BRUSIO_CORE_GOSSIP_STATE_H
 
@@ -11,37 +10,37 @@
 #define GOSSIP_SESSIONS_MAX 64u
 #define GOSSIP_REPLICAS_MAX 1024u
 #define GOSSIP_REPLIES_MAX 65536u
-#define GOSSIP_CARRIED_MAX 4u // bundles under way
+#define GOSSIP_CARRIED_MAX 4u // running bundle imports and exports
 #define GOSSIP_STEP_BYTES (128u << 10)
 #define GOSSIP_RUMORS_PER_CONTACT 256u
-// Operations that were asked for of late, of all replicas.
+// Size of the table of recently requested operations, shared by all replicas.
 #define GOSSIP_ASKED_MAX 4096u
-// Of bundles that wait until all in them is durable.
+// Size limit of the exported bundles that are waiting for their operations to become durable.
 #define GOSSIP_LATE_BYTES_MAX (4u * BUNDLE_BYTES_MAX)
 #define GOSSIP_BYTES_PER_S_MAX UINT32_MAX
 
 struct gossip_config {
     uint64_t self;       // this peer's store id
-    const char *address; // where others reach it; empty: nowhere. Borrowed.
+    const char *address; // this peer's advertised address, or empty; borrowed
     uint64_t seed;       // fresh randomness
     uint32_t peers_max;  // 1 to PEERS_MAX
-    // What is sent may come to this on average; what answers others is counted, and not held back.
-    // 0: no bound; no more than GOSSIP_BYTES_PER_S_MAX.
+    // Limit of the average outgoing rate, at most GOSSIP_BYTES_PER_S_MAX; 0 means no limit. Replies
+    // to other peers count against the limit but are never delayed.
     uint64_t bytes_per_s;
-    // Of a bundle, made or read in one step; 0: GOSSIP_STEP_BYTES, and no more than a portion.
+    // Bytes of a bundle to process per step, at most one session batch. 0 means GOSSIP_STEP_BYTES.
     size_t step_bytes;
 };
 
 struct gossip_counts {
-    uint64_t payload_bytes; // operations sent
-    uint64_t control_bytes; // all else
+    uint64_t payload_bytes; // bytes of operations sent
+    uint64_t control_bytes; // bytes of all other messages
     uint64_t payloads;      // operations sent
-    uint64_t sessions;      // that came to an end here, by verdict
+    uint64_t sessions;      // finished sessions; `verdicts` counts them by outcome
     uint64_t verdicts[SESSION_VERDICT_COUNT];
     uint64_t sessions_opened;
 };
 
-// So that two rumors of one operation do not bring it twice.
+// A recently requested operation, recorded so that a second rumor does not fetch it again.
 struct gossip_asked {
     uint64_t space;
     struct dot dot;
@@ -55,41 +54,40 @@ struct gossip {
     struct list replicas;
     struct table replicas_by_id;
     uint32_t replica_count;
-    uint64_t wake_us; // when some replica has something to do
+    uint64_t wake_us; // the earliest timer of any replica
     struct list sessions;
     uint32_t session_count;
-    struct list carried; // bundles under way
+    struct list carried; // running bundle imports and exports
     uint32_t carried_count;
-    struct list replies; // and news, of what is not durable yet
+    struct list replies; // replies and rumors that wait for durability (deferred.h)
     uint32_t reply_count;
-    size_t reply_bytes; // of bundles among them
+    size_t reply_bytes; // size of the bundles in those replies
     struct peers peers;
     struct rng rng;
     struct session_world world;
-    struct effects *effects; // of the step under way
+    struct effects *effects; // of the current step
     uint64_t now_us;
     uint64_t next_hello_us;
-    uint64_t next_found_us;    // who is found by a beacon is greeted, from then on
-    uint64_t parting_until_us; // this peer is about to stop, and waits so long; 0: it is not
-    uint64_t next_parting_us;
-    bool parts_for_good; // and its disk may be gone after that
-    bool is_closed;      // nothing is added here any more
+    uint64_t next_found_us;    // earliest time for the next hello triggered by a beacon
+    uint64_t handover_until_us; // deadline of the handover before shutdown; 0 if not stopping
+    uint64_t next_handover_us;
+    bool parts_for_good; // the node was removed, and its disk may be discarded
+    bool is_closed;      // the removed node accepts no more data
     uint64_t refilled_us;
-    uint64_t refill_rest; // what was earned beside whole bytes, in millionths of one
-    // the store has no room for what users add; set by the owner before a tick
+    uint64_t refill_rest; // fractional part of the token bucket, in millionths of a byte
+    // The store is too full for client writes. The caller sets this before a tick.
     bool room_low;
-    bool room_low_told; // and told to the replicas
+    bool room_low_told; // the value of room_low that the replicas last received
     struct clocks clocks;
-    struct gossip_asked *asked;          // owned; GOSSIP_ASKED_MAX by a hash, NULL until the first
-    const struct signing_secret *author; // of this peer's user, for signed keyspaces; borrowed
+    struct gossip_asked *asked;          // owned hash table, allocated on first use
+    const struct signing_secret *author; // the key that signs local writes; borrowed
     struct gossip_counts counts;
-    struct recent feed; // feed.h
+    struct recent feed; // the change feed (feed.h)
     struct buf scratch;
-    struct buf nearby; // nearby.h's
-    // Told of a channel, and the id that it has there, that a peer keeps and this one does not;
-    // NULL: not told.
+    struct buf nearby; // channels advertised by other peers (nearby.h)
+    // Called when a peer advertises a channel that is not replicated here. May be NULL.
     void (*on_channel)(void *context, uint64_t id, uint32_t keyspace, struct slice channel);
-    // Told when nothing is left of a replica that was left.
+    // Called when all data of a removed replica has been deleted.
     void (*on_left)(void *context, uint32_t keyspace, struct slice channel);
     void *context;
 };

@@ -1,6 +1,6 @@
 #include "core/gossip/upkeep.h"
 
-#include "core/gossip/late.h"
+#include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
 
 enum {
@@ -46,7 +46,7 @@ static void remove_expired(struct gossip *gossip, struct effects *effects, struc
         struct dot dot;
         if (space_expire(&replica->space, effects, cursor_counted(&in), utc_ms - skew_ms,
                          gossip->author, &dot) == ERR_OK)
-            late_news(gossip, effects, replica, dot);
+            deferred_news(gossip, effects, replica, dot);
     }
     buf_clear(&replica->expiring);
 }
@@ -80,7 +80,7 @@ static void join_versions(struct gossip *gossip, struct effects *effects, struct
     if (error == ERR_OK)
         error = space_write(&replica->space, effects, &write, &written);
     if (error == ERR_OK)
-        late_written(gossip, effects, replica, &written);
+        deferred_written(gossip, effects, replica, &written);
 }
 
 static void join_crowded(struct gossip *gossip, struct effects *effects, struct replica *replica)
@@ -134,7 +134,7 @@ static void check_slots(struct gossip *gossip, struct effects *effects, struct r
 
 void upkeep_tick(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
-    if (late_is_busy(gossip)) {
+    if (deferred_is_busy(gossip)) {
         uint64_t later_us = pace_jittered_us(gossip, BUSY_MS);
         replica->next_sweep_us =
             later_us > replica->next_sweep_us ? later_us : replica->next_sweep_us;

@@ -581,12 +581,12 @@ bool node_went_back(const struct node *node)
 
 bool node_is_removed(const struct node *node)
 {
-    return membership_is_removed(&node->membership) && parting_is_over(&node->peering.gossip);
+    return membership_is_removed(&node->membership) && handover_is_over(&node->peering.gossip);
 }
 
 bool node_has_left(const struct node *node)
 {
-    return membership_has_left(&node->membership) && parting_is_over(&node->peering.gossip);
+    return membership_has_left(&node->membership) && handover_is_over(&node->peering.gossip);
 }
 
 bool node_is_serving(const struct node *node)

@@ -467,7 +467,7 @@ bool peering_request(struct peering *peering, struct effects *effects, uint64_t 
     if (error != ERR_OK)
         answer(effects, handle, error);
     else if (request->kind == REQUEST_SUBSCRIBE || request->kind == REQUEST_UNSUBSCRIBE)
-        late_reply(&peering->gossip, effects, handle, &(struct reply){.error = ERR_OK});
+        deferred_reply(&peering->gossip, effects, handle, &(struct reply){.error = ERR_OK});
     else
         gossip_request(&peering->gossip, effects, handle,
                        id_of(peering, request->keyspace, request->channel), request);

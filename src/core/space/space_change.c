@@ -1,5 +1,5 @@
-// Changing one key: it is taken in hand, written, applied to, or rid of what has expired, and
-// stored again.
+// Changes to a single key: local writes, operations from peers, and expiry. Each change loads the
+// key's headers into space->versions (the key is then "in hand"), modifies them, and stores them.
 
 #include "core/space/space_change.h"
 
@@ -8,9 +8,9 @@
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 
-// --- the key in hand: its headers, from the store into memory, and what became of them back
+// --- loading and storing a key's headers
 
-// What an encoding may leave behind in memory between calls.
+// The scratch buffer is freed between calls if it has grown beyond this size.
 #define SCRATCH_BYTES_KEPT (64u << 10)
 
 // - loading
@@ -85,7 +85,8 @@ static void name_of(const struct space *space, const struct version *version, st
     space_key_operation(out, space->id, version->header.dot, sha256_head(&version->id));
 }
 
-// Stands in the scratch buffer, with the value that is in the store. False when that is damaged.
+// Encodes the version, with its value from the store, into the scratch buffer. Returns false if the
+// stored operation is corrupt.
 static bool encode_with_stored_value(struct space *space, const struct version *version)
 {
     struct space_key name;
@@ -127,11 +128,12 @@ static void count(struct space *space, enum version_state state, bool more)
         return;
     if (more)
         (*counter)++;
-    else if (*counter > 0) // what the store said may have been damaged
+    else if (*counter > 0) // the stored count may have been corrupt
         (*counter)--;
 }
 
-// Digest and those who watch. True when the digest has changed.
+// Updates the slot's digest, and the counter of a running audit, if the version became live or
+// stopped being live. Returns true if the digest changed.
 static bool note_live(struct space *space, uint16_t slot, const struct version *version)
 {
     bool was_live = version_was_live(version);
@@ -154,7 +156,7 @@ static bool note_live(struct space *space, uint16_t slot, const struct version *
     return true;
 }
 
-// True when anything of it has changed.
+// Writes or removes the version in the store if it has changed. Returns whether it has.
 static bool store_version(struct space *space, struct effects *effects, struct version *version,
                           const struct operation *arrived)
 {
@@ -199,8 +201,8 @@ static void store_entries(struct space *space, struct effects *effects, uint16_t
                     buf_slice(&space->scratch));
 }
 
-// A header that is stable, and that no stable one covers, says what readers of what is stable see
-// (rule R15), or that they see nothing: it stays although others say all that it covers.
+// Returns whether stable reads depend on this header (rule R15): it is stable, and no stable header
+// supersedes it. Such a header is kept even if it is otherwise redundant.
 static bool is_needed_stable(const struct space *space, const struct version *version)
 {
     struct dot dot = version->header.dot;
@@ -248,9 +250,9 @@ void space_hand_store(struct space *space, struct effects *effects, struct slice
     space->revision += changed;
 }
 
-// --- writing here and now (rule R6), under an origin of this run's own (rule R1)
+// --- local writes (rule R6), under this process's own origin (rule R1)
 
-// Stored operations that one call looks at when it issues again.
+// Limit of the stored operations that one call of space_reissue examines.
 #define LOST_VISITS_MAX 4096u
 
 // - origins
@@ -281,7 +283,7 @@ static bool lose_origin(struct space *space, struct dot named)
         named.sequence < space->next)
         return false;
     if (space->next > 1) {
-        if (space->lost_count == SPACE_LOST_MAX) { // the oldest is left to audits
+        if (space->lost_count == SPACE_LOST_MAX) { // forget the oldest; audits will repair it
             space->lost_count--;
             memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
         }
@@ -305,7 +307,7 @@ static void take_dot(struct space *space, struct operation *operation)
 
 // - issuing
 
-// Whether the keyspace may hold it.
+// Returns whether the keyspace's validation function accepts the operation's header.
 static bool is_fit(const struct space *space, const struct operation *operation)
 {
     struct operation header = *operation;
@@ -313,9 +315,8 @@ static bool is_fit(const struct space *space, const struct operation *operation)
     return space->setting.fits == NULL || space->setting.fits(&header);
 }
 
-// Gives the operation, complete but for dot, counter and signature, its place among the headers of
-// its key, which is in hand, and writes it. On an error nothing was written. `author` signs it, or
-// is NULL.
+// Assigns the operation's dot and counter, signs it if `author` is not NULL, and stores it. The
+// key's headers must be loaded. Writes nothing if it returns an error.
 static enum err issue(struct space *space, struct effects *effects, struct operation *operation,
                       const struct signing_secret *author)
 {
@@ -386,7 +387,7 @@ static enum err check_room(const struct space *space, const struct space_write *
     return space_has_room(space, write->value.length) ? ERR_OK : ERR_BUSY;
 }
 
-// What can be said before the key is read.
+// Runs the checks that do not need the key's current versions.
 static enum err check_write(const struct space *space, const struct space_write *write)
 {
     if (write->key.length > KEY_BYTES_MAX || write->value.length > VALUE_BYTES_MAX)
@@ -396,7 +397,7 @@ static enum err check_write(const struct space *space, const struct space_write 
     return check_author(space, write->key, write->author);
 }
 
-// What the versions in hand say to the write.
+// Checks the write's condition against the loaded versions.
 static enum err check_versions(const struct space *space, const struct space_write *write,
                                struct space_written *out)
 {
@@ -410,16 +411,16 @@ static enum err check_versions(const struct space *space, const struct space_wri
     return error;
 }
 
-// As if nothing had been written in this run: the next operation draws a fresh origin.
+// Abandons the current origin, so that the next operation draws a new one.
 static void leave_origin(struct space *space)
 {
     space->origin = 0;
     space->next = 0;
 }
 
-// What the write replaces. When there is more than one context names, deletes go before it, which
-// replace the least versions. They come from an origin that wrote none of the others: for who has
-// seen one of its operations takes all that it wrote of the key before for replaced.
+// Computes the context that makes the write supersede all current versions. If they do not fit in
+// one context, first issues deletes that supersede the lowest versions. These deletes use a new
+// origin, because a context entry supersedes all earlier writes of its origin to the key.
 static enum err replace_versions(struct space *space, struct effects *effects,
                                  const struct space_write *write, struct context *context,
                                  uint32_t *out_count)
@@ -474,14 +475,14 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
     return ERR_OK;
 }
 
-// - what was written under a lost origin
+// - reissuing writes whose origin a clone also uses
 
 struct lost_walk {
     struct space_entry list[SPACE_REISSUED_MAX];
     uint32_t count;
     uint32_t visits;
-    uint64_t at;   // the number that was visited last
-    bool is_ended; // before the end of the range
+    uint64_t at;   // the sequence number at which to continue
+    bool is_ended; // the scan stopped before the end of the range
 };
 
 static bool visit_lost(void *context, struct slice key, struct slice value)
@@ -515,18 +516,19 @@ static enum err collect_lost(struct space *space, const struct lost_origin *lost
                         space_key_slice(&end), visit_lost, walk);
 }
 
-// Says what the old one said, and covers it and what it covered: nothing that came since.
+// Builds a copy of `old` that supersedes `old` and everything that `old` superseded, but no later
+// write.
 static void succeed(const struct operation *old, struct operation *out)
 {
     *out = *old;
     out->is_signed = false;
-    // The old header stays, and says the rest, when there is not room for all (rules R8, R18).
+    // If the context is full, drop entries. The old header still holds them (rules R8, R18).
     while (context_raise(&out->context, old->dot) != ERR_OK)
         out->context.count--;
 }
 
-// The old operation, whose bytes are the caller's. Nothing happens when it need not be issued
-// again, or cannot.
+// Reissues `old` under the current origin. Does nothing if `old` has been superseded or cannot be
+// signed. `old` must not point into the store.
 static void reissue(struct space *space, struct effects *effects, const struct operation *old,
                     uint64_t id_head)
 {
@@ -535,7 +537,7 @@ static void reissue(struct space *space, struct effects *effects, const struct o
     if (old->is_signed) {
         struct signing_key key = signing_key_of(&space->author);
         if (!space->has_author || memcmp(&key, &old->author, sizeof key) != 0)
-            return; // its author is not here any more: left to audits
+            return; // the author's key is not available; audits will repair it
         author = &space->author;
     }
     if (space_hand_load_tidy(space, old->key) != ERR_OK)
@@ -549,7 +551,8 @@ static void reissue(struct space *space, struct effects *effects, const struct o
         space->reissued++;
 }
 
-// True when it is done with: issued, or not to be issued.
+// Reissues one stored operation if necessary. Returns false if the store is busy and the caller
+// must retry.
 static bool reissue_entry(struct space *space, struct effects *effects,
                           const struct space_entry *entry)
 {
@@ -590,9 +593,9 @@ bool space_reissue(struct space *space, struct effects *effects)
     return space->lost_count == 0;
 }
 
-// --- what arrives from elsewhere (rule R7)
+// --- operations from other peers (rule R7)
 
-// - what an operation is, whatever the space has
+// - validation that does not depend on local state
 
 static bool form_suits(const struct operation *operation, enum operation_form form)
 {
@@ -621,7 +624,7 @@ static bool is_authentic(const struct space *space, const struct operation *oper
     return !operation->is_signed || operation_signature_is_good(operation);
 }
 
-// - what there is room for
+// - admission
 
 static bool is_admitted(const struct space *space, const struct operation *operation,
                         enum operation_form form, enum space_source source)
@@ -644,7 +647,8 @@ static void advance_clock(struct space *space, uint64_t counter)
         space->clock = counter;
 }
 
-// It is known, and nothing of it is here (so does every peer decide).
+// Marks an operation that the keyspace rejects as known, without storing it. Every peer does the
+// same.
 static enum space_outcome learn_unfit(struct space *space, struct effects *effects,
                                       const struct operation *operation, enum operation_form form)
 {
@@ -670,7 +674,8 @@ static bool has_twin(const struct versions *versions, struct dot dot, const stru
     return false;
 }
 
-// Whether the dot becomes known, or a stray; it may not find room. Then nothing has changed.
+// Records the dot as known or as a stray, as `result` requires. Changes nothing if a limit is
+// exceeded.
 static enum err note_dot(struct space *space, struct effects *effects, struct dot dot,
                          struct arrival_result result)
 {
@@ -708,7 +713,8 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     return result.learned ? SPACE_NEWS : SPACE_STORED;
 }
 
-// Whether the operation names this run's origin beyond what was written (rule R1).
+// Abandons this process's origin if the operation refers to a sequence number of it that this
+// process has not used, which shows that a clone uses the same origin (rule R1).
 static void hear_operation(struct space *space, const struct operation *operation)
 {
     uint64_t covered = context_get(&operation->context, space->origin);
@@ -748,8 +754,8 @@ void space_hear(struct space *space, struct effects *effects, const struct knowl
         space_reissue(space, effects);
 }
 
-// The header stays, bare: what it covers is dead too, and may still arrive. It goes under the
-// horizon.
+// Keeps the header without its value, because versions that it supersedes may still arrive. The
+// header is collected once it is within the horizon.
 void space_drop(struct space *space, struct effects *effects, struct dot dot, uint64_t id_head)
 {
     struct space_key name;
@@ -772,15 +778,16 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
     space_put_state(space, effects);
 }
 
-// --- removing what has expired (rule R16)
+// --- deleting expired versions (rule R16)
 
-// A context names, of each origin, the greatest number that it covers. So an operation must cover
-// every live version that its own origin wrote of the key before: who has seen the operation alone
-// would cover those unseen with the next write. A certificate over some of what lives keeps that
-// rule by coming from an origin that wrote nothing of the rest.
+// A context holds the highest superseded sequence number per origin. An operation must therefore
+// supersede all earlier live versions that its own origin wrote to the key. Otherwise a peer that
+// has only this operation would supersede those versions with its next write, without having seen
+// them. A tombstone for only some of the live versions thus needs an origin that wrote none of the
+// others.
 
-// Whether something that lives on is of the same origin and as old, so that naming the dot would
-// cover it.
+// Returns whether putting `dot` in a context would also supersede an unexpired version of the same
+// origin.
 static bool names_the_living(const struct versions *versions, struct dot dot, uint64_t until_ms)
 {
     for (uint32_t i = 0; i < versions->count; i++) {
@@ -800,8 +807,9 @@ static bool is_to_go(const struct versions *versions, const struct version *vers
            !names_the_living(versions, version->header.dot, until_ms);
 }
 
-// The dots of what is to go; then what these covered, so that their headers need not stay. What
-// finds no room is left to a later certificate, or to the headers. ERR_NOT_FOUND without any.
+// Builds a context with the dots of the expired versions, and then their contexts, which makes
+// their headers redundant. Entries that do not fit are left to a later tombstone. Returns
+// ERR_NOT_FOUND if no version can be deleted.
 static enum err cover_expired(const struct versions *versions, uint64_t until_ms,
                               struct context *out)
 {

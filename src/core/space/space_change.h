@@ -1,22 +1,23 @@
-// The key in hand: its headers stand in space->versions, are changed there, and are written back.
+// Loads a key's headers into space->versions, where the caller modifies them, and stores them
+// again. The loaded key is called the key "in hand".
 #ifndef BRUSIO_CORE_SPACE_SPACE_CHANGE_H
 #define BRUSIO_CORE_SPACE_SPACE_CHANGE_H
 
 #include "core/space/space.h"
 
-// Own writes that one call issues again at most.
+// Limit of the writes that one call of space_reissue reissues.
 #define SPACE_REISSUED_MAX 64u
 
-// Loads the headers of a key. `key` must outlive their use. ERR_CORRUPT.
+// Loads the headers of a key, which point into `key`. Returns ERR_CORRUPT if they are inconsistent.
 WARN_UNUSED enum err space_hand_load(struct space *space, struct slice key);
-// The same, for a change: what is garbage by now does not count (rule R10).
+// Like space_hand_load, and also marks headers that can be garbage-collected (rule R10).
 WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key);
-// Writes what became of them, values, digest and counts with them. `arrived` carries the value of
-// what came with one, or is NULL. The caller writes the state.
+// Stores the modified headers with their values, digest and counts. `arrived` is the new operation
+// that supplies a value, or NULL. The caller must then call space_put_state.
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
 
-// Goes on issuing what was written under lost origins again. True when nothing is left.
+// Reissues some of the writes made under abandoned origins (rule R1). Returns true if none remain.
 bool space_reissue(struct space *space, struct effects *effects);
 
 #endif

@@ -1,5 +1,5 @@
-// The labels of the key in hand: under each of a live version stands the key, in the order of
-// listings.
+// Maintains the secondary index. It has one row for each label (index term) of each live version of
+// a key, sorted by label and then in listing order.
 
 #include "core/space/space_labels.h"
 
@@ -8,14 +8,14 @@
 
 #include <stdlib.h>
 
-// Those of some versions.
+// The labels of several versions.
 struct label_list {
     uint64_t *items; // owned
     size_t count;
 };
 
-// Appends those of a version's value: `arrived` has it if the store has not. What cannot be read
-// has none.
+// Appends the labels of a version's value, which comes from the store or, if it is new, from
+// `arrived`. An unreadable value has no labels.
 static void append_labels(struct space *space, const struct version *version,
                           const struct operation *arrived, struct label_list *out)
 {
@@ -50,7 +50,7 @@ static int compare_labels(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-// Sorted, each once.
+// Sorts the list and removes duplicates.
 static void labels_seal(struct label_list *list)
 {
     size_t kept = 0;
@@ -62,7 +62,8 @@ static void labels_seal(struct label_list *list)
     list->count = kept;
 }
 
-// Puts, or removes, the rows of those labels that are not among the others; both are sealed.
+// Inserts (`is_there`) or removes the index rows for the labels in `list` that are not in `others`.
+// Both lists must be sorted.
 static void put_difference(struct space *space, struct effects *effects,
                            const struct label_list *list, const struct label_list *others,
                            struct slice key, bool is_there)

@@ -1,15 +1,16 @@
-// The index by labels: space_labels.c keeps it with each change, space_relabel.c makes it anew.
+// The secondary index from labels to keys. space_labels.c updates it on each change, and
+// space_relabel.c rebuilds it.
 #ifndef BRUSIO_CORE_SPACE_SPACE_LABELS_H
 #define BRUSIO_CORE_SPACE_SPACE_LABELS_H
 
 #include "core/space/space.h"
 
-// How far the index is. ERR_IO, ERR_CORRUPT of the store.
+// Loads the progress of the index build. Returns ERR_IO or ERR_CORRUPT for store errors.
 WARN_UNUSED enum err space_labels_load(struct space *space);
-// Of the key in hand, before space_hand_store writes it: what its live versions are found by.
+// Updates the index for the changes to the loaded key. It must run before the versions are stored.
 void space_hand_label(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
-// Of the key in hand as it is stored: all of them once more.
+// Inserts the index rows for all live versions of the loaded key.
 void space_hand_label_all(struct space *space, struct effects *effects, struct slice key);
 
 #endif

@@ -1,16 +1,17 @@
-// Making the index of labels anew, in steps, when it is missing or of other rules.
+// Rebuilds the secondary index incrementally if it is missing or was built by other labelling
+// rules.
 
 #include "core/space/space_change.h"
 
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 
-// Rows or keys that one step looks at, whatever it is asked for.
+// Upper limit of the rows or keys examined per step.
 #define LABEL_STEP_MAX 1024u
 
 enum { FORMAT = 1 };
 
-// --- how far the index is
+// --- progress of the build
 
 static bool has_labels(const struct space *space)
 {
@@ -25,7 +26,8 @@ static bool note_any(void *context, struct slice name, struct slice value)
     return false;
 }
 
-// The index of nothing is whole: what arrives from now on is written to it.
+// Handles a missing progress record. An empty keyspace needs no rebuild, because new writes are
+// indexed.
 static enum err load_missing(struct space *space)
 {
     struct space_key first;
@@ -60,7 +62,7 @@ enum err space_labels_load(struct space *space)
     struct slice after = cursor_bytes(&in, cursor_left(&in));
     if (in.failed || format != FORMAT || rules != space->setting.labelling->rules ||
         state >= LABELS_STATE_COUNT || after.length > STORE_KEY_BYTES_MAX)
-        return ERR_OK; // it is made anew
+        return ERR_OK; // the index is rebuilt
     space->labels_state = (enum labels_state)state;
     space->labels_noted = true;
     buf_append_slice(&space->labelled_after, after);
@@ -82,10 +84,10 @@ static void put_progress(struct space *space, struct effects *effects)
     space->labels_noted = true;
 }
 
-// --- making the index, in steps
+// --- rebuilding
 
 struct gathered {
-    struct buf *names; // counted, each
+    struct buf *names; // length-prefixed store keys
     uint32_t left;
     bool is_full;
 };
@@ -102,7 +104,8 @@ static bool gather(void *context, struct slice name, struct slice value)
     return true;
 }
 
-// Names of a table from behind the last one on; `*is_last` when there are no more.
+// Collects up to `most` store keys that follow the saved position. Sets `*is_last` if no more
+// remain.
 static enum err gather_names(struct space *space, enum store_table table, uint32_t most,
                              struct buf *out, bool *is_last)
 {

@@ -1,16 +1,16 @@
-#include "core/gossip/parting.h"
+#include "core/gossip/handover.h"
 
 #include "core/gossip/sessions.h"
 
 enum {
-    PARTING_US = 700 * 1000,
-    AGAIN_US = 150 * 1000, // then another peer is tried
+    HANDOVER_US = 700 * 1000,
+    AGAIN_US = 150 * 1000, // interval between attempts, each with another peer
 };
 
-void parting_begin(struct gossip *gossip, bool for_good)
+void handover_begin(struct gossip *gossip, bool for_good)
 {
     gossip->parts_for_good |= for_good;
-    gossip->parting_until_us = gossip->now_us + PARTING_US;
+    gossip->handover_until_us = gossip->now_us + HANDOVER_US;
 }
 
 static bool is_owed(const struct replica *replica)
@@ -27,8 +27,8 @@ static bool has_to_give(const struct gossip *gossip, const struct replica *repli
            !knowledge_is_empty(&replica->space.known);
 }
 
-// Of those who keep the keyspace and are heard, who was tried longest ago; members come first,
-// since they stay.
+// Chooses a reachable peer that replicates the keyspace. Prefers members, because they never
+// unsubscribe, and then the peer that was contacted least recently.
 static struct peer *find_near(const struct gossip *gossip, uint64_t space)
 {
     struct peer *best = NULL;
@@ -44,7 +44,8 @@ static struct peer *find_near(const struct gossip *gossip, uint64_t space)
     return best;
 }
 
-// Once the bundles under way are applied. Who had begun to rely on this peer is told nothing more.
+// Closes a removed node to new data once its running bundles have finished. Open sessions are
+// dropped, so that no peer concludes that its writes are safe on this node.
 static void close_down(struct gossip *gossip)
 {
     if (gossip->is_closed || !gossip->parts_for_good || gossip->carried_count > 0)
@@ -54,30 +55,30 @@ static void close_down(struct gossip *gossip)
         sessions_leave(gossip, &LIST_ITEM(at, struct replica, link)->space);
 }
 
-void parting_tick(struct gossip *gossip, struct effects *effects)
+void handover_tick(struct gossip *gossip, struct effects *effects)
 {
     close_down(gossip);
-    if (parting_is_over(gossip))
+    if (handover_is_over(gossip))
         return;
-    if (gossip->now_us >= gossip->next_parting_us) {
-        gossip->next_parting_us = gossip->now_us + AGAIN_US;
+    if (gossip->now_us >= gossip->next_handover_us) {
+        gossip->next_handover_us = gossip->now_us + AGAIN_US;
         for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
             struct replica *replica = LIST_ITEM(at, struct replica, link);
             const struct peer *peer =
                 has_to_give(gossip, replica) ? find_near(gossip, replica->space.id) : NULL;
-            // Whom it cannot be opened with now is asked again.
+            // If the session cannot be opened now, the next tick tries again.
             enum err error = peer == NULL
                                  ? ERR_OK
                                  : sessions_open(gossip, effects, replica, peer->store_id, false);
             (void)error;
         }
     }
-    effects_wake(effects, gossip->next_parting_us);
+    effects_wake(effects, gossip->next_handover_us);
 }
 
-bool parting_is_over(const struct gossip *gossip)
+bool handover_is_over(const struct gossip *gossip)
 {
-    if (gossip->now_us >= gossip->parting_until_us && !gossip->parts_for_good)
+    if (gossip->now_us >= gossip->handover_until_us && !gossip->parts_for_good)
         return true;
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);

@@ -24,7 +24,7 @@ static struct gossip_bench *quiet_peers(void)
     return bench;
 }
 
-TEST(test_parting__gives_what_nobody_else_has)
+TEST(test_handover__gives_what_nobody_else_has)
 {
     struct gossip_bench *bench = quiet_peers();
     const struct gossip *gossip = gossip_bench_core(bench, A);
@@ -32,27 +32,27 @@ TEST(test_parting__gives_what_nobody_else_has)
     gossip_bench_run(bench, SOON_US);
     assert_string_equal(gossip_bench_read(bench, B, "k"), "-");
     part(bench, A, false);
-    assert_false(parting_is_over(gossip));
+    assert_false(handover_is_over(gossip));
     gossip_bench_run(bench, SOON_US);
-    assert_true(parting_is_over(gossip));
+    assert_true(handover_is_over(gossip));
     assert_string_equal(gossip_bench_read(bench, B, "k"), "last words");
     gossip_bench_free(bench);
 }
 
-TEST(test_parting__waits_for_nobody_without_need)
+TEST(test_handover__waits_for_nobody_without_need)
 {
     struct gossip_bench *bench = quiet_peers();
     part(bench, B, false); // it wrote nothing
-    assert_true(parting_is_over(gossip_bench_core(bench, B)));
+    assert_true(handover_is_over(gossip_bench_core(bench, B)));
     // Who does not answer is not waited for long.
     gossip_bench_put(bench, A, "k", "unheard");
     gossip_bench_run(bench, SOON_US);
     gossip_bench_isolate(bench, A, true);
     part(bench, A, false);
     gossip_bench_run(bench, SOON_US);
-    assert_false(parting_is_over(gossip_bench_core(bench, A)));
+    assert_false(handover_is_over(gossip_bench_core(bench, A)));
     gossip_bench_run(bench, 2 * SOON_US);
-    assert_true(parting_is_over(gossip_bench_core(bench, A)));
+    assert_true(handover_is_over(gossip_bench_core(bench, A)));
     gossip_bench_free(bench);
 }
 
@@ -80,22 +80,22 @@ static struct gossip_bench *removed_member(void)
     return bench;
 }
 
-TEST(test_parting__a_removed_peer_stays_until_a_member_has_all)
+TEST(test_handover__a_removed_peer_stays_until_a_member_has_all)
 {
     struct gossip_bench *bench = removed_member();
     const struct gossip *gossip = gossip_bench_core(bench, A);
     gossip_bench_isolate(bench, MEMBER, true);
     part(bench, A, true);
     gossip_bench_run(bench, 5 * SECOND);
-    assert_false(parting_is_over(gossip));
+    assert_false(handover_is_over(gossip));
     gossip_bench_isolate(bench, MEMBER, false);
     gossip_bench_run(bench, 5 * SECOND);
-    assert_true(parting_is_over(gossip));
+    assert_true(handover_is_over(gossip));
     assert_string_equal(gossip_bench_read(bench, MEMBER, "k"), "entrusted");
     gossip_bench_free(bench);
 }
 
-TEST(test_parting__nobody_relies_on_a_removed_peer)
+TEST(test_handover__nobody_relies_on_a_removed_peer)
 {
     struct gossip_bench *bench = removed_member();
     gossip_bench_isolate(bench, MEMBER, true);

@@ -1,0 +1,32 @@
+// A queue of client replies and rumors that are held until the writes behind them are durable.
+#ifndef BRUSIO_CORE_GOSSIP_DEFERRED_H
+#define BRUSIO_CORE_GOSSIP_DEFERRED_H
+
+#include "core/gossip/replica.h"
+
+// Returns whether too many writes or replies are pending to accept another write.
+bool deferred_is_busy(const struct gossip *gossip);
+
+// Starts a rumor for a local operation once all writes so far are durable.
+void deferred_news(struct gossip *gossip, struct effects *effects, const struct replica *replica,
+                   struct dot news);
+
+// Calls deferred_news for every operation of a write.
+void deferred_written(struct gossip *gossip, struct effects *effects, const struct replica *replica,
+                      const struct space_written *written);
+
+// Sends `reply` once all writes made through the overlay so far are durable. The reply must not
+// point to borrowed memory.
+void deferred_reply(struct gossip *gossip, struct effects *effects, uint64_t handle,
+                    const struct reply *reply);
+
+// Like deferred_reply, but copies the reply's value. Returns ERR_BUSY if the queued values would
+// exceed GOSSIP_LATE_BYTES_MAX.
+WARN_UNUSED enum err deferred_value(struct gossip *gossip, struct effects *effects, uint64_t handle,
+                                    const struct reply *reply);
+
+void deferred_on_durable(struct gossip *gossip, struct effects *effects, uint64_t token);
+
+void deferred_release(struct gossip *gossip);
+
+#endif
