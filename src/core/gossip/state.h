@@ -68,7 +68,7 @@ struct gossip {
     struct effects *effects; // of the current step
     uint64_t now_us;
     uint64_t next_hello_us;
-    uint64_t next_found_us;    // earliest time for the next hello triggered by a beacon
+    uint64_t next_found_us;     // earliest time for the next hello triggered by a beacon
     uint64_t handover_until_us; // deadline of the handover before shutdown; 0 if not stopping
     uint64_t next_handover_us;
     bool parts_for_good; // the node was removed, and its disk may be discarded
