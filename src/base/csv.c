@@ -40,7 +40,7 @@ static bool is_formula(struct slice cell)
 
 struct slice csv_without_guard(struct slice cell)
 {
-    bool guarded = is_formula(cell) && cell.bytes[0] == '\'';
+    bool guarded = slice_begins(cell, slice_of_text("'")) && is_formula(cell);
     return guarded ? slice_of(cell.bytes + 1, cell.length - 1) : cell;
 }
 
@@ -136,7 +136,7 @@ static enum err read_row(struct csv *csv, struct scan *scan)
     csv->cell_count = count;
     for (size_t i = 0, from = 0; i < count; from = ends[i++]) {
         struct slice cell =
-            slice_of(ends[i] > from ? csv->room.bytes + from : NULL, ends[i] - from);
+            ends[i] > from ? slice_of(csv->room.bytes + from, ends[i] - from) : slice_of(NULL, 0);
         csv->cells[i] = csv->keeps_guards ? cell : csv_without_guard(cell);
     }
     return ERR_OK;
