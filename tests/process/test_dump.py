@@ -57,6 +57,13 @@ class Dump(cluster.ClusterTest):
         self.assertEqual(self.cluster.succeed("--json", "delete", "--prefix", "key-").json()["keys"], KEYS)
         self.assertEqual(len(self.exported()), 3)
 
+    def test_an_optimistic_export_includes_writes_at_other_nodes(self) -> None:
+        self.cluster.succeed("keyspaces", "create", "slow", "--mode", "optimistic", "--rumor", "1h",
+                             "--anti-entropy", "1h")
+        for number, node in enumerate(self.cluster.all_clients()):
+            cluster.wait_for("a write", lambda: node.kv("PUT", str(number), b"1", keyspace="slow").status < 300)
+        self.assertEqual(len(self.exported("--keyspace", "slow")), self.NODES)
+
     def test_a_file_as_an_editor_saves_it(self) -> None:
         text = '\ufeff{"key": "a", "value": "1"}\r\n\r\n{"value":"2","key":"b"}'
         self.cluster.succeed("import", self.write(text.encode()))

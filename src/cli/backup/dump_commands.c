@@ -2,7 +2,9 @@
 #include "cli/backup/dump_commands.h"
 
 #include "base/utc_time.h"
+#include "cli/backup/convergence.h"
 #include "cli/client/kv.h"
+#include "cli/client/space.h"
 #include "cli/client/values.h"
 #include "cli/keyfile/key_file.h"
 #include "cli/session/worker_pool.h"
@@ -15,6 +17,8 @@
 #include <inttypes.h>
 #include <pthread.h>
 
+enum { CONVERGENCE_WAIT_MS = 10000 };
+
 struct dump {
     struct session *session;
     struct worker_pool *pool;
@@ -23,6 +27,7 @@ struct dump {
     size_t key_count;
 
     const struct key_format *format;
+    bool may_be_stale;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
     struct buf text; // of the entry that is being written
@@ -92,8 +97,14 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         json_t *object = json_object();
         members_put(object, "status", json_string("success"));
         members_put_number(object, "keys", dump->done);
+        if (dump->may_be_stale)
+            members_put(object, "converged", json_false());
         output_json(object);
     } else {
+        if (dump->may_be_stale)
+            fprintf(
+                stderr,
+                "brusio: warning: could not confirm that all members agree on this optimistic keyspace; recent writes at other nodes may be missing\n");
         fprintf(dump->file == stdout ? stderr : stdout, "%s %" PRIu64 " key%s\n", verb, dump->done,
                 dump->done == 1 ? "" : "s");
     }
@@ -150,6 +161,24 @@ static enum err export_keys(void *context, struct client *client, const struct w
     return error;
 }
 
+// An optimistic keyspace is exported from one node's copy, so recent writes at other members must
+// reach it first. Returns false if they may not have. A strong keyspace has no stability report.
+static bool await_convergence(struct session *session)
+{
+    struct convergence convergence;
+    struct errmsg ignored;
+    const struct client *holder;
+    json_t *stability = NULL;
+    if (space_stability(&session->client, session_keyspace(session), &stability, &ignored) !=
+        ERR_OK)
+        return true;
+    json_decref(stability);
+    convergence_init(&convergence, session, CONVERGENCE_WAIT_MS);
+    bool converged = convergence_await(&convergence, session_keyspace(session), &holder);
+    convergence_release(&convergence);
+    return converged;
+}
+
 enum exit_code export_command(struct session *session)
 {
     const char *path = session->words[0];
@@ -164,6 +193,7 @@ enum exit_code export_command(struct session *session)
     interrupt_init();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {
+        dump.may_be_stale = !await_convergence(session);
         dump.file = file.stream;
         fputs(dump.format->header, dump.file); // part_file_end reports a failure
         buf_init(&dump.text, SIZE_MAX);
