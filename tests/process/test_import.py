@@ -35,8 +35,8 @@ class Import(cluster.ClusterTest):
         keys = [f"key-{number}" for number in range(100)]
         rows = [f"{key},{value}," for value in ("old", "new") for key in keys] + ["gone,1,", "gone,2,1000000000"]
         path = self.write("a.csv", "\n".join(["key,value,expires", *rows]))
-        for options in (["--if-absent"], []):
-            report = self.cluster.succeed("--json", "import", path, *options).json()
+        for options in ("--if-absent", ""):
+            report = self.cluster.succeed("--json", "import", path, *options.split()).json()
             self.assertEqual(self.stored(), dict.fromkeys(keys, "new"))
             self.assertEqual(report["keys"], 100)
             self.assertEqual([(warning["code"], warning["count"]) for warning in report["warnings"]],

@@ -98,6 +98,8 @@ static enum err read_bulk_string(struct parser *parser)
     if (length > VALUE_BYTES_MAX)
         return too_large(parser);
     struct slice text = input_peek(&parser->reader->input, length + line_end.length);
+    if (text.length == length && length > 0 && text.bytes[length - 1] != '\n')
+        line_end.length = 0; // an editor removed the file's last line ending
     if (text.length < length + line_end.length ||
         !slice_equal(slice_of(text.bytes + length, line_end.length), line_end))
         return malformed(parser);

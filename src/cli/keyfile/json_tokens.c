@@ -1,7 +1,7 @@
 #include "cli/keyfile/json_tokens.h"
 
+#include "base/text.h"
 #include "base/utf8.h"
-#include "json/members.h"
 
 enum { DEPTH_MAX = 256 };
 
@@ -158,21 +158,51 @@ static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct
     }
 }
 
+// Reads the four digits of a \u escape. Fails the cursor if they are not hexadecimal.
+static uint32_t take_code_unit(struct cursor *in)
+{
+    uint32_t unit = 0;
+    for (int i = 0; i < 4; i++) {
+        int digit = text_hex_value(cursor_u8(in));
+        in->failed |= digit < 0;
+        unit = unit << 4 | ((uint32_t)digit & 15);
+    }
+    return unit;
+}
+
+// Decodes the escape after a backslash. Returns false if it is unknown or an unpaired surrogate.
+static bool append_escape(struct buf *out, struct cursor *in)
+{
+    static const char letters[] = "\"\\/bfnrt";
+    uint8_t byte = cursor_u8(in);
+    const char *letter = memchr(letters, byte, strlen(letters));
+    if (letter != NULL)
+        buf_append_u8(out, (uint8_t) "\"\\/\b\f\n\r\t"[letter - letters]);
+    if (byte != 'u')
+        return letter != NULL;
+    uint32_t point = take_code_unit(in);
+    if (point >= 0xd800 && point < 0xe000) {
+        bool is_pair = point < 0xdc00 && slice_equal(cursor_bytes(in, 2), slice_of_text("\\u"));
+        uint32_t low = take_code_unit(in);
+        if (!is_pair || low < 0xdc00 || low >= 0xe000)
+            return false;
+        point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
+    }
+    utf8_append(out, point);
+    return !in->failed;
+}
+
 static enum err append_string(struct buf *out, struct slice quoted, struct errmsg *problem)
 {
-    if (memchr(quoted.bytes, '\\', quoted.length) == NULL) {
-        buf_append(out, quoted.bytes + 1, quoted.length - 2);
-        return ERR_OK;
+    struct cursor in = cursor_of(slice_of(quoted.bytes + 1, quoted.length - 2));
+    for (const uint8_t *escape; (escape = memchr(in.next, '\\', cursor_left(&in))) != NULL;) {
+        buf_append(out, in.next, (size_t)(escape - in.next));
+        in.next = escape + 1;
+        if (!append_escape(out, &in))
+            return errmsg_set(problem, ERR_INVALID,
+                              "cannot decode an escape in a JSON string; write a backslash as two");
     }
-    if (!utf8_is_valid(quoted))
-        return errmsg_set(problem, ERR_INVALID, "the text is not UTF-8; save the file as UTF-8");
-    json_error_t reason;
-    json_t *string = json_loadb((const char *)quoted.bytes, quoted.length,
-                                JSON_DECODE_ANY | JSON_ALLOW_NUL, &reason);
-    if (string == NULL)
-        return errmsg_set(problem, ERR_INVALID, "cannot decode a JSON string: %s", reason.text);
-    buf_append_slice(out, slice_of_json(string));
-    json_decref(string);
+    buf_append(out, in.next, cursor_left(&in));
     return ERR_OK;
 }
 

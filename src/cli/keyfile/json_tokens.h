@@ -1,9 +1,10 @@
 // Reads JSON from a stream one token or value at a time.
 //
 // Jansson cannot do this: it builds a whole document in memory and does not keep the text of a
-// number, so 1.10 or a 20-digit identifier would change. It still decodes the string escapes.
+// number, so 1.10 or a 20-digit identifier would change.
 //
-// Promise: any bytes are safe to read, in linear time. Only well-formed values are returned.
+// Promise: any bytes are safe to read, in linear time. Only well-formed values are returned, but
+// UTF-8 is not validated.
 #ifndef BRUSIO_CLI_KEYFILE_JSON_TOKENS_H
 #define BRUSIO_CLI_KEYFILE_JSON_TOKENS_H
 

@@ -156,6 +156,8 @@ TEST(test_key_file__rejects_malformed_json)
 {
     expect_error("-", "\n{\"key\":\"a\",\"value_base64\":\"*\"}", 2, "not Base64");
     expect_error("-", "{\"key\":\"a\"}", 1, "no \"value\"");
+    expect_error("-", "{\"key\":\"a\",\"value\":\"C:\\dir\"}", 1, "cannot decode");
+    expect_error("-", "{\"key\":\"a\",\"value\":\"\\u00g0\"}", 1, "cannot decode");
     expect_error("-", "{\"a\":\"1\"}", 1, "to_entries");
     expect_error("-", "[{\"key\":\"a\",\"value\":\"1\"}", 1, "ends early");
     expect_error("-", "[{\"key\":\"a\",\"value\":\"1\"},", 1, "ends early");
@@ -179,7 +181,7 @@ TEST(test_key_file__decodes_consul_and_etcd_output)
 TEST(test_key_file__reads_redis_commands)
 {
     expect("a.resp", "*3\r\n$3\r\nset\r\n$1\r\na\r\n$1\r\n1\r\n\r\n", "a=1;");
-    expect("a.resp", "*5\n$3\nSET\n$1\na\n$1\n1\n$2\nEX\n$1\n9\n", "a=1@1009000;");
+    expect("a.resp", "*5\n$3\nSET\n$1\na\n$1\n1\n$2\nEX\n$1\n9", "a=1@1009000;");
     expect("a.resp", "SELECT 0\nSETEX a 9 \"x\\x41\\n\"\nset 'b\\'' \"\" exat 7\r\n# end",
            "a=xA\n@1009000;b'=@7000; not_data");
     expect_error("a.resp", "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$9\r\n1\r\n", 1, "truncated");
