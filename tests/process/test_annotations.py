@@ -164,7 +164,7 @@ class Annotations(unittest.TestCase):
         self.assertEqual((changed["created"], changed["link"]), (added["created"], added["link"]))
         self.assertNotEqual(changed["version"], added["version"])
         self.await_text(added["id"], "still mine")
-        self.refuse(1, "PATCH", path, {"text": None, "rating": None}, 400, "says nothing")
+        self.refuse(1, "PATCH", path, {"text": None, "rating": None}, 400, "annotation is empty")
         stale = self.network.client(1).ask("PATCH", path, b'{"text":"late"}', If_Match=f'"{added["version"]}"')
         self.assertEqual((stale.status, stale.etag), (412, f'"{changed["version"]}"'))
         self.ask(1, "DELETE", path, None, 204)
@@ -286,7 +286,7 @@ class Annotations(unittest.TestCase):
                        if channel["name"] == "conflicts")
         self.assertEqual(channel["conflicts"], 1)
         loser = shown[0]["conflicts"][0]
-        self.refuse(2, "POST", path + "/restore", {"version": "1-1"}, 404, "no such version")
+        self.refuse(2, "POST", path + "/restore", {"version": "1-1"}, 404, "no longer has this version")
         restored = self.ask(2, "POST", path + "/restore", {"version": loser["version"]})["annotation"]
         self.assertEqual((restored["text"], restored["rating"], restored["conflicts"]),
                          (loser["text"], loser["rating"], []))
@@ -508,10 +508,10 @@ class Annotations(unittest.TestCase):
     def test_bad_input_changes_nothing(self):
         before = self.ask(1, "GET", "/v1/annotations?limit=1")["total"]
         good = {"channel": "bad", "link": LINK, "text": "a"}
-        for change, words in (({"channel": "No Such"}, "channel is wrong"), ({"channel": "a" * 65}, "channel"),
-                              ({"link": "http://a b"}, "link is wrong at byte 8"), ({"link": "x" * 5000}, "link"),
-                              ({"link": "ed2k://|file|a|1|x|/"}, "link is wrong"), ({"text": "\u0007"}, "text is wrong"),
-                              ({"text": "x" * 4097}, "text has at most"), ({"rating": 9}, "rating"),
+        for change, words in (({"channel": "No Such"}, "channel name is invalid"), ({"channel": "a" * 65}, "channel"),
+                              ({"link": "http://a b"}, "link is invalid at byte 8"), ({"link": "x" * 5000}, "link"),
+                              ({"link": "ed2k://|file|a|1|x|/"}, "link is invalid"), ({"text": "\u0007"}, "text is invalid"),
+                              ({"text": "x" * 4097}, "text is too long"), ({"rating": 9}, "rating"),
                               ({"rating": True}, "rating"), ({"tags": ["a"] * 17}, "tags"), ({"tags": ["a\tb"]}, "tag 1"),
                               ({"text": None}, "text"), ({"replies_to": "me"}, "replies_to"), ({"author": "me"}, "author")):
             answer = self.network.client(1).post("/v1/annotations", {**good, **change})

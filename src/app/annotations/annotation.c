@@ -52,15 +52,15 @@ static enum err check_text(const struct annotation *annotation, struct errmsg *p
     size_t at;
     const char *reason;
     if (annotation->text.length > ANNOTATION_TEXT_BYTES_MAX)
-        return errmsg_set(problem, ERR_TOO_LARGE, "the text has at most %d bytes",
+        return errmsg_set(problem, ERR_TOO_LARGE, "the text is too long: the limit is %d bytes",
                           ANNOTATION_TEXT_BYTES_MAX);
     if (!text_is_clean(annotation->text, "\n\t", &at, &reason))
-        return errmsg_set(problem, ERR_INVALID,
-                          "the text is wrong at byte %zu: %s (only newlines and tabs are allowed)",
-                          at, reason);
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the text is invalid at byte %zu: %s (only newlines and tabs are allowed)", at, reason);
     if (annotation->text.length == 0 && annotation->tag_count == 0 && !annotation->has_rating)
         return errmsg_set(problem, ERR_INVALID,
-                          "the annotation says nothing: give a text, a rating or a tag");
+                          "the annotation is empty: add a text, a rating or a tag");
     return ERR_OK;
 }
 
@@ -84,10 +84,10 @@ static enum err check_tag(const struct annotation *annotation, unsigned number,
         return errmsg_set(problem, ERR_TOO_LARGE, "tag %u is too long: at most %d bytes",
                           number + 1, ANNOTATION_TAG_BYTES_MAX);
     if (!text_is_clean(tag, "", &at, &reason))
-        return errmsg_set(problem, ERR_INVALID, "tag %u is wrong at byte %zu: %s", number + 1, at,
+        return errmsg_set(problem, ERR_INVALID, "tag %u is invalid at byte %zu: %s", number + 1, at,
                           reason);
     if (tag.bytes[0] == ' ' || tag.bytes[tag.length - 1] == ' ')
-        return errmsg_set(problem, ERR_INVALID, "tag %u has a space at an end", number + 1);
+        return errmsg_set(problem, ERR_INVALID, "tag %u starts or ends with a space", number + 1);
     for (unsigned i = 0; i < number; i++)
         if (slice_equal(annotation->tags[i], tag))
             return errmsg_set(problem, ERR_INVALID, "tag %u is the same as tag %u", number + 1,
@@ -120,10 +120,9 @@ enum err annotation_check_channel(struct slice channel, struct errmsg *problem)
             return errmsg_set(problem, ERR_INVALID,
                               "the channel must begin and end with a letter or a digit");
         if (!mark && !text_is_digit(byte) && !(byte >= 'a' && byte <= 'z'))
-            return errmsg_set(problem, ERR_INVALID,
-                              "the channel is wrong at byte %zu: it may have a to z, 0 to 9, -, _ "
-                              "and .",
-                              i);
+            return errmsg_set(
+                problem, ERR_INVALID,
+                "the channel name is invalid at byte %zu: use only a to z, 0 to 9, -, _ and .", i);
     }
     return ERR_OK;
 }
@@ -134,13 +133,13 @@ static enum err check_link(const struct annotation *annotation, struct errmsg *p
     struct link_fault fault;
     enum err error = annotation_set_link(&twin, annotation->link, &fault);
     if (error != ERR_OK)
-        return errmsg_set(problem, error, "the link is wrong at byte %zu: %s", fault.at,
+        return errmsg_set(problem, error, "the link is invalid at byte %zu: %s", fault.at,
                           fault.reason);
     if (twin.link.length != annotation->link.length)
-        return errmsg_set(problem, ERR_INVALID, "there are blanks around the link");
+        return errmsg_set(problem, ERR_INVALID, "the link starts or ends with whitespace");
     if (annotation->identity_length > LINK_IDENTITY_BYTES_MAX ||
         !slice_equal(annotation_identity(annotation), annotation_identity(&twin)))
-        return errmsg_set(problem, ERR_INVALID, "the identity is not that of the link");
+        return errmsg_set(problem, ERR_INVALID, "the identity does not match the link");
     return ERR_OK;
 }
 
@@ -160,10 +159,12 @@ static enum err check_via(const struct annotation *annotation, struct errmsg *pr
     const char *reason;
     if (annotation->via.length > ANNOTATION_VIA_BYTES_MAX ||
         annotation->via.length + annotation->link.length > LINK_BYTES_MAX)
-        return errmsg_set(problem, ERR_TOO_LARGE, "who said it is told in at most %d bytes",
+        return errmsg_set(problem, ERR_TOO_LARGE,
+                          "the original author (\"via\") is too long: the limit is %d bytes",
                           ANNOTATION_VIA_BYTES_MAX);
     if (!text_is_clean(annotation->via, "", &at, &reason))
-        return errmsg_set(problem, ERR_INVALID, "who said it is wrong at byte %zu: %s", at, reason);
+        return errmsg_set(problem, ERR_INVALID,
+                          "the original author (\"via\") is invalid at byte %zu: %s", at, reason);
     return ERR_OK;
 }
 

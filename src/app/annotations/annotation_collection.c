@@ -88,7 +88,7 @@ static enum err read_page(const json_t *page, struct annotation_items *out, stru
     if (members_only(page, names, sizeof names / sizeof names[0], problem) != ERR_OK)
         return ERR_INVALID;
     if (!has_type(page, "AnnotationPage"))
-        return errmsg_set(problem, ERR_INVALID, "the page is no \"AnnotationPage\"");
+        return errmsg_set(problem, ERR_INVALID, "the type of the page must be \"AnnotationPage\"");
     out->array = json_object_get(page, "items");
     if (!json_is_array(out->array))
         return errmsg_set(problem, ERR_INVALID, "the field \"items\" must be an array");
@@ -110,15 +110,16 @@ static enum err read_collection(const json_t *collection, struct annotation_item
         return ERR_INVALID;
     if (!json_is_object(first))
         return errmsg_set(problem, ERR_INVALID,
-                          "the first page is not in the document: give the page itself");
+                          "the collection does not embed its first page: import the page itself");
     enum err error = read_page(first, out, problem);
     if (error != ERR_OK || json_object_get(collection, "total") == NULL)
         return error;
     error = members_integer(collection, "total", 0, INT64_MAX, &total, problem);
     // Of a collection with further pages, this is the first.
     if (error == ERR_OK && json_object_get(first, "next") == NULL && total != (int64_t)out->count)
-        error = errmsg_set(problem, ERR_INVALID,
-                           "the total is not the number of items: the document is not whole");
+        error =
+            errmsg_set(problem, ERR_INVALID,
+                       "\"total\" does not match the number of items: the document is incomplete");
     return error;
 }
 

@@ -175,8 +175,8 @@ enum err annotation_import_read(struct annotation_import *import, size_t index,
         return error;
     if (import->channel.length > 0 && !slice_equal(import->channel, out->channel))
         return errmsg_set(problem, ERR_INVALID,
-                          "item %zu is of the channel %.*s: import it into that one", index + 1,
-                          (int)out->channel.length, (const char *)out->channel.bytes);
+                          "item %zu belongs to the channel %.*s: import it into that channel",
+                          index + 1, (int)out->channel.length, (const char *)out->channel.bytes);
     struct annotation_id own = annotation_id_of(&import->author, out->id.number);
     *claimed = ANNOTATION_OURS;
     if (!import->as_own && !annotation_id_equal(&own, &out->id))

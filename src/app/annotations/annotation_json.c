@@ -135,8 +135,8 @@ static enum err read_tags(const json_t *object, struct annotation *out, struct e
     if (!json_is_array(tags))
         return errmsg_set(problem, ERR_INVALID, "the field \"tags\" must be an array of strings");
     if (json_array_size(tags) > ANNOTATION_TAGS_MAX)
-        return errmsg_set(problem, ERR_TOO_LARGE,
-                          "the field \"tags\" has too many: at most %d tags", ANNOTATION_TAGS_MAX);
+        return errmsg_set(problem, ERR_TOO_LARGE, "the field \"tags\" is too long: at most %d tags",
+                          ANNOTATION_TAGS_MAX);
     out->tag_count = 0;
     for (size_t i = 0; i < json_array_size(tags); i++) {
         const json_t *tag = json_array_get(tags, i);
@@ -156,7 +156,7 @@ static enum err read_link(const json_t *object, struct annotation *out, struct e
         return error;
     error = annotation_set_link(out, link, &fault);
     if (error != ERR_OK)
-        return errmsg_set(problem, error, "the link is wrong at byte %zu: %s", fault.at,
+        return errmsg_set(problem, error, "the link is invalid at byte %zu: %s", fault.at,
                           fault.reason);
     return ERR_OK;
 }
@@ -210,7 +210,7 @@ enum err annotation_edit_from_json(const json_t *object, struct annotation *anno
         return error;
     if (json_object_size(object) == 0)
         return errmsg_set(problem, ERR_INVALID,
-                          "nothing to change: give \"text\", \"rating\" or \"tags\"");
+                          "nothing to change: set \"text\", \"rating\" or \"tags\"");
     // What another signed is the editor's own word from now on.
     if (annotation->proof.length > 0)
         annotation->via = slice_of(NULL, 0);

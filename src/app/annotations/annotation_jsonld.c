@@ -119,9 +119,10 @@ static enum err read_time(const json_t *object, const char *name, uint64_t *out,
 {
     struct slice text;
     enum err error = members_string(object, name, &text, problem);
-    if (error == ERR_OK && utc_time_parse(text, out) != ERR_OK)
-        error = errmsg_set(problem, ERR_INVALID,
-                           "the field \"%s\" must be a time as 2026-03-01T12:30:00.250Z", name);
+    if (error == ERR_OK && utc_time_parse_rfc3339(text, out) != ERR_OK)
+        error = errmsg_set(
+            problem, ERR_INVALID,
+            "the field \"%s\" must be an RFC 3339 time, such as 2026-03-01T12:30:00.250Z", name);
     return error;
 }
 
@@ -189,9 +190,10 @@ static enum err read_rating(const json_t *body, struct annotation *out, struct e
     if (error == ERR_OK && json_object_get(body, names[3]) != NULL)
         error = members_integer(body, names[3], 0, ANNOTATION_RATING_MAX, &best, problem);
     if (error == ERR_OK && best != ANNOTATION_RATING_MAX)
-        error = errmsg_set(problem, ERR_INVALID, "a rating is from 0 to %d", ANNOTATION_RATING_MAX);
+        error = errmsg_set(problem, ERR_INVALID, "a rating must be from 0 to %d",
+                           ANNOTATION_RATING_MAX);
     if (error == ERR_OK && out->has_rating)
-        error = errmsg_set(problem, ERR_INVALID, "a second rating");
+        error = errmsg_set(problem, ERR_INVALID, "an annotation cannot have a second rating");
     out->has_rating = true;
     out->rating = (uint8_t)value;
     return error;
@@ -221,7 +223,7 @@ static enum err read_text(const json_t *body, struct annotation *out, struct err
     if (error == ERR_OK && json_object_get(body, "purpose") != NULL)
         error = members_is(body, "purpose", motivation_of(out), problem);
     if (error == ERR_OK && out->text.length > 0)
-        error = errmsg_set(problem, ERR_INVALID, "a second text");
+        error = errmsg_set(problem, ERR_INVALID, "an annotation cannot have a second text");
     if (error == ERR_OK)
         error = members_string(body, "value", &out->text, problem);
     if (error == ERR_OK && out->text.length == 0)
@@ -289,7 +291,7 @@ static enum err read_target(const json_t *object, struct annotation *out, struct
         return error;
     error = annotation_set_link(out, link, &fault);
     if (error != ERR_OK)
-        return errmsg_set(problem, error, "the target is no link, at byte %zu: %s", fault.at,
+        return errmsg_set(problem, error, "the target is an invalid link at byte %zu: %s", fault.at,
                           fault.reason);
     return members_have(object, "dcterms:references") ? read_pasted(object, out, problem) : ERR_OK;
 }

@@ -7,7 +7,7 @@ _Static_assert(OPERATION_HEADER_BYTES_MAX + ANNOTATION_VIA_BYTES_MAX + ANNOTATIO
                    ANNOTATION_PROOF_OVERHEAD_BYTES_MAX,
                "the largest annotation can be stored with its proof");
 
-// False unless it is a put that carries its value.
+// Returns false unless `bytes` is a put operation that includes its value.
 static bool read_operation(struct slice bytes, struct operation *out)
 {
     enum operation_form form;

@@ -39,7 +39,7 @@ static enum err set_link(struct annotation_query *query, struct slice value, str
     struct link_fault fault;
     enum err error = link_parse(value, &link, &fault);
     if (error != ERR_OK)
-        return errmsg_set(problem, error, "the link is wrong at byte %zu: %s", fault.at,
+        return errmsg_set(problem, error, "the link is invalid at byte %zu: %s", fault.at,
                           fault.reason);
     link_keys(&link, &query->keys);
     return ERR_OK;
@@ -66,9 +66,10 @@ static enum err set_answered(struct annotation_query *query, struct slice value,
 static enum err set_since(struct annotation_query *query, struct slice value,
                           struct errmsg *problem)
 {
-    if (utc_time_parse(value, &query->since_ms) == ERR_OK)
+    if (utc_time_parse_rfc3339(value, &query->since_ms) == ERR_OK)
         return ERR_OK;
-    return errmsg_set(problem, ERR_INVALID, "since must be a time: \"2026-03-01T12:30:00.250Z\"");
+    return errmsg_set(problem, ERR_INVALID,
+                      "since must be a time, such as \"2026-03-01T12:30:00.250Z\"");
 }
 
 static enum err set_needle(struct annotation_query *query, struct slice value,
@@ -82,7 +83,7 @@ static enum err set_needle(struct annotation_query *query, struct slice value,
     if (value.length == 0)
         return errmsg_set(problem, ERR_INVALID, "q is empty: leave it out");
     if (!text_is_clean(value, "\n\t", &at, &reason))
-        return errmsg_set(problem, ERR_INVALID, "q is wrong at byte %zu: %s", at, reason);
+        return errmsg_set(problem, ERR_INVALID, "q is invalid at byte %zu: %s", at, reason);
     for (size_t i = 0; i < value.length; i++)
         query->needle[i] = text_lower(value.bytes[i]);
     query->needle_length = value.length;
@@ -169,7 +170,7 @@ static enum err set_cursor(struct annotation_query *query, struct slice value,
     read_place(&in, &query->after);
     if (cursor_finish(&in) == ERR_OK)
         return ERR_OK;
-    return errmsg_set(problem, ERR_INVALID, "the cursor must be one that an earlier page gave");
+    return errmsg_set(problem, ERR_INVALID, "invalid cursor: pass the cursor of the previous page");
 }
 
 struct setting {
@@ -225,16 +226,17 @@ enum err annotation_query_set(struct annotation_query *query, struct slice name,
         return settings[i].set(query, value, problem);
     }
     return errmsg_set(problem, ERR_INVALID,
-                      "there is no such argument: channel, link, author, answers_to, since, q, "
-                      "muted, conflicts, sort, order, limit and cursor are taken");
+                      "unknown argument: use channel, link, author, answers_to, since, q, muted, "
+                      "conflicts, sort, order, limit or cursor");
 }
 
 enum err annotation_query_check(const struct annotation_query *query, struct errmsg *problem)
 {
     if (is_given(query, SETTING_CURSOR) && (query->cursor_sort != (uint8_t)query->sort ||
                                             query->cursor_ascending != (uint8_t)query->ascending))
-        return errmsg_set(problem, ERR_INVALID,
-                          "the cursor is of another sort or order: begin without one");
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the cursor belongs to another sort or order: start again without a cursor");
     return ERR_OK;
 }
 

@@ -7,7 +7,7 @@
 
 enum { TITLE_BYTES_MAX = 100 };
 
-// XML 1.0, section 2.2.
+// The characters that XML allows (XML 1.0, section 2.2).
 static bool is_carried(uint32_t point)
 {
     return (point >= 0x20 && point != 0xFFFE && point != 0xFFFF) || point == '\t' || point == '\n';
@@ -49,7 +49,7 @@ static void append_rating(struct buf *out, const json_t *annotation)
         buf_append_format(out, "%d of %d", (int)json_integer_value(rating), ANNOTATION_RATING_MAX);
 }
 
-// The first line, or what there is instead.
+// An entry's title is the first line of its text, with a fallback for annotations without text.
 static void append_title(struct buf *out, const json_t *annotation)
 {
     struct slice text = members_slice(annotation, "text");
@@ -134,7 +134,7 @@ void atom_append(struct buf *out, const struct atom_feed *feed)
                            "<feed xmlns=\"http://www.w3.org/2005/Atom\">\n");
     append_element(out, "id", feed->id);
     append_element(out, "title", feed->title);
-    // A feed must say a time, also when there is nothing yet.
+    // Atom requires a timestamp even for an empty feed.
     append_element(out, "updated",
                    updated.length > 0 ? updated : slice_of_text("1970-01-01T00:00:00Z"));
     buf_append_format(out, "<link rel=\"self\" href=\"");

@@ -1,7 +1,6 @@
-// Annotations as an Atom feed (RFC 4287), for feed readers.
+// Formats annotations as an Atom feed (RFC 4287).
 //
-// Promise: what comes out is well-formed XML whatever people wrote: what XML cannot carry becomes
-// U+FFFD.
+// The output is well-formed XML for any input. Characters that XML does not allow become U+FFFD.
 #ifndef BRUSIO_APP_ANNOTATIONS_ATOM_H
 #define BRUSIO_APP_ANNOTATIONS_ATOM_H
 
@@ -10,10 +9,10 @@
 #include <jansson.h>
 
 struct atom_feed {
-    struct slice id;    // a URN, for ever the same
+    struct slice id;    // a URN that never changes
     struct slice title; // of the feed, in UTF-8
-    struct slice self;  // its address, relative to the host's
-    // As lists have them (annotation_json.h), the newest first; "author_name" too, if it is known.
+    struct slice self;  // the feed's URL, relative to the host
+    // JSON annotations (annotation_json.h), newest first, with "author_name" where it is known.
     const json_t *annotations;
 };
 

@@ -3,9 +3,9 @@
 #include "app/annotations/annotation.h"
 #include "base/text.h"
 
-// The first byte of the value, where an annotation has its version.
+// The first byte of an encoded name. An annotation has its format version in this position.
 enum { MARK = 'N' };
-_Static_assert(MARK > ANNOTATION_FORMAT, "no annotation begins so");
+_Static_assert(MARK > ANNOTATION_FORMAT, "the first byte is not an annotation version");
 
 enum err author_name_check(struct slice name, struct errmsg *problem)
 {
@@ -15,9 +15,10 @@ enum err author_name_check(struct slice name, struct errmsg *problem)
         return errmsg_set(problem, ERR_TOO_LARGE, "the name is too long: at most %u bytes",
                           AUTHOR_NAME_BYTES_MAX);
     if (name.length == 0)
-        return errmsg_set(problem, ERR_INVALID, "the name is empty: DELETE takes one away");
+        return errmsg_set(problem, ERR_INVALID,
+                          "the name is empty: use DELETE to remove your name");
     if (!text_is_clean(name, "", &at, &reason))
-        return errmsg_set(problem, ERR_INVALID, "the name is wrong at byte %zu: %s", at, reason);
+        return errmsg_set(problem, ERR_INVALID, "the name is invalid at byte %zu: %s", at, reason);
     if (name.bytes[0] == ' ' || name.bytes[name.length - 1] == ' ')
         return errmsg_set(problem, ERR_INVALID, "the name begins or ends with a space");
     return ERR_OK;

@@ -1,30 +1,30 @@
-// What an author is called: a name that they give themselves.
+// The display name that an author chooses.
 //
-// Promise: a name is stored like an annotation, under a key that begins with its author, so that it
-// is signed as one is and nobody names another. Two authors may have the same name.
+// A name is stored and signed like an annotation, under a key that starts with the author's id, so
+// only the author can set it. Names are not unique.
 //
 // Invariants (author_name_check)
-//  1. 1 to AUTHOR_NAME_BYTES_MAX bytes of UTF-8 without control characters, and without spaces at
-//     either end.
+//  1. A name is 1 to AUTHOR_NAME_BYTES_MAX bytes of UTF-8. It has no control characters and no
+//     leading or trailing spaces.
 #ifndef BRUSIO_APP_ANNOTATIONS_AUTHOR_NAME_H
 #define BRUSIO_APP_ANNOTATIONS_AUTHOR_NAME_H
 
 #include "app/annotations/annotation_id.h"
 
 #define AUTHOR_NAME_BYTES_MAX 64u
-// The channel that holds the names. No channel of annotations can have this name.
+// The channel that holds the names. Its name is not valid for an annotation channel.
 #define AUTHOR_NAMES_CHANNEL "authors/names"
 
-// ERR_INVALID or ERR_TOO_LARGE with `problem`.
+// Returns ERR_INVALID or ERR_TOO_LARGE, with the reason in `problem`.
 WARN_UNUSED enum err author_name_check(struct slice name, struct errmsg *problem);
 
-// Under which it is stored: the author's id without a number.
+// Returns the id under which a name is stored: the author with the number zero.
 struct annotation_id author_name_id(const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
 
-// Appends the value of a name; to a reader of annotations it is of a newer program.
+// Encodes a name. Annotation decoders see its first byte as an unknown version.
 void author_name_encode(struct buf *out, struct slice name);
 
-// The inverse, borrowed from `value`. ERR_INVALID.
+// Decodes a name, which borrows from `value`. Returns ERR_INVALID for any other value.
 WARN_UNUSED enum err author_name_decode(struct slice value, struct slice *name);
 
 #endif

@@ -88,7 +88,7 @@ static struct slice take_name(struct reader *reader)
     else if (!text_is_clean(name, "", &at, &reason))
         fail(reader, begin + at, reason);
     reader->at = end;
-    expect(reader, "|", "the link is cut off: the name ends with |");
+    expect(reader, "|", "the link is cut off: expected | after the name");
     return name;
 }
 
@@ -110,9 +110,9 @@ static uint64_t take_number(struct reader *reader)
     if (reader->at == begin && next_length(reader, "|") > 0)
         fail(reader, begin, "the size is missing");
     else if (reader->at == begin)
-        fail(reader, begin, "the size is decimal digits");
+        fail(reader, begin, "the size must consist of decimal digits");
     else if (size == 0)
-        fail(reader, begin, "the size is at least 1 byte");
+        fail(reader, begin, "the size must be at least 1 byte");
     return size;
 }
 
@@ -122,7 +122,7 @@ static void take_hash(struct reader *reader, uint8_t out[ED2K_HASH_BYTES])
         int value =
             reader->at < reader->text.length ? text_hex_value(reader->text.bytes[reader->at]) : -1;
         if (value < 0)
-            fail(reader, reader->at, "a hash has 32 hexadecimal digits");
+            fail(reader, reader->at, "the hash must have 32 hexadecimal digits");
         else
             out[i / 2] = (uint8_t)(out[i / 2] << 4 | value);
     }
@@ -135,7 +135,8 @@ static void take_part_hashes(struct reader *reader)
         take_hash(reader, hash);
     while (take(reader, ":"));
     expect(reader, "|",
-           "part hashes have 32 hexadecimal digits each, : between them, and | behind");
+           "expected part hashes of 32 hexadecimal digits, separated by : and followed"
+           " by |");
 }
 
 static void take_root_hash(struct reader *reader)
@@ -143,9 +144,9 @@ static void take_root_hash(struct reader *reader)
     for (size_t i = 0; i < ROOT_HASH_DIGITS && !reader->failed; i++, reader->at++) {
         uint8_t byte = reader->at < reader->text.length ? reader->text.bytes[reader->at] : 0;
         if (!text_is_letter(byte) && (byte < '2' || byte > '7'))
-            fail(reader, reader->at, "a root hash has 32 digits of base32 (a to z, 2 to 7)");
+            fail(reader, reader->at, "the root hash must have 32 Base32 digits (a to z, 2 to 7)");
     }
-    expect(reader, "|", "a root hash has 32 digits of base32, and | behind");
+    expect(reader, "|", "expected a root hash of 32 Base32 digits, followed by |");
 }
 
 static void take_url(struct reader *reader)
@@ -158,7 +159,7 @@ static void take_url(struct reader *reader)
         reader->failed = true;
     }
     reader->at = end;
-    expect(reader, "|", "the link is cut off: the URL ends with |");
+    expect(reader, "|", "the link is cut off: expected | after the URL");
 }
 
 static void take_parts(struct reader *reader)
@@ -169,27 +170,27 @@ static void take_parts(struct reader *reader)
         size_t begin = reader->at;
         if (take(reader, "p=")) {
             if (had_hashes)
-                fail(reader, begin, "p= stands there twice");
+                fail(reader, begin, "p= appears twice");
             had_hashes = true;
             take_part_hashes(reader);
         } else if (take(reader, "h=")) {
             if (had_root)
-                fail(reader, begin, "h= stands there twice");
+                fail(reader, begin, "h= appears twice");
             had_root = true;
             take_root_hash(reader);
         } else if (take(reader, "s=")) {
             take_url(reader);
         } else {
-            fail(reader, begin, "after the hash come p=, h= and s=, and at the end /");
+            fail(reader, begin, "expected p=, h=, s= or the final / after the hash");
         }
     }
 }
 
 static void take_sources(struct reader *reader)
 {
-    expect(reader, "|sources", "nothing but |sources,<host>:<port>|/ follows the /");
+    expect(reader, "|sources", "only |sources,<host>:<port>|/ may follow the /");
     do {
-        expect(reader, ",", "a comma and a host follow");
+        expect(reader, ",", "expected a comma and a host");
         size_t end = reader->at;
         while (end < reader->text.length && reader->text.bytes[end] != ',' &&
                bar_length(reader, end) == 0)
@@ -199,13 +200,13 @@ static void take_sources(struct reader *reader)
             reader->failed = true;
         reader->at = end;
     } while (next_length(reader, ",") > 0);
-    expect(reader, "|/", "the sources end with |/");
+    expect(reader, "|/", "expected |/ after the sources");
 }
 
 static void take_identity(struct reader *reader, struct ed2k *out)
 {
     take_hash(reader, out->hash);
-    expect(reader, ":", "a hash has 32 hexadecimal digits, and : and the size behind");
+    expect(reader, ":", "expected a hash of 32 hexadecimal digits, followed by : and the size");
     out->size_bytes = take_number(reader);
 }
 
@@ -213,9 +214,9 @@ static void take_file(struct reader *reader, struct ed2k *out)
 {
     out->name = take_name(reader);
     out->size_bytes = take_number(reader);
-    expect(reader, "|", "the size is decimal digits, and ends with |");
+    expect(reader, "|", "expected a size in decimal digits, followed by |");
     take_hash(reader, out->hash);
-    expect(reader, "|", "a hash has 32 hexadecimal digits, and | behind");
+    expect(reader, "|", "expected a hash of 32 hexadecimal digits, followed by |");
     take_parts(reader);
     if (reader->at < reader->text.length)
         take_sources(reader);
@@ -232,11 +233,11 @@ enum err ed2k_parse(struct slice text, struct ed2k *out, struct link_fault *faul
         expect(&reader, scheme, "");
         take_identity(&reader, &ed2k);
     } else {
-        expect(&reader, "ed2k://|file|", "an ed2k link of a file begins with ed2k://|file|");
+        expect(&reader, "ed2k://|file|", "an ed2k file link must begin with ed2k://|file|");
         take_file(&reader, &ed2k);
     }
     if (reader.at < text.length)
-        fail(&reader, reader.at, "the link is over before this");
+        fail(&reader, reader.at, "unexpected text after the end of the link");
     if (reader.failed)
         return ERR_INVALID;
     *out = ed2k;

@@ -51,7 +51,8 @@ static enum err parse(struct slice text, struct link *out, struct link_fault *fa
     if (text.length == 0)
         return link_fault_set(fault, 0, "the link is empty");
     if (text.length > LINK_BYTES_MAX) {
-        (void)link_fault_set(fault, LINK_BYTES_MAX, "a link has at most 4096 bytes");
+        (void)link_fault_set(fault, LINK_BYTES_MAX,
+                             "the link is too long: the limit is 4096 bytes");
         return ERR_TOO_LARGE;
     }
     if (!text_is_clean(text, "", &at, &reason))

@@ -13,12 +13,12 @@ enum err link_fault_byte(struct link_fault *fault, size_t at, uint8_t byte)
     if (byte < ' ' || byte == 0x7f)
         return link_fault_set(fault, at, "a control character");
     if (byte == ' ')
-        return link_fault_set(fault, at, "a space, which may only stand behind the host");
+        return link_fault_set(fault, at, "a space, which is allowed only after the host");
     if (byte == '%')
         return link_fault_set(fault, at, "a percent sign without two hexadecimal digits after it");
     if (byte >= 0x80)
         return link_fault_set(fault, at, "a byte that is not ASCII: percent-encode it");
-    return link_fault_set(fault, at, "a character that may not stand here");
+    return link_fault_set(fault, at, "a character that is not allowed here");
 }
 
 enum err link_fault_find(struct slice text, size_t at, size_t end, bool (*fits)(uint8_t byte),

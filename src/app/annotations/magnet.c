@@ -114,7 +114,7 @@ static const char *append_name(struct buf *out, const struct topic_kind *kind, s
         return NULL;
     }
     if (kind->hex_digits > 0 && (name.length != kind->hex_digits || !is_hex(name)))
-        return "an xt whose hash has a wrong length or a wrong character";
+        return "the hash in xt has the wrong length or an invalid character";
     for (size_t i = 0; i < name.length; i++)
         buf_append_u8(out, text_lower(name.bytes[i]));
     return NULL;
@@ -128,16 +128,16 @@ static const char *append_topic(struct buf *out, struct slice topic)
     size_t length = 0;
     size_t at = sizeof urn - 1;
     if (!text_begins(topic, urn))
-        return "an xt begins with urn:";
+        return "xt must begin with urn:";
     for (; at < topic.length && topic.bytes[at] != ':'; at++) {
         uint8_t byte = topic.bytes[at];
         if (length == KIND_BYTES_MAX ||
             !(text_is_letter(byte) || text_is_digit(byte) || byte == '-'))
-            return "an xt whose kind is no name: urn:<kind>:<hash>";
+            return "xt has an invalid kind: expected urn:<kind>:<hash>";
         kind[length++] = (char)text_lower(byte);
     }
     if (length == 0 || at + 1 >= topic.length)
-        return "an xt is urn:<kind>:<hash>";
+        return "xt must have the form urn:<kind>:<hash>";
     const struct topic_kind *known = kind_find(slice_of(kind, length));
     struct slice canonical =
         known != NULL ? slice_of_text(known->canonical) : slice_of(kind, length);
@@ -169,14 +169,14 @@ static enum err check_topics(struct slice text, struct slice parameters, struct 
     while (error == ERR_OK && next_topic(&rest, &value)) {
         const char *reason = append_value(&scratch, value);
         if (++count > MAGNET_TOPICS_MAX)
-            reason = "more than 16 xt";
+            reason = "the link has more than 16 xt parameters";
         if (reason != NULL)
             error = link_fault_set(fault, (size_t)(value.bytes - text.bytes), reason);
         buf_clear(&scratch);
     }
     if (error == ERR_OK && count == 0)
         error = link_fault_set(fault, (size_t)(parameters.bytes - text.bytes),
-                               "a magnet link has an xt=urn:<kind>:<hash>");
+                               "a magnet link needs xt=urn:<kind>:<hash>");
     buf_release(&scratch);
     return error;
 }
@@ -188,7 +188,7 @@ enum err magnet_parse(struct slice text, struct magnet *out, struct link_fault *
         return ERR_INVALID;
     if (url.host.bytes != NULL || url.path.length > 0 || url.query.bytes == NULL)
         return link_fault_set(fault, url.scheme.length + 1,
-                              "a question mark follows the colon of a magnet link");
+                              "expected a question mark after magnet:");
     *out = (struct magnet){.parameters = url.query};
     return check_topics(text, url.query, fault);
 }

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-// Parameters that say where a reader came from, not what is read: of analytics, advertisements and
-// mailing lists. In lower case; an asterisk at the end stands for anything.
+// Tracking parameters of analytics, advertising and mailing lists, in lower case. They do not
+// affect the page. A trailing asterisk matches any suffix.
 static const char *const tracking[] = {
     "utm_*", "mtm_*",   "hsa_*",     "wt.*",     "pk_campaign", "pk_kwd",     "pk_source",
     "gclid", "gclsrc",  "dclid",     "gbraid",   "wbraid",      "srsltid",    "_ga",
@@ -40,7 +40,7 @@ static bool is_tracking(struct slice parameter)
     return false;
 }
 
-// By name; those of one name stay in order, for they lie in one text.
+// Sorts by name. Parameters with the same name keep their order in the URL.
 static int compare_parameters(const void *a, const void *b)
 {
     const struct slice *left = a;
@@ -49,8 +49,8 @@ static int compare_parameters(const void *a, const void *b)
     return order != 0 ? order : (left->bytes > right->bytes) - (left->bytes < right->bytes);
 }
 
-// Appends the parameters of `text` that count, after `sign`; nothing when none does. Those of a
-// query (`?`) are sorted.
+// Appends `sign` and the significant parameters of `text`, or nothing if there are none. Query
+// parameters (`sign` is `?`) are sorted.
 static void append_parameters(struct buf *out, struct slice text, const struct page_site *site,
                               char sign)
 {
@@ -61,7 +61,7 @@ static void append_parameters(struct buf *out, struct slice text, const struct p
         size_t length = end == NULL ? text.length - at : (size_t)(end - text.bytes) - at;
         struct slice parameter = slice_of(text.bytes + at, length);
         at += length + 1;
-        // Copied out of HTML, where a parameter is parted from the next by "&amp;".
+        // A URL that was copied from HTML source separates its parameters with "&amp;".
         while (text_begins(parameter, "amp;"))
             parameter = slice_of(parameter.bytes + 4, parameter.length - 4);
         if (parameter.length > 0 && !is_tracking(parameter) &&
@@ -85,7 +85,7 @@ static void append_host(struct buf *out, const struct url *url)
     CHECK(!out->overflown);
     while (out->length > from + 1 && out->bytes[out->length - 1] == '.')
         out->length--;
-    // "www.org" is a name of its own.
+    // In "www.org", "www" is the domain name and must stay.
     while (text_begins(slice_of(out->bytes + from, out->length - from), www)) {
         size_t rest = out->length - from - strlen(www);
         if (rest == 0 || memchr(out->bytes + from + strlen(www), '.', rest) == NULL)
@@ -130,7 +130,7 @@ static void append_query(struct buf *out, struct slice query, const struct page_
     buf_release(&blanks);
 }
 
-// Where `word` begins in the text, or its end.
+// Returns the position of `word` in the text, or the length of the text if it is absent.
 static size_t find_word(struct slice text, const char *word)
 {
     const uint8_t *found =
@@ -138,7 +138,7 @@ static size_t find_word(struct slice text, const char *word)
     return found == NULL ? text.length : (size_t)(found - text.bytes);
 }
 
-// "!...", "/...", and as mega.nz names its folders: "F!...".
+// Recognizes fragments that select content: "!...", "/...", and "F!..." for mega.nz folders.
 static bool begins_route(struct slice fragment)
 {
     return fragment.length > 0 && (fragment.bytes[0] == '!' || fragment.bytes[0] == '/' ||
@@ -151,7 +151,7 @@ static void append_fragment(struct buf *out, struct slice fragment)
     size_t from = out->length;
     buf_init(&text, URL_ESCAPED_BYTES(fragment.length));
     url_append_escaped(&text, fragment, "!/=:");
-    // What browsers add to show a passage is for them alone.
+    // A text fragment directive only tells the browser which passage to highlight.
     struct slice route = slice_of(text.bytes, find_word(buf_slice(&text), ":~:"));
     if (begins_route(route)) {
         buf_append_u8(out, '#');
@@ -167,7 +167,7 @@ static void append_fragment(struct buf *out, struct slice fragment)
     buf_release(&text);
 }
 
-// Whether a path is a slash and a word, as in short addresses.
+// Returns true if the path is a slash and one word, as in a short URL.
 static bool is_word(struct slice path)
 {
     for (size_t i = 1; i < path.length; i++)
@@ -176,8 +176,8 @@ static bool is_word(struct slice path)
     return path.length > 1;
 }
 
-// A short address becomes what it stands for, and `query` holds its query. False for another page
-// of a host that has short addresses.
+// Expands a short URL, with its query in `query`. Returns false if the URL is an ordinary page on
+// the same host.
 static bool expand(const struct page_site *site, struct url *url, struct buf *query)
 {
     if (site->parameter == NULL)

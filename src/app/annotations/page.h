@@ -1,24 +1,25 @@
-// What a URL of http or https is a page of, as people mean it.
+// Canonicalizes an http or https URL, so that different spellings of one page share their
+// annotations.
 //
-// Promise: addresses that people and programs write for one page have one identity: a URL of https
-// in its normal form (url.h), and
+// The identity of a page is its https URL in normal form (url.h), with these changes:
 //
-//  1. without "www.", dots at the host's end, ports 80 and 443, and slashes at the path's end;
-//  2. with its parameters in order of their names, without empty ones and those that only say where
-//     a reader came from ("utm_source", "fbclid"), "&amp;" read as "&", and blanks as "+";
-//  3. with its fragment if that chooses what is shown: one that begins with "!" or "/", or has "/"
-//     or "=", what only tracks left out; without it if it names a place in the page.
+//  1. "www.", trailing dots in the host, ports 80 and 443, and trailing slashes are removed.
+//  2. Query parameters are sorted by name. Empty parameters and tracking parameters ("utm_source",
+//     "fbclid") are removed. "&amp;" is read as "&", and a space as "+".
+//  3. A fragment that selects content is kept, without tracking parameters. Such a fragment starts
+//     with "!" or "/", or contains "/" or "=". A fragment that names an anchor is removed.
 //
-// Of a few large sites their other addresses are known (page_site.h).
+// A few large sites have additional rules (page_site.h).
 //
-// The identity of an identity is itself. It asks no server: other pages that forward to another are
-// two.
+// Canonicalization is idempotent. It contacts no server, so a redirect and its target remain two
+// pages.
 #ifndef BRUSIO_APP_ANNOTATIONS_PAGE_H
 #define BRUSIO_APP_ANNOTATIONS_PAGE_H
 
 #include "app/annotations/url.h"
 
-// Appends the identity of a parsed URL that url_is_http, at most as long as url_normalize says.
+// Appends the identity of a URL for which url_is_http is true. The length limit of url_normalize
+// applies.
 void page_identify(const struct url *url, struct buf *out);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-// Who shared it, where in the film it begins, how it was found.
+// These parameters record who shared a video, where playback starts and how it was found.
 #define YOUTUBE_SHARED " si t pp feature ab_channel "
 #define X_SHARED " s t "
 

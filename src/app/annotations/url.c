@@ -133,7 +133,8 @@ static bool is_page_without_scheme(struct slice text)
 static enum err parse_scheme(struct slice text, struct url *out, struct link_fault *fault)
 {
     static const char expected[] =
-        "a link begins with a scheme and a colon, as in https:, or with a host, as example.org";
+        "a link must begin with a scheme, such as https:, or with a host, such as "
+        "example.org";
     size_t at = 0;
     while (at < text.length) {
         uint8_t byte = text.bytes[at];
@@ -204,7 +205,7 @@ static enum err parse_host(struct slice text, size_t at, size_t end, size_t *hos
         return link_fault_set(fault, at + 1, "not an IPv6 address");
     *host_end = close + 1;
     if (*host_end < end && text.bytes[*host_end] != ':')
-        return link_fault_set(fault, *host_end, "a port or the path follows an address");
+        return link_fault_set(fault, *host_end, "expected a port or a path after the address");
     return ERR_OK;
 }
 
@@ -221,9 +222,9 @@ static enum err check_port(struct slice text, size_t at, size_t end, struct link
 {
     for (size_t i = at; i < end; i++)
         if (!text_is_digit(text.bytes[i]))
-            return link_fault_set(fault, i, "a port is a number");
+            return link_fault_set(fault, i, "the port must be a number");
     if (port_value(part(text, at, end)) > PORT_MAX)
-        return link_fault_set(fault, at, "a port is at most 65535");
+        return link_fault_set(fault, at, "the port must be at most 65535");
     return ERR_OK;
 }
 
@@ -282,7 +283,7 @@ enum err url_parse(struct slice text, struct url *out, struct link_fault *fault)
         if (parse_authority(text, begin, at, out, fault) != ERR_OK)
             return ERR_INVALID;
     } else if (scheme_find(out->scheme) != NULL) {
-        return link_fault_set(fault, at, "two slashes and a host follow this scheme");
+        return link_fault_set(fault, at, "expected two slashes and a host after this scheme");
     }
     size_t fragment = find(text, at, text.length, '#');
     size_t query = find(text, at, fragment, '?');
@@ -302,11 +303,11 @@ enum err url_check_address(struct slice text, size_t at, size_t end, struct link
     if (host_end == at)
         return link_fault_set(fault, at, "the host is missing");
     if (host_end == end || host_end + 1 == end)
-        return link_fault_set(fault, end, "a colon and a port follow the host");
+        return link_fault_set(fault, end, "expected a colon and a port after the host");
     if (check_port(text, host_end + 1, end, fault) != ERR_OK)
         return ERR_INVALID;
     if (port_value(part(text, host_end + 1, end)) == 0)
-        return link_fault_set(fault, host_end + 1, "a port is at least 1");
+        return link_fault_set(fault, host_end + 1, "the port must be at least 1");
     return ERR_OK;
 }
 

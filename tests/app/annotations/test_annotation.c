@@ -27,11 +27,11 @@ TEST(test_annotation__checks_its_text)
     expect_text("", 0, ERR_OK, "");
     expect_text("a\n\tb", 4, ERR_OK, "");
     expect_text(most, ANNOTATION_TEXT_BYTES_MAX, ERR_OK, "");
-    expect_text(most, ANNOTATION_TEXT_BYTES_MAX + 1, ERR_TOO_LARGE, "at most 4096");
-    expect_text("ab\rc", 4, ERR_INVALID, "text is wrong at byte 2: there is a control");
-    expect_text("\0", 1, ERR_INVALID, "text is wrong at byte 0");
-    expect_text("a\xff", 2, ERR_INVALID, "text is wrong at byte 1: it is not UTF-8");
-    expect_text("a\xc2\x80", 3, ERR_INVALID, "text is wrong at byte 1");
+    expect_text(most, ANNOTATION_TEXT_BYTES_MAX + 1, ERR_TOO_LARGE, "limit is 4096");
+    expect_text("ab\rc", 4, ERR_INVALID, "text is invalid at byte 2: there is a control");
+    expect_text("\0", 1, ERR_INVALID, "text is invalid at byte 0");
+    expect_text("a\xff", 2, ERR_INVALID, "text is invalid at byte 1: it is not UTF-8");
+    expect_text("a\xc2\x80", 3, ERR_INVALID, "text is invalid at byte 1");
 }
 
 TEST(test_annotation__says_something)
@@ -40,7 +40,7 @@ TEST(test_annotation__says_something)
     sample_bare(&annotation);
     expect_checked(&annotation, ERR_OK, "");
     annotation.has_rating = false;
-    expect_checked(&annotation, ERR_INVALID, "says nothing");
+    expect_checked(&annotation, ERR_INVALID, "annotation is empty");
     annotation.text = slice_of_text("a");
     expect_checked(&annotation, ERR_OK, "");
     annotation.text = slice_of_text("");
@@ -81,11 +81,11 @@ TEST(test_annotation__checks_its_tags)
     expect_tag(slice_of(most, ANNOTATION_TAG_BYTES_MAX), ERR_OK, "");
     expect_tag(slice_of(most, ANNOTATION_TAG_BYTES_MAX + 1), ERR_TOO_LARGE, "tag 3 is too long");
     expect_tag(slice_of_text(""), ERR_INVALID, "tag 3 is empty");
-    expect_tag(slice_of_text(" a"), ERR_INVALID, "tag 3 has a space");
-    expect_tag(slice_of_text("a "), ERR_INVALID, "tag 3 has a space");
-    expect_tag(slice_of_text("a\nb"), ERR_INVALID, "tag 3 is wrong at byte 1");
-    expect_tag(slice_of_text("a\tb"), ERR_INVALID, "tag 3 is wrong at byte 1");
-    expect_tag(slice_of_text("ab\xc3"), ERR_INVALID, "tag 3 is wrong at byte 2");
+    expect_tag(slice_of_text(" a"), ERR_INVALID, "tag 3 starts or ends with a space");
+    expect_tag(slice_of_text("a "), ERR_INVALID, "tag 3 starts or ends with a space");
+    expect_tag(slice_of_text("a\nb"), ERR_INVALID, "tag 3 is invalid at byte 1");
+    expect_tag(slice_of_text("a\tb"), ERR_INVALID, "tag 3 is invalid at byte 1");
+    expect_tag(slice_of_text("ab\xc3"), ERR_INVALID, "tag 3 is invalid at byte 2");
     expect_tag(slice_of_text("noir"), ERR_INVALID, "tag 3 is the same as tag 1");
     expect_tag(slice_of_text("Noir"), ERR_OK, "");
 }
@@ -148,9 +148,9 @@ TEST(test_annotation__checks_its_link)
     expect_checked(&annotation, ERR_INVALID, "identity");
     sample_whole(&annotation);
     annotation.link = slice_of_text("http://a b");
-    expect_checked(&annotation, ERR_INVALID, "link is wrong at byte 8: a space");
+    expect_checked(&annotation, ERR_INVALID, "link is invalid at byte 8: a space");
     annotation.link = slice_of_text("");
-    expect_checked(&annotation, ERR_INVALID, "link is wrong at byte 0");
+    expect_checked(&annotation, ERR_INVALID, "link is invalid at byte 0");
 }
 
 TEST(test_annotation__checks_times_and_ids)

@@ -143,7 +143,7 @@ TEST(test_annotation_collection__names_a_bad_item)
     assert_int_equal(annotation_items_of(collection, &items, &problem), ERR_OK);
     assert_int_equal(annotation_items_read(&items, 0, &annotation, &problem), ERR_OK);
     assert_int_equal(annotation_items_read(&items, 1, &annotation, &problem), ERR_INVALID);
-    assert_non_null(strstr(problem.text, "item 2: the target is no link, at byte 1"));
+    assert_non_null(strstr(problem.text, "item 2: the target is an invalid link at byte 1"));
     assert_int_equal(annotation_items_read(&items, 2, &annotation, &problem), ERR_OK);
     json_decref(collection);
 }
@@ -164,7 +164,7 @@ TEST(test_annotation_collection__refuses_other_documents)
         {"label", "'mine'", NULL},
         {"more", "1", "no field \"more\""},
         {"total", NULL, NULL},
-        {"total", "3", "not whole"},
+        {"total", "3", "incomplete"},
         {"total", "'2'", "\"total\" must be an integer"},
         {"total", "-1", "\"total\" must be from 0"},
         {"first", NULL, "first page"},
@@ -174,7 +174,7 @@ TEST(test_annotation_collection__refuses_other_documents)
         {"first/items", NULL, "\"items\""},
         {"first/items", "{}", "\"items\""},
         {"first/more", "1", "no field \"more\""},
-        {"first/items/+", "1", "not whole"},
+        {"first/items/+", "1", "incomplete"},
     };
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         struct annotation_items items;

@@ -187,7 +187,7 @@ TEST(test_annotation_import__is_for_one_channel_if_told)
     json_t *document = document_of(&author);
     struct annotation_import import = import_of(document, "films", false);
     assert_int_equal(annotation_import_read(&import, 0, &out, &claim, &problem), ERR_INVALID);
-    assert_non_null(strstr(problem.text, "item 1 is of the channel films.2004"));
+    assert_non_null(strstr(problem.text, "item 1 belongs to the channel films.2004"));
     json_decref(document);
 }
 

@@ -95,16 +95,16 @@ static const struct change changes[] = {
     {"channel", NULL, "\"channel\" is missing"},
     {"channel", "1", "\"channel\" must be a string"},
     {"channel", "''", "channel is missing"},
-    {"channel", "'A'", "channel is wrong at byte 0"},
+    {"channel", "'A'", "channel name is invalid at byte 0"},
     {"link", NULL, "\"link\" is missing"},
     {"link", "null", "\"link\" must be a string"},
-    {"link", "'http://a b'", "link is wrong at byte 8: a space"},
-    {"link", "'http://a\\u0000b'", "link is wrong at byte 8: a control character"},
-    {"link", "''", "link is wrong at byte 0"},
+    {"link", "'http://a b'", "link is invalid at byte 8: a space"},
+    {"link", "'http://a\\u0000b'", "link is invalid at byte 8: a control character"},
+    {"link", "''", "link is invalid at byte 0"},
     {"text", "1", "\"text\" must be a string"},
     {"text", "null", "\"text\" must be a string"},
-    {"text", "'a\\u0000'", "text is wrong at byte 1"},
-    {"text", "'\\u0085'", "text is wrong at byte 0"},
+    {"text", "'a\\u0000'", "text is invalid at byte 1"},
+    {"text", "'\\u0085'", "text is invalid at byte 0"},
     {"text", "''", NULL},
     {"text", NULL, NULL},
     {"rating", "6", "\"rating\" must be from 0 to 5"},
@@ -119,9 +119,9 @@ static const struct change changes[] = {
     {"tags", "['a',['b']]", "tag 2 must be a string"},
     {"tags", "['a',' a ']", "tag 2 is the same as tag 1"},
     {"tags", "['a','  ']", "tag 2 is empty"},
-    {"tags", "['a\\tb']", "tag 1 is wrong at byte 1"},
+    {"tags", "['a\\tb']", "tag 1 is invalid at byte 1"},
     {"tags", "['1','2','3','4','5','6','7','8','9','a','b','c','d','e','f','g','h']",
-     "has too many"},
+     "is too long"},
     {"tags", "[]", NULL},
     {"tags", NULL, NULL},
     {"replies_to", "''", "\"replies_to\" must be an id"},
@@ -202,14 +202,14 @@ TEST(test_annotation_json__refuses_other_edits)
         {"{'link':'http://b'}", "no field \"link\""},
         {"{'created':null}", "no field \"created\""},
         {"{'text':1}", "\"text\" must be a string"},
-        {"{'text':'a\\u0007'}", "text is wrong at byte 1"},
+        {"{'text':'a\\u0007'}", "text is invalid at byte 1"},
         {"{'rating':6}", "\"rating\" must be from 0 to 5"},
         {"{'rating':'3'}", "\"rating\" must be an integer"},
         {"{'tags':'a'}", "\"tags\" must be an array"},
         {"{'tags':[null]}", "tag 1 must be a string"},
         {"{'tags':['a','a']}", "tag 2 is the same"},
-        {"{'text':'','tags':[],'rating':null}", "says nothing"},
-        {"{'text':null,'tags':null,'rating':null}", "says nothing"},
+        {"{'text':'','tags':[],'rating':null}", "annotation is empty"},
+        {"{'text':null,'tags':null,'rating':null}", "annotation is empty"},
     };
     for (size_t i = 0; i < sizeof edits / sizeof *edits; i++) {
         static struct annotation annotation;
@@ -242,6 +242,6 @@ TEST(test_annotation_json__needs_something_said)
     struct errmsg problem = {""};
     json_t *json = json_edit_parse("{'channel':'a','link':'http://a','text':'','tags':[]}");
     assert_int_equal(annotation_draft_from_json(json, &draft, &problem), ERR_INVALID);
-    assert_non_null(strstr(problem.text, "says nothing"));
+    assert_non_null(strstr(problem.text, "annotation is empty"));
     json_decref(json);
 }

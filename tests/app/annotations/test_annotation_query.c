@@ -29,22 +29,23 @@ TEST(test_annotation_query__refuses_with_the_name)
         const char *value;
         const char *words;
     } cases[] = {
-        {"", "", "no such argument"},
-        {"chanel", "a", "no such argument"},
+        {"", "", "unknown argument"},
+        {"chanel", "a", "unknown argument"},
         {"channel", "", "channel is missing"},
-        {"channel", "A", "channel is wrong at byte 0"},
+        {"channel", "A", "channel name is invalid at byte 0"},
         {"channel", "a-", "channel must begin and end"},
-        {"link", "", "link is wrong at byte 0"},
-        {"link", "http://a b", "link is wrong at byte 8"},
-        {"link", "ed2k://|file|a|0|31d6cfe0d16ae931b73c59d7e0c089c0|/", "link is wrong at byte 15"},
+        {"link", "", "link is invalid at byte 0"},
+        {"link", "http://a b", "link is invalid at byte 8"},
+        {"link", "ed2k://|file|a|0|31d6cfe0d16ae931b73c59d7e0c089c0|/",
+         "link is invalid at byte 15"},
         {"author", "", "author must be 32"},
         {"author", "0102030405060708090A0b0c0d0e0fff", "author must be 32"},
         {"author", "0102030405060708090a0b0c0d0e0fff-a0b1c2d3e4f50607", "author must be 32"},
         {"answers_to", "0102", "answers_to must be an author"},
         {"since", "yesterday", "since must be a time"},
         {"q", "", "q is empty"},
-        {"q", "\x01", "q is wrong at byte 0"},
-        {"q", "a\xff", "q is wrong at byte 1"},
+        {"q", "\x01", "q is invalid at byte 0"},
+        {"q", "a\xff", "q is invalid at byte 1"},
         {"muted", "", "muted must be"},
         {"muted", "hide", "muted must be"},
         {"conflicts", "none", "conflicts must be"},
@@ -57,9 +58,9 @@ TEST(test_annotation_query__refuses_with_the_name)
         {"limit", "10000", "limit must be"},
         {"limit", "+1", "limit must be"},
         {"limit", "1 ", "limit must be"},
-        {"cursor", "", "cursor must be"},
-        {"cursor", "00", "cursor must be"},
-        {"cursor", "zz", "cursor must be"},
+        {"cursor", "", "invalid cursor"},
+        {"cursor", "00", "invalid cursor"},
+        {"cursor", "zz", "invalid cursor"},
     };
     static struct annotation_query query;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -126,6 +127,7 @@ TEST(test_annotation_query__matches)
     expect_match("answers_to", "0102030405060708090a0b0c0d0e0fff", false);
     expect_match("since", "2023-11-14T22:13:20.123Z", true);
     expect_match("since", "2023-11-14T22:13:20.124Z", false);
+    expect_match("since", "2023-11-14T23:13:20.123+01:00", true);
     expect_match("q", "bello!", true);
     expect_match("q", "BELLO", true);
     expect_match("q", "o!\n\t", true);

@@ -42,11 +42,11 @@ TEST(test_ed2k__is_its_hash_and_size)
 }
 
 static const struct bad_link bad_links[] = {
-    {"ed2k:", 5, "begins with"},
-    {"ed2k:/", 6, "begins with"},
-    {"ed2k://file|a|1|" HASH "|/", 7, "begins with"},
-    {"ed2k://|server|1.2.3.4|4661|/", 8, "begins with"},
-    {"ed2k://|fil", 11, "begins with"},
+    {"ed2k:", 5, "begin with"},
+    {"ed2k:/", 6, "begin with"},
+    {"ed2k://file|a|1|" HASH "|/", 7, "begin with"},
+    {"ed2k://|server|1.2.3.4|4661|/", 8, "begin with"},
+    {"ed2k://|fil", 11, "begin with"},
     // The name.
     {"ed2k://|file|", 13, "name is missing"},
     {"ed2k://|file||1|" HASH "|/", 13, "name is missing"},
@@ -72,21 +72,21 @@ static const struct bad_link bad_links[] = {
     {"ed2k://|file|a|1|" HASH "0|/", 49, "32 hexadecimal"},
     {"ed2k://|file|a|1|31d6|/", 21, "32 hexadecimal"},
     {"ed2k:31d6:1", 9, "32 hexadecimal"},
-    {"ed2k:" HASH, 37, "the size behind"},
+    {"ed2k:" HASH, 37, "followed by : and the size"},
     {"ed2k:" HASH ":", 38, "decimal"},
     {"ed2k:" HASH ":0", 38, "at least 1"},
-    {"ed2k:" HASH ":1/", 39, "over"},
+    {"ed2k:" HASH ":1/", 39, "after the end"},
     {"ed2k://|file|a|1|g1d6cfe0d16ae931b73c59d7e0c089c0|/", 17, "32 hexadecimal"},
     // The end, and what may stand before it.
     {BEGIN "|", 50, "/"},
-    {BEGIN "x=1|/", 50, "p=, h= and s="},
+    {BEGIN "x=1|/", 50, "p=, h=, s="},
     {BEGIN "p=|/", 52, "32 hexadecimal"},
     {BEGIN "p=" HASH ":|/", 85, "32 hexadecimal"},
     {BEGIN "p=" HASH, 84, "32 hexadecimal"},
     {BEGIN "p=" HASH "|p=" HASH "|/", 85, "twice"},
-    {BEGIN "h=ABC|/", 55, "base32"},
-    {BEGIN "h=1BCDEFGHIJKLMNOPQRSTUVWXYZ234567|/", 52, "base32"},
-    {BEGIN "h=" ROOT "A|/", 84, "base32"},
+    {BEGIN "h=ABC|/", 55, "Base32"},
+    {BEGIN "h=1BCDEFGHIJKLMNOPQRSTUVWXYZ234567|/", 52, "Base32"},
+    {BEGIN "h=" ROOT "A|/", 84, "Base32"},
     {BEGIN "h=" ROOT "|h=" ROOT "|/", 85, "twice"},
     {BEGIN "s=|/", 52, "scheme"},
     {BEGIN "s=http://a/", 61, "cut off"},
@@ -103,9 +103,9 @@ static const struct bad_link bad_links[] = {
     {BEGIN "/|sources,a:1,|/", 64, "host"},
     {BEGIN "/|sources,a:1,b|/", 65, "port"},
     {BEGIN "/|sources,a b:1|/", 61, "space"},
-    {BEGIN "/|sources,a:1", 63, "end with"},
-    {BEGIN "/|sources,a:1|", 64, "end with"},
-    {BEGIN "/|sources,a:1|/x", 65, "over"},
+    {BEGIN "/|sources,a:1", 63, "after the sources"},
+    {BEGIN "/|sources,a:1|", 64, "after the sources"},
+    {BEGIN "/|sources,a:1|/x", 65, "after the end"},
 };
 
 TEST(test_ed2k__refuses_at_the_place)

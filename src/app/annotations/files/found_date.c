@@ -6,15 +6,15 @@
 
 enum { PARTS = 3, YEAR_DIGITS = 4, SHORT_YEAR_DIGITS = 2, SHORT_YEAR_FROM = 70 };
 
-// A number, or the name of a month.
+// One of the three parts of a date: a number or a month name.
 struct part {
     bool is_name;
     unsigned digits;
     unsigned number;
-    uint8_t gap; // the first byte behind it that is no blank; a blank if there is none, 0: nothing
+    uint8_t gap; // the separator after it; a space only if there is no other; 0 if none
 };
 
-// What the names of each month begin with, in lower case.
+// The lower-case prefixes of the names of each month.
 static const char *const months[] = {"jan ene gen",
                                      "feb fev f\xc3\xa9v",
                                      "mar maa mrt m\xc3\xa4r",
@@ -29,7 +29,7 @@ static const char *const months[] = {"jan ene gen",
                                      "dec dez dic d\303\251c"};
 static const char weekdays[] = "mon tue wed thu fri sat sun";
 
-// Whether the word begins with one of these.
+// Returns true if `word` starts with one of the space-separated `beginnings`.
 static bool begins_with_one(struct slice word, const char *beginnings)
 {
     while (*beginnings != '\0') {
@@ -67,7 +67,7 @@ static size_t skip_gap(struct slice text, size_t at, uint8_t *gap)
     return at;
 }
 
-// Gives the end of the part; `at` when there is none.
+// Returns the end of the part that starts at `at`, or `at` if there is none.
 static size_t read_part(struct slice text, size_t at, struct part *out)
 {
     struct slice word = word_at(text, at);
@@ -91,7 +91,7 @@ static size_t skip_weekday(struct slice text)
     return begins_with_one(word, weekdays) ? skip_gap(text, word.length, &gap) : 0;
 }
 
-// Gives the end of the last part, 0 when there are not three.
+// Returns the end of the third part, or 0 if there are fewer than three.
 static size_t read_parts(struct slice text, struct part out[PARTS])
 {
     size_t at = skip_weekday(text);
@@ -119,7 +119,7 @@ static bool is_day(const struct found_date *date)
            date->day <= days[date->month - 1] + (date->month == 2 && is_leap ? 1u : 0u);
 }
 
-// The year is the number with four digits, or the last.
+// Reads a date with a month name. The year is the four-digit number, or else the last one.
 static bool read_named(const struct part parts[PARTS], struct found_date *out)
 {
     size_t name = parts[0].is_name ? 0 : 1;
@@ -148,7 +148,7 @@ static bool read_numbers(const struct part parts[PARTS], enum date_order order,
         *out = (struct found_date){.year = a, .month = b, .day = parts[2].number};
         return is_day(out);
     }
-    // 24-01-31 begins with the year, and so may others with two digits and dashes.
+    // With dashes and a two-digit year, the year could be first (24-01-31) or last.
     if (parts[2].digits == SHORT_YEAR_DIGITS && gap == '-')
         return false;
     struct found_date day_first = {

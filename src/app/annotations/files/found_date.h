@@ -1,28 +1,26 @@
-// Dates as people and spreadsheets write them: "31.01.2024", "1/31/24", "Jan 31, 2024",
+// Parses dates as people and spreadsheets write them: "31.01.2024", "1/31/24", "Jan 31, 2024",
 // "31-Jan-24".
 //
-// Promise: a date that can mean two days, as 01/02/2024 can, is read only by the order that
-// somebody knows; it is never guessed. With points the day comes first, unless the order says
-// otherwise.
-//
-// Names of months are known in the languages of Western Europe.
+// An ambiguous date such as 01/02/2024 is never guessed; the caller must know the order. In a date
+// with dots the day comes first by default. Month names may be in any major Western European
+// language.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_FOUND_DATE_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_FOUND_DATE_H
 
 #include "base/slice.h"
 
-// Which of two numbers is the day, when the year comes last.
+// The order of day and month in a date that ends with the year. OPEN means unknown.
 enum date_order { DATE_ORDER_OPEN, DATE_DAY_FIRST, DATE_MONTH_FIRST };
 
 struct found_date {
     unsigned year; // 1970 to 9999
     unsigned month;
     unsigned day;
-    enum date_order shown; // the order that this date can have only; else open
-    bool is_open;          // it can mean two days, and is none of them
+    enum date_order shown; // the only order that fits this date, or DATE_ORDER_OPEN
+    bool is_open;          // the date is ambiguous, so `month` and `day` must not be used
 };
 
-// What `text` begins with; gives the bytes that it takes, 0 for no date.
+// Parses the date at the start of `text`. Returns its length in bytes, or 0 if there is none.
 size_t found_date_read(struct slice text, enum date_order order, struct found_date *out);
 
 #endif

@@ -8,14 +8,14 @@
 #include <string.h>
 #include <time.h>
 
-// Numbers from here on are in thousandths, or in millionths, of a second.
+// Timestamps from these values on are in milliseconds and in microseconds.
 #define THOUSANDTHS_FROM UINT64_C(100000000000)
 #define MILLIONTHS_FROM UINT64_C(100000000000000)
-// In Chrome's own file they are millionths since 1601.
+// Chrome's Bookmarks file counts microseconds since 1601.
 #define MILLIONTHS_FROM_1601 UINT64_C(11644473600000000)
 #define MS_FROM_1601_TO_1970 UINT64_C(11644473600000)
 
-// Smaller ones are no seconds since 1970, for nobody had bookmarks then.
+// Smaller numbers are not Unix timestamps, because they would be bookmarks from before 1973.
 #define SECONDS_FROM UINT64_C(100000000)
 
 #define NO_BREAK_SPACE 0xa0u
@@ -28,8 +28,8 @@ enum {
     DIGITS_MAX = 18,
     MINUTE_MS = 60 * 1000,
     DAY_SECONDS = 24 * 3600,
-    DAYS_BEFORE_1970 = 25569, // of a spreadsheet
-    DAYS_MAX = 109576,        // 2199
+    DAYS_BEFORE_1970 = 25569, // in a spreadsheet's day numbering
+    DAYS_MAX = 109576,        // the year 2199
 };
 
 struct reader {
@@ -53,7 +53,7 @@ static bool take(struct reader *in, const char *any)
     return false;
 }
 
-// The digits that follow; how many.
+// Consumes a run of digits and returns its length.
 static unsigned take_number(struct reader *in, uint64_t *out)
 {
     unsigned count = 0;
@@ -62,7 +62,7 @@ static unsigned take_number(struct reader *in, uint64_t *out)
     return count;
 }
 
-// The time that has these parts in this machine's zone; -1: none.
+// Converts a time in this machine's time zone. Returns -1 if it is invalid.
 static time_t local_time(struct tm broken)
 {
     broken.tm_isdst = -1;
@@ -86,7 +86,7 @@ static bool time_of(const struct found_date *date, uint64_t clock_ms, bool is_lo
     return true;
 }
 
-// Days, and parts of one, since the end of 1899: what a spreadsheet makes of a time.
+// Converts a spreadsheet's serial date: whole and fractional days since the end of 1899.
 static bool read_days(uint64_t days, double part, uint64_t *time_ms)
 {
     time_t seconds =
@@ -98,7 +98,7 @@ static bool read_days(uint64_t days, double part, uint64_t *time_ms)
     return true;
 }
 
-// 20240131, and 20240131123000.
+// Parses 20240131 and 20240131123000.
 static bool read_packed(struct slice text, uint64_t *time_ms)
 {
     char spaced[sizeof "2024-01-31"];
@@ -142,11 +142,11 @@ static bool read_number(struct slice text, uint64_t *time_ms)
         return read_days(number, part, time_ms);
     else if (number != 0 && number < SECONDS_FROM)
         return false;
-    *time_ms = number; // 0 is written where there is no time
+    *time_ms = number; // exporters write 0 for a missing time
     return number <= UTC_TIME_MS_MAX;
 }
 
-// Whether the word follows, whatever its case; then it is taken.
+// Consumes `word`, in any case, if it comes next.
 static bool take_word(struct reader *in, const char *word)
 {
     if (!text_begins(slice_of(in->text.bytes + in->at, in->text.length - in->at), word))
@@ -155,7 +155,7 @@ static bool take_word(struct reader *in, const char *word)
     return true;
 }
 
-// "3:45 PM"; false for hours that no such clock has.
+// Applies an optional AM or PM to `*hours`. Returns false if the hour is then not 1 to 12.
 static bool take_half_of_day(struct reader *in, uint64_t *hours)
 {
     size_t before = in->at;
@@ -171,7 +171,7 @@ static bool take_half_of_day(struct reader *in, uint64_t *hours)
     return is_good;
 }
 
-// The time of day in milliseconds, if there is one.
+// Consumes an optional time of day and returns it in milliseconds in `*out_ms`.
 static bool take_clock(struct reader *in, uint64_t *out_ms)
 {
     uint64_t hours;
@@ -199,7 +199,7 @@ static bool take_clock(struct reader *in, uint64_t *out_ms)
     return true;
 }
 
-// What follows: the zone's distance from UTC, or nothing. A browser puts the zone's name behind it.
+// Consumes an optional UTC offset. Browsers append the zone's name in parentheses.
 static bool take_zone(struct reader *in, bool *is_local, int64_t *out_ms)
 {
     uint64_t hours;
@@ -227,7 +227,7 @@ static bool take_zone(struct reader *in, bool *is_local, int64_t *out_ms)
     return digits > 0 && hours < 24 && minutes < 60 && is_end;
 }
 
-// With other blanks as plain ones: programs put narrow ones between parts of a time.
+// Replaces the no-break spaces that some programs put into times with ordinary spaces.
 static struct slice plain(struct slice text, uint8_t out[TEXT_BYTES_MAX])
 {
     size_t length = 0;

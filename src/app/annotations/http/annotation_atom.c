@@ -1,9 +1,10 @@
-// Atom feeds of a channel, a link, an author, and answers to an author; and their addresses.
+// Atom feeds for a channel, a link, an author or the replies to an author, and the URLs of these
+// feeds.
 //
-// A feed reader has no token: an address has a key instead, the code of what it names by the token
-// (base/mac.h). So it reads that and nothing else, at every node of the cluster, until the token
-// changes, and no node keeps anything of it. An address that was given to the holder of a permit
-// names it, and ends with it.
+// A feed reader cannot send a token, so a feed URL contains a key: a MAC of the feed's subject
+// under the cluster's token (base/mac.h). The key opens only that feed, works on every node until
+// the token changes, and needs no state on the server. A URL that was issued to a named token
+// includes that token's id, and stops working when the token is revoked.
 #include "app/annotations/atom.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_list.h"
@@ -24,12 +25,12 @@ enum {
     ADDRESS_BYTES_MOST = 3 * LINK_BYTES_MAX + 256,
 };
 
-// What a feed is of: one argument of the query.
+// The subject of a feed, which is one query argument.
 struct subject {
     const char *name;
-    const char *title; // of the feed, before what it names
+    const char *title; // the start of the feed's title; the subject's value follows
     size_t length;
-    uint8_t value[LINK_BYTES_MAX]; // decoded
+    uint8_t value[LINK_BYTES_MAX]; // percent-decoded
 };
 
 static struct slice value_of(const struct subject *subject)
@@ -37,14 +38,14 @@ static struct slice value_of(const struct subject *subject)
     return slice_of(subject->value, subject->length);
 }
 
-// --- what is asked for
+// --- subjects
 
 static bool take_subject(struct exchange *exchange, struct subject *out)
 {
     static const struct subject kinds[] = {{.name = "channel", .title = "Notes in the channel "},
                                            {.name = "link", .title = "Notes on "},
                                            {.name = "author", .title = "Notes by "},
-                                           {.name = "answers_to", .title = "Answers to "}};
+                                           {.name = "answers_to", .title = "Replies to "}};
     unsigned given = 0;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         struct slice text = exchange_argument(exchange, kinds[i].name);
@@ -58,11 +59,11 @@ static bool take_subject(struct exchange *exchange, struct subject *out)
     }
     if (given != 1)
         exchange_fail(exchange, 400, "invalid",
-                      "name one of channel, link, author and answers_to, percent-encoded");
+                      "pass exactly one of channel, link, author and answers_to, percent-encoded");
     return given == 1;
 }
 
-// Sets the query; so a feed is only of what there could be.
+// Puts the subject into the query, which also validates its value.
 static bool set_query(struct exchange *exchange, const struct subject *subject,
                       struct annotation_query *query)
 {
@@ -74,9 +75,9 @@ static bool set_query(struct exchange *exchange, const struct subject *subject,
     return error == ERR_OK;
 }
 
-// --- addresses
+// --- URLs
 
-// What the key is a code of; without a key, it names the feed.
+// Appends the feed's URL without its key. The key is a MAC of this text.
 static void append_named(struct buf *out, const struct cluster_map *map,
                          const struct subject *subject)
 {
@@ -148,7 +149,7 @@ static void append_title(struct buf *out, const struct exchange *exchange,
     json_decref(name);
 }
 
-// The same at every node, for ever.
+// The feed's id is the same on every node and never changes.
 static void append_id(struct buf *out, const struct exchange *exchange,
                       const struct subject *subject)
 {
@@ -166,7 +167,7 @@ static void show(struct exchange *exchange, json_t *page)
     struct subject subject;
     struct buf parts[3];
     struct buf document;
-    // It was taken before.
+    // The subject has been validated already.
     if (take_subject(exchange, &subject)) {
         for (size_t i = 0; i < 3; i++)
             buf_init(&parts[i], ADDRESS_BYTES_MOST);
@@ -187,7 +188,7 @@ static void show(struct exchange *exchange, json_t *page)
     json_decref(page);
 }
 
-// Reads for the permit that the address names; false when that was revoked.
+// Authorizes the request as the named token in the URL. Returns false if it was revoked.
 static bool take_permit(struct exchange *exchange)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
@@ -208,8 +209,8 @@ static bool check_key(struct exchange *exchange, const struct subject *subject)
     buf_release(&key);
     if (!good)
         exchange_fail(exchange, 403, "denied",
-                      "the key is not of this feed, or of an older token: take the address anew "
-                      "from the page, or from GET /v1/atom");
+                      "the key does not match this feed, or the token has changed: get a new URL "
+                      "from the web page or from GET /v1/atom");
     return good;
 }
 

@@ -1,11 +1,11 @@
-// What the feed of the core says of annotations.
+// Interprets the entries of the core's change feed as changes to annotations.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_CHANGE_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_CHANGE_H
 
 #include "app/annotations/http/annotation_target.h"
 #include "core/gossip/feed.h"
 
-// An annotation that changed, or (the id has no number) the name of an author.
+// A changed annotation, or a changed author name if the id's number is zero.
 struct annotation_change {
     bool is_name;
     uint32_t family;
@@ -13,11 +13,11 @@ struct annotation_change {
     struct annotation_id id;
 };
 
-// False when the change is one of something else.
+// Returns false if the change concerns neither an annotation nor an author name.
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 
-// Makes the request that reads the annotation; `key` is empty, and to be released after the call.
+// Returns the request that reads the annotation. The caller must release `key` afterwards.
 struct request annotation_change_read(const struct annotation_change *change, struct buf *key);
 
 #endif

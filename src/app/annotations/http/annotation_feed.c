@@ -174,15 +174,14 @@ void handle_annotation_feed(struct exchange *exchange)
     if (!annotation_take_query(exchange, &work->query))
         return;
     if (!annotation_query_is_filter(&work->query)) {
-        exchange_fail(
-            exchange, 400, "invalid",
-            "the feed takes channel, link, author, answers_to, since, q and muted: it has its "
-            "own order");
+        exchange_fail(exchange, 400, "invalid",
+                      "the feed cannot be sorted or paginated: use only channel, link, author, "
+                      "answers_to, since, q and muted");
         return;
     }
     host_follow(host);
     if (feed_of(exchange) == NULL) {
-        exchange_fail(exchange, 503, "unavailable", "this node has not begun: ask again later");
+        exchange_fail(exchange, 503, "unavailable", "this node is still starting: retry later");
         return;
     }
     work->run = event_run_of(host);

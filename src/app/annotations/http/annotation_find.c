@@ -21,7 +21,7 @@ static bool check_own(struct exchange *exchange, const struct annotation_id *id)
     if (annotation_id_equal(&own, id))
         return true;
     exchange_fail(exchange, 403, "denied",
-                  "the annotation is another author's: only its author can change it");
+                  "the annotation belongs to another author: only its author can change it");
     return false;
 }
 
@@ -65,8 +65,8 @@ static void respond_look(struct exchange *exchange, const struct reply *reply)
         find->found(exchange, &entry);
     else
         exchange_fail(exchange, 409, "version",
-                      "what is stored under this id cannot be read: a newer program wrote it, or "
-                      "something that is no annotation");
+                      "cannot decode the value under this id: a newer release wrote it, or it is "
+                      "not an annotation");
 }
 
 static void ask(struct exchange *exchange, const struct annotation_id *id, struct slice channel)
@@ -91,8 +91,7 @@ static void look(struct exchange *exchange)
         ask(exchange, &find->target.id, slice_of_text(find->channels.items[find->at].name));
     else
         exchange_fail(exchange, 404, "not_found",
-                      "there is no such annotation in the channels of this node: see "
-                      "/v1/annotations");
+                      "annotation not found in this node's channels: see /v1/annotations");
 }
 
 void annotation_find_begin(struct exchange *exchange, annotation_found *found)
@@ -124,7 +123,8 @@ bool annotation_find_base(struct exchange *exchange, struct stamp shown, struct 
             *out = shown;
         return true;
     }
-    exchange_fail(exchange, 400, "invalid", "one condition is taken: If-Match: \"<version>\"");
+    exchange_fail(exchange, 400, "invalid",
+                  "the only supported precondition is If-Match: \"<version>\"");
     return false;
 }
 

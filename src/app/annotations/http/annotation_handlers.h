@@ -1,11 +1,11 @@
-// The handlers of the routes about annotations; as those of front/http, each answers its exchange
-// or asks the host and names who will.
+// The handlers of the annotation routes. As in front/http, a handler either answers its exchange or
+// sends a request to the host with a callback that continues the work.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 
 #include "front/http/server/exchange.h"
 
-// channels.c: channels of annotations.
+// channels.c: annotation channels.
 void handle_channels(struct exchange *exchange);
 void handle_channel_subscribe(struct exchange *exchange);
 void handle_channel_unsubscribe(struct exchange *exchange);
@@ -16,7 +16,7 @@ void handle_annotations(struct exchange *exchange);
 // annotation_unsorted.c
 void handle_annotations_unsorted(struct exchange *exchange);
 
-// annotations.c: one annotation, and what else stands below /v1/annotations/.
+// annotations.c: single annotations, and dispatch of the other paths below /v1/annotations/.
 void handle_annotation_create(struct exchange *exchange);
 void handle_annotation_get(struct exchange *exchange);
 void handle_annotation_post(struct exchange *exchange);
@@ -29,16 +29,16 @@ void handle_annotation_export(struct exchange *exchange);
 void handle_annotation_import(struct exchange *exchange);
 void handle_annotation_feed(struct exchange *exchange);
 
-// annotation_atom.c: feeds for feed readers.
+// annotation_atom.c: Atom feeds.
 void handle_atom(struct exchange *exchange);
 void handle_atom_address(struct exchange *exchange);
 
-// author_names.c: what this node's user is called.
+// author_names.c: the display name of this node's user.
 void handle_author_name(struct exchange *exchange);
 void handle_author_name_set(struct exchange *exchange);
 void handle_author_name_delete(struct exchange *exchange);
 
-// authors.c: whom this node's user does not want to see.
+// authors.c: muted authors.
 void handle_muted(struct exchange *exchange);
 void handle_mute(struct exchange *exchange);
 void handle_unmute(struct exchange *exchange);

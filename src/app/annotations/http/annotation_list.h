@@ -1,8 +1,8 @@
-// The page of annotations that a query selects, of one channel or of all that are kept here.
+// Computes the page of annotations that a query selects, from one channel or from all channels on
+// this node.
 //
-// Promise: `show` is called once, in a turn of the server, with the JSON of the page
-// (annotation_selection.h), names of authors included; unless the exchange was answered with the
-// reason why there is none.
+// Either `show` is called once from the event loop, with the page as JSON (annotation_selection.h)
+// including the authors' names, or the exchange is answered with an error.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 
@@ -11,10 +11,10 @@
 
 #include <jansson.h>
 
-// Takes the page.
+// Takes ownership of `page`.
 typedef void annotation_list_show(struct exchange *exchange, json_t *page);
 
-// Gives the query, to be set before annotation_list_begin; the exchange's until it ends.
+// Returns the query, which the exchange owns. Fill it in before calling annotation_list_begin.
 struct annotation_query *annotation_list_new(struct exchange *exchange, annotation_list_show *show);
 void annotation_list_begin(struct exchange *exchange);
 

@@ -13,12 +13,12 @@
 enum { CHANGES_PER_TURN = 64 };
 
 struct report {
-    struct front *front;     // borrowed; NULL once it has ended
-    struct annotation_id me; // of the user of this node
-    uint64_t told;           // the last change that was told of, or is in hand
-    bool asks;               // the host owes a reply about the change in hand
+    struct front *front;     // borrowed; NULL after the server has shut down
+    struct annotation_id me; // identifies this node's user
+    uint64_t told;           // the number of the last change that was reported or is being read
+    bool asks;               // a read of that change is in flight
     struct annotation_change change;
-    struct annotation_query mutes; // whom the user does not want to see
+    struct annotation_query mutes; // holds the muted authors
 };
 
 static void free_report(struct report *report)
@@ -37,7 +37,7 @@ static bool is_by(const struct annotation_id *id, const struct annotation_id *au
     return memcmp(id->author, author->author, sizeof id->author) == 0;
 }
 
-// `annotation` is NULL when it is deleted.
+// `annotation` is NULL if the annotation was deleted.
 static json_t *event_json(const struct report *report, const struct annotation *annotation)
 {
     const struct annotation_id *id = &report->change.id;
@@ -65,7 +65,8 @@ static void ask(struct report *report, const struct request *request, host_reply
     host_request(report->front->host, request, respond, report);
 }
 
-// The host has replied. False when the front ended meanwhile: the report is gone.
+// Call this when the host replies. Returns false, and frees the report, if the server has shut
+// down.
 static bool take_reply(struct report *report)
 {
     report->asks = false;
@@ -123,7 +124,7 @@ static void ask_mutes(struct report *report)
     ask(report, &request, on_mutes);
 }
 
-// --- for the server
+// --- the server's callbacks
 
 static void *begin(struct front *front)
 {

@@ -1,16 +1,16 @@
-// Tells all who follow this node which annotations change, here or elsewhere:
+// Reports local and replicated annotation changes on the node's event stream:
 //
 //     event: annotation
 //     data: {"id": "...", "channel": "films", "author": "...", "deleted": false,
 //            "link": "<identity>", "replies_to": null, "answers_me": false}
 //
 //     event: author
-//     data: {"author": "...", "author_name": "..."}: what they are called from now on
+//     data: {"author": "...", "author_name": "<the new name>"}
 //
-// Promise: each change is read once, however many follow. Of one that is deleted there is no link.
-// Authors whom this node's user has muted are left out.
+// Each change is read once, regardless of the number of subscribers. The event for a deleted
+// annotation has no link. Changes by muted authors are not reported.
 //
-// What an annotation says is not told: whoever shows it asks for it.
+// Events do not include the text. A client that displays the annotation fetches it.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_REPORT_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_REPORT_H
 

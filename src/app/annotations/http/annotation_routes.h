@@ -1,5 +1,4 @@
-// What the HTTP server of a node serves of annotations: their channels, and the authors that its
-// user mutes.
+// The HTTP routes for annotations, channels, Atom feeds and authors.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_ROUTES_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_ROUTES_H
 

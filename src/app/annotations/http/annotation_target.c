@@ -24,9 +24,10 @@ bool annotation_family(struct exchange *exchange, uint32_t *family, bool *found)
     const struct optimistic_keyspace *optimistic = cluster_map_optimistic_named(map, name);
     bool fits = optimistic == NULL || (optimistic->is_family && optimistic->is_signed);
     if (!fits || cluster_map_keyspace_named(map, name) != NULL) {
-        exchange_fail(exchange, 409, "exists",
-                      "the keyspace \"" ANNOTATION_FAMILY
-                      "\" is no signed family of channels: annotations need that name");
+        exchange_fail(
+            exchange, 409, "exists",
+            "the keyspace \"" ANNOTATION_FAMILY
+            "\" exists, but is not a signed channel namespace: annotations need that name");
         return false;
     }
     *found = optimistic != NULL;
@@ -62,7 +63,8 @@ void annotation_family_make(struct exchange *exchange, exchange_step *then)
     snprintf(change.name, sizeof change.name, "%s", ANNOTATION_FAMILY);
     if (getrandom(&optimistic->secret, sizeof optimistic->secret, 0) !=
         (ssize_t)sizeof optimistic->secret) {
-        exchange_fail(exchange, 500, "io", "the system gives no random bytes: %s", strerror(errno));
+        exchange_fail(exchange, 500, "io", "cannot get random bytes from the operating system: %s",
+                      strerror(errno));
         return;
     }
     exchange->step = then;
@@ -75,7 +77,7 @@ bool annotation_author(struct exchange *exchange, struct signing_key *out)
     const struct gossip *gossip = host_gossip(exchange->front->host);
     if (gossip == NULL || gossip->author == NULL) {
         exchange_fail(exchange, 503, "unavailable",
-                      "this node has no key to sign with yet: ask again later");
+                      "this node has no signing key yet: retry later");
         return false;
     }
     *out = signing_key_of(gossip->author);
@@ -89,7 +91,8 @@ bool annotation_take_id(struct exchange *exchange, struct slice text, struct ann
     if (annotation_id_parse(text, out) == ERR_OK)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "the id must be 32 hexadecimal digits, - and 16 more, in lower case");
+                  "the id must be 32 hexadecimal digits, a dash and 16 more digits, in lower "
+                  "case");
     return false;
 }
 
@@ -103,7 +106,7 @@ bool annotation_take_channel(struct exchange *exchange, struct annotation_target
     enum err error =
         percent_decode(text, target->channel, sizeof target->channel, &target->channel_length);
     if (error != ERR_OK)
-        errmsg_set(&problem, error, "the channel is too long, or not percent-encoded well");
+        errmsg_set(&problem, error, "the channel name is too long or has invalid percent-encoding");
     else
         error =
             annotation_check_channel(slice_of(target->channel, target->channel_length), &problem);
@@ -133,8 +136,7 @@ bool annotation_arguments_only(struct exchange *exchange, const char *const *nam
     struct arguments arguments = {.names = names, .count = count, .good = true};
     exchange_arguments(exchange, check_argument, &arguments);
     if (!arguments.good)
-        exchange_fail(exchange, 400, "invalid",
-                      "there is an argument that is not taken here: see /openapi.json");
+        exchange_fail(exchange, 400, "invalid", "unknown query argument: see /openapi.json");
     return arguments.good;
 }
 
@@ -158,7 +160,7 @@ static bool set_argument(void *context, struct slice name, struct slice value)
             annotation_query_set(setting->query, name, slice_of(bytes, length), &setting->problem);
     else
         errmsg_set(&setting->problem, setting->error,
-                   "the argument \"%.*s\" is too long, or not percent-encoded well",
+                   "the argument \"%.*s\" is too long or has invalid percent-encoding",
                    name.length < 64 ? (int)name.length : 64, (const char *)name.bytes);
     return setting->error == ERR_OK;
 }
@@ -202,7 +204,8 @@ json_t *annotation_body(struct exchange *exchange)
     json_t *fields = NULL;
     struct errmsg problem;
     if (exchange->body.length > ANNOTATION_BODY_BYTES_MAX)
-        exchange_fail(exchange, 413, "too_large", "the body is too large: at most %u bytes here",
+        exchange_fail(exchange, 413, "too_large",
+                      "the body is too large: the limit for this route is %u bytes",
                       ANNOTATION_BODY_BYTES_MAX);
     else if (offload_fields(exchange, &fields, &problem) != ERR_OK)
         annotation_fail(exchange, ERR_INVALID, &problem);
@@ -225,7 +228,7 @@ void annotation_fail_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_DENIED)
         exchange_fail(exchange, 403, "denied",
-                      "the annotation is another author's: only its author can change it");
+                      "the annotation belongs to another author: only its author can change it");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -320,8 +323,7 @@ bool annotation_take_family(struct exchange *exchange, struct slice channel, uin
     bool kept = found && annotation_channels_have(&channels, channel);
     annotation_channels_release(&channels);
     if (!kept)
-        exchange_fail(
-            exchange, 404, "not_found",
-            "this node keeps no channel of this name: see /v1/channels, or POST it there");
+        exchange_fail(exchange, 404, "not_found",
+                      "this node does not have the channel: see /v1/channels, or POST it there");
     return kept;
 }

@@ -73,7 +73,7 @@ static void write_new(struct exchange *exchange)
         annotation_find_write(exchange, &work->draft, (struct stamp){0});
     else
         exchange_fail(exchange, 503, "retry",
-                      "the keyspace for annotations is just being made: ask again");
+                      "the keyspace for annotations is still being created: retry");
 }
 
 // A random number under the author's name, and the time.
@@ -85,7 +85,8 @@ static bool name_new(struct exchange *exchange, struct annotation *annotation)
     if (!annotation_author(exchange, &author))
         return false;
     if (getrandom(number, sizeof number, 0) != (ssize_t)sizeof number) {
-        exchange_fail(exchange, 500, "io", "the system gives no random bytes: %s", strerror(errno));
+        exchange_fail(exchange, 500, "io", "cannot get random bytes from the operating system: %s",
+                      strerror(errno));
         return false;
     }
     annotation->id = annotation_id_of(&author, number);
@@ -153,8 +154,8 @@ static void write_restored(struct exchange *exchange, const struct annotation_en
     uint64_t now_ms = wall_ms(exchange);
     if (annotation_entry_find(entry, work->version, &version) != ERR_OK) {
         exchange_fail(exchange, 404, "not_found",
-                      "the annotation has no such version any more: \"version\" and \"conflicts\" "
-                      "name those that it has");
+                      "the annotation no longer has this version: choose one from its \"version\""
+                      " or \"conflicts\"");
         return;
     }
     if (stamp_compare(version.stamp, entry->stamp) == 0 && entry->conflicts.length == 0) {
@@ -163,7 +164,8 @@ static void write_restored(struct exchange *exchange, const struct annotation_en
     }
     if (annotation_decode(&entry->annotation.id, version.value, &restored) != ERR_OK ||
         !slice_equal(restored.channel, entry->annotation.channel)) {
-        exchange_fail(exchange, 409, "version", "that version cannot be read, and not restored");
+        exchange_fail(exchange, 409, "version",
+                      "cannot restore this version, because it cannot be decoded");
         return;
     }
     if (now_ms > restored.modified_ms)
@@ -192,7 +194,7 @@ static bool take_version(struct exchange *exchange, struct work *work)
         error = members_text(work->fields, "version", &text, &problem);
     if (error == ERR_OK && stamp_parse(text, &work->version) != ERR_OK)
         error = errmsg_set(&problem, ERR_INVALID,
-                           "the field \"version\" must be a version that the annotation shows");
+                           "the field \"version\" must be one of the versions of the annotation");
     if (error != ERR_OK)
         annotation_fail(exchange, error, &problem);
     work->find.below = just_above(work->version);
@@ -212,7 +214,7 @@ void handle_annotation_restore(struct exchange *exchange)
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
-        exchange_fail(exchange, 404, "not_found", "there is no such annotation any more");
+        exchange_fail(exchange, 404, "not_found", "the annotation no longer exists");
     else if (reply->error != ERR_OK)
         annotation_fail_write(exchange, reply);
     else
@@ -271,6 +273,6 @@ void handle_annotation_post(struct exchange *exchange)
         handle_annotation_import(exchange);
     else
         exchange_fail(exchange, 404, "not_found",
-                      "there is no such path: POST goes to /v1/annotations, "
-                      "/v1/annotations/import and /v1/annotations/<id>/restore");
+                      "unknown path: POST is supported on /v1/annotations, /v1/annotations/import"
+                      " and /v1/annotations/<id>/restore");
 }

@@ -11,10 +11,10 @@
 
 // --- reading
 
-// One name that the host is asked for.
+// A pending read of one name.
 struct reading {
-    json_t *name; // NULL: there is none
-    bool is_over; // nobody waits any more
+    json_t *name; // NULL if the author has no name
+    bool is_over; // the caller no longer waits for the reply
 };
 
 static void on_name(void *context, const struct reply *reply)
@@ -30,7 +30,7 @@ static void on_name(void *context, const struct reply *reply)
         reading->name = members_new_string("", name);
 }
 
-// The family, if this node keeps the names.
+// Finds the annotations keyspace, provided that this node stores the channel of names.
 static bool keeps_names(const struct host *host, uint32_t *family)
 {
     const struct cluster_map *map = host_map(host);
@@ -80,7 +80,7 @@ void author_names_put(const struct exchange *exchange, json_t *annotation)
     members_put(annotation, "author_name", author_names_read(exchange, author));
 }
 
-// --- one's own
+// --- the user's own name
 
 static void answer_own(struct exchange *exchange)
 {
@@ -103,7 +103,7 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
-// The name to be written is exchange->key; an empty one is taken away.
+// Writes the name in exchange->key, or deletes the name if that is empty.
 static void write_own(struct exchange *exchange)
 {
     struct signing_key author;

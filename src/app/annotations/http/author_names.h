@@ -1,7 +1,7 @@
-// The names of authors, beside the annotations that are shown.
+// Adds the authors' display names to annotations in replies.
 //
-// They lie in a channel of their own, AUTHOR_NAMES_CHANNEL, whose name no channel of annotations
-// can have. A node that does not keep it shows no names.
+// The names are stored in the reserved channel AUTHOR_NAMES_CHANNEL. A node without that channel
+// shows no names.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 
@@ -10,12 +10,12 @@
 
 #include <jansson.h>
 
-// Gives the name of an author, null without one. To be called in a step of the exchange's
-// (exchange_later): within a reply of the host, which cannot read meanwhile, there are no names.
+// Returns a new reference to the author's name, or JSON null. Call it from an exchange_later step.
+// Inside a reply callback the host cannot serve another read, so the result would always be null.
 json_t *author_names_read(const struct exchange *exchange,
                           const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
 
-// Puts "author_name" into a JSON annotation; as above.
+// Sets "author_name" in a JSON annotation. The same restriction applies.
 void author_names_put(const struct exchange *exchange, json_t *annotation);
 
 #endif

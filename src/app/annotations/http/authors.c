@@ -118,7 +118,8 @@ static void respond_room(struct exchange *exchange, const struct reply *reply)
     if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (others >= ANNOTATION_MUTES_MAX)
-        exchange_fail(exchange, 409, "full", "%u authors are muted, which is the most: unmute one",
+        exchange_fail(exchange, 409, "full",
+                      "cannot mute the author: the limit is %u muted authors; unmute one first",
                       ANNOTATION_MUTES_MAX);
     else
         keep(exchange, "1");

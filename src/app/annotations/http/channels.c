@@ -289,8 +289,8 @@ static void respond_unsubscribe(struct exchange *exchange, const struct reply *r
         keep(exchange, "", respond_forgotten);
     else if (reply->error == ERR_RETRY)
         exchange_fail(exchange, 409, "retry",
-                      "what was written here has not reached a member of the cluster yet: let it "
-                      "exchange with one, then ask again");
+                      "cannot unsubscribe: this peer's writes have not reached a member of the "
+                      "cluster yet; let it sync with one, then retry");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -313,7 +313,7 @@ void handle_channel_unsubscribe(struct exchange *exchange)
     uint32_t family;
     if (percent_decode(exchange->rest, bytes, sizeof bytes, &length) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid",
-                      "the channel's name is too long, or not percent-encoded well");
+                      "the channel name is too long or has invalid percent-encoding");
         return;
     }
     struct slice name = slice_of(bytes, length);

@@ -129,10 +129,10 @@ TEST_WITH(test_annotation_documents__are_taken_whole_or_not_at_all, annotation_t
     memcpy(last, "http://a b", 10);
     uint64_t before = t->host.sequence;
     annotation_testbed_refuse(t, "POST /v1/annotations/import", document, 400, "invalid",
-                              "item 3: the target is no link");
+                              "item 3: the target is an invalid link");
     memcpy(last, "http://a/b", 10);
     annotation_testbed_refuse(t, "POST /v1/annotations/import?channel=links", document, 400,
-                              "invalid", "item 1 is of the channel films");
+                              "invalid", "item 1 belongs to the channel films");
     assert_true(t->host.sequence == before);
     free(document);
 }
@@ -154,7 +154,7 @@ TEST_WITH(test_annotation_documents__refuse_what_is_none, annotation_testbed_set
     annotation_testbed_refuse(t, "GET /v1/annotations/export", NULL, 400, "invalid",
                               "\\\"channel\\\" is missing");
     annotation_testbed_refuse(t, "GET /v1/annotations/export?channel=absent", NULL, 404,
-                              "not_found", "no channel");
+                              "not_found", "does not have the channel");
     annotation_testbed_refuse(t, EXPORT "&cursor=x", NULL, 400, "invalid", "cursor");
     annotation_testbed_refuse(t, EXPORT "&limit=1", NULL, 400, "invalid", "argument");
     const char *large = "POST /v1/annotations/import HTTP/1.1\r\nHost: t\r\n" TESTBED_AUTH

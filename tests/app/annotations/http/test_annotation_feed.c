@@ -89,9 +89,9 @@ TEST_WITH(test_annotation_feed__tells_only_what_is_asked_for, annotation_testbed
         stream_reader_end(t, &reader);
     }
     annotation_testbed_refuse(t, "GET /v1/annotations/feed?limit=1", NULL, 400, "invalid",
-                              "own order");
+                              "cannot be sorted");
     annotation_testbed_refuse(t, "GET /v1/annotations/feed?chanel=1", NULL, 400, "invalid",
-                              "no such argument");
+                              "unknown argument");
 }
 
 TEST_WITH(test_annotation_feed__leaves_muted_authors_out, annotation_testbed_setup,

@@ -71,16 +71,18 @@ TEST_WITH(test_annotations__are_refused_with_the_reason, annotation_testbed_setu
         {"{", "not valid JSON"},
         {"{}", "\\\"channel\\\" is missing"},
         {"{\"channel\":\"films\"}", "\\\"link\\\" is missing"},
-        {"{\"channel\":\"films\",\"link\":\"http://a\"}", "says nothing"},
-        {"{\"channel\":\"Films\",\"link\":\"http://a\",\"text\":\"a\"}", "channel is wrong"},
+        {"{\"channel\":\"films\",\"link\":\"http://a\"}", "annotation is empty"},
+        {"{\"channel\":\"Films\",\"link\":\"http://a\",\"text\":\"a\"}", "channel name is invalid"},
         {"{\"channel\":\"films-\",\"link\":\"http://a\",\"text\":\"a\"}", "begin and end"},
-        {"{\"channel\":\"films/a\",\"link\":\"http://a\",\"text\":\"a\"}", "channel is wrong"},
+        {"{\"channel\":\"films/a\",\"link\":\"http://a\",\"text\":\"a\"}",
+         "channel name is invalid"},
         {"{\"channel\":1,\"link\":\"http://a\",\"text\":\"a\"}", "must be a string"},
-        {"{\"channel\":\"films\",\"link\":\"a\",\"text\":\"a\"}", "link is wrong at byte"},
+        {"{\"channel\":\"films\",\"link\":\"a\",\"text\":\"a\"}", "link is invalid at byte"},
         {"{\"channel\":\"films\",\"link\":\"http://a b\",\"text\":\"a\"}", "at byte 8: a space"},
         {"{\"channel\":\"films\",\"link\":\"ed2k://|file|a|1|xyz|/\",\"text\":\"a\"}", "at byte"},
-        {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\\u0000\"}", "text is wrong"},
-        {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"\\u001b[2J\"}", "text is wrong"},
+        {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\\u0000\"}", "text is invalid"},
+        {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"\\u001b[2J\"}",
+         "text is invalid"},
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":5}", "\\\"text\\\" must be"},
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"rating\":6}", "rating"},
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"rating\":-1}", "rating"},
@@ -107,7 +109,8 @@ TEST_WITH(test_annotations__are_refused_with_the_reason, annotation_testbed_setu
         snprintf(body, sizeof body, "{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"");
     memset(body + head, 'a', ANNOTATION_TEXT_BYTES_MAX + 1);
     memcpy(body + head + ANNOTATION_TEXT_BYTES_MAX + 1, "\"}", 3);
-    annotation_testbed_refuse(t, "POST /v1/annotations", body, 413, "too_large", "text has");
+    annotation_testbed_refuse(t, "POST /v1/annotations", body, 413, "too_large",
+                              "text is too long");
     assert_int_equal(t->host.request_count, before);
 }
 
@@ -130,9 +133,9 @@ TEST_WITH(test_annotations__are_shown, annotation_testbed_setup, testbed_teardow
     assert_string_equal(text_of(json, "channel"), "links");
     json_decref(json);
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?channel=links"), NULL, 404, "not_found",
-                              "no such annotation");
+                              "annotation not found");
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?channel=a%2Fb"), NULL, 400, "invalid",
-                              "channel is wrong");
+                              "channel name is invalid");
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?channel="), NULL, 400, "invalid",
                               "channel is missing");
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?chanel=a"), NULL, 400, "invalid",
@@ -141,7 +144,7 @@ TEST_WITH(test_annotations__are_shown, annotation_testbed_setup, testbed_teardow
     annotation_testbed_refuse(t, path_of(path, "GET", "", ""), NULL, 400, "invalid", "id must be");
     annotation_testbed_refuse(
         t, path_of(path, "GET", "00000000000000000000000000000001-0000000000000001", ""), NULL, 404,
-        "not_found", "no such annotation");
+        "not_found", "annotation not found");
 }
 
 TEST_WITH(test_annotations__are_changed_by_their_author, annotation_testbed_setup, testbed_teardown)
@@ -162,7 +165,7 @@ TEST_WITH(test_annotations__are_changed_by_their_author, annotation_testbed_setu
     uint64_t puts = t->host.sequence;
     annotation_testbed_refuse(t, patch, "{}", 400, "invalid", "nothing to change");
     annotation_testbed_refuse(t, patch, "{\"channel\":\"b\"}", 400, "invalid", "no field");
-    annotation_testbed_refuse(t, patch, "{\"text\":\"\"}", 400, "invalid", "says nothing");
+    annotation_testbed_refuse(t, patch, "{\"text\":\"\"}", 400, "invalid", "annotation is empty");
     annotation_testbed_refuse(t, patch, "", 400, "invalid", "body is empty");
     annotation_testbed_refuse(t, path_of(path, "PATCH", other, ""), "{\"text\":\"mine\"}", 403,
                               "denied", "another author");
@@ -206,8 +209,8 @@ TEST_WITH(test_annotations__are_deleted, annotation_testbed_setup, testbed_teard
     annotation_testbed_say(t, "one", id);
     annotation_testbed_store(t, "films", "two", other);
     assert_int_equal(testbed_ask(t, path_of(path, "DELETE", id, "?channel=films"), "", NULL), 204);
-    annotation_testbed_refuse(t, path, NULL, 404, "not_found", "no such annotation");
-    annotation_testbed_refuse(t, path_of(path, "GET", id, ""), NULL, 404, "not_found", "no such");
+    annotation_testbed_refuse(t, path, NULL, 404, "not_found", "annotation not found");
+    annotation_testbed_refuse(t, path_of(path, "GET", id, ""), NULL, 404, "not_found", "not found");
     annotation_testbed_refuse(t, path_of(path, "DELETE", other, ""), NULL, 403, "denied",
                               "another author");
 }
@@ -250,7 +253,7 @@ TEST_WITH(test_annotations__restore_a_version, annotation_testbed_setup, testbed
     json_decref(json);
     uint64_t puts = t->host.sequence;
     annotation_testbed_refuse(t, path, "{\"version\":\"7-6\"}", 404, "not_found",
-                              "no such version");
+                              "no longer has this version");
     annotation_testbed_refuse(t, path, "{\"version\":\"x\"}", 400, "invalid", "version");
     annotation_testbed_refuse(t, path, "{\"version\":7}", 400, "invalid", "version");
     annotation_testbed_refuse(t, path, "{}", 400, "invalid", "version");
@@ -282,11 +285,11 @@ TEST_WITH(test_annotations__reach_conflicts_that_are_not_shown, annotation_testb
                               "after must be");
     // It is asked for from just above, where it is the first one.
     annotation_testbed_refuse(t, path_of(path, "POST", id, "/restore"), "{\"version\":\"7-4\"}",
-                              404, "not_found", "no such version");
+                              404, "not_found", "no longer has this version");
     below = (struct stamp){.counter = 7, .id = 5};
     assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
     annotation_testbed_refuse(t, path, "{\"version\":\"7-ffffffffffffffff\"}", 404, "not_found",
-                              "no such version");
+                              "no longer has this version");
     below = (struct stamp){.counter = 8};
     assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
 }
@@ -301,7 +304,7 @@ TEST_WITH(test_annotations__tell_when_a_value_is_none, annotation_testbed_setup,
         if (t->host.records[i].present)
             t->host.records[i].value[0] = 0xff;
     annotation_testbed_refuse(t, path_of(path, "GET", id, ""), NULL, 409, "version",
-                              "cannot be read");
+                              "cannot decode");
 }
 
 TEST_WITH(test_annotations__pass_on_what_the_host_says, annotation_testbed_setup, testbed_teardown)
@@ -331,7 +334,7 @@ TEST_WITH(test_annotations__pass_on_what_the_host_says, annotation_testbed_setup
 TEST_WITH(test_annotations__know_no_other_paths, annotation_testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
-    annotation_testbed_refuse(t, "POST /v1/annotations/x", "{}", 404, "not_found", "no such path");
+    annotation_testbed_refuse(t, "POST /v1/annotations/x", "{}", 404, "not_found", "unknown path");
     annotation_testbed_refuse(t, "PUT /v1/annotations/x", "{}", 405, "method_not_allowed", "GET");
     annotation_testbed_refuse(t, "DELETE /v1/annotations", NULL, 405, "method_not_allowed", "GET");
 }

@@ -91,7 +91,7 @@ TEST_WITH(test_author_names__are_short_and_clean, annotation_testbed_setup, test
     } cases[] = {
         {"{}", "name"},
         {"{\"name\":\"\"}", "empty"},
-        {"{\"name\":\"a\\nb\"}", "wrong at byte 1"},
+        {"{\"name\":\"a\\nb\"}", "invalid at byte 1"},
         {"{\"name\":\" a\"}", "space"},
         {"{\"name\":\"a\",\"author\":\"b\"}", "author"},
     };

@@ -54,11 +54,14 @@ TEST_WITH(test_channels__are_subscribed_to, annotation_testbed_setup, testbed_te
     static const struct {
         const char *body;
         const char *words;
-    } cases[] = {
-        {"{}", "\\\"name\\\" is missing"},        {"{\"name\":\"\"}", "must not be empty"},
-        {"{\"name\":\"A\"}", "channel is wrong"}, {"{\"name\":\"a/b\"}", "channel is wrong"},
-        {"{\"name\":\"-a\"}", "begin and end"},   {"{\"name\":\"a.\"}", "begin and end"},
-        {"{\"name\":1}", "must be a string"},     {"{\"name\":\"a\",\"b\":1}", "no field"}};
+    } cases[] = {{"{}", "\\\"name\\\" is missing"},
+                 {"{\"name\":\"\"}", "must not be empty"},
+                 {"{\"name\":\"A\"}", "channel name is invalid"},
+                 {"{\"name\":\"a/b\"}", "channel name is invalid"},
+                 {"{\"name\":\"-a\"}", "begin and end"},
+                 {"{\"name\":\"a.\"}", "begin and end"},
+                 {"{\"name\":1}", "must be a string"},
+                 {"{\"name\":\"a\",\"b\":1}", "no field"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         annotation_testbed_refuse(t, "POST /v1/channels", cases[i].body, 400, "invalid",
                                   cases[i].words);
@@ -86,7 +89,8 @@ TEST_WITH(test_channels__stay_at_a_member_and_go_from_a_roaming_peer, annotation
                               "not reached a member");
     t->host.error = ERR_OK;
     annotation_testbed_refuse(t, "DELETE /v1/channels/absent", NULL, 404, "not_found", "channel");
-    annotation_testbed_refuse(t, "DELETE /v1/channels/A", NULL, 400, "invalid", "channel is wrong");
+    annotation_testbed_refuse(t, "DELETE /v1/channels/A", NULL, 400, "invalid",
+                              "channel name is invalid");
     annotation_testbed_refuse(t, "DELETE /v1/channels/%zz", NULL, 400, "invalid", "percent");
     annotation_testbed_refuse(t, "DELETE /v1/channels/", NULL, 400, "invalid", "missing");
 }
@@ -104,7 +108,7 @@ TEST_WITH(test_channels__come_with_their_family, annotation_testbed_setup, testb
     assert_int_equal(json_array_size(json_object_get(json, "annotations")), 0);
     json_decref(json);
     annotation_testbed_refuse(t, "GET /v1/annotations?channel=films", NULL, 404, "not_found",
-                              "no channel");
+                              "does not have the channel");
     t->host.error = ERR_ROAMING;
     testbed_ask(t, "POST /v1/channels", "", "{\"name\":\"films\"}");
     testbed_expect_error(t, 503, "roaming");
@@ -151,8 +155,10 @@ TEST_WITH(test_channels__refuse_another_keyspace_of_the_name, annotation_testbed
     static const char *const targets[] = {"GET /v1/channels", "GET /v1/annotations",
                                           "GET /v1/annotations/export?channel=films"};
     for (size_t i = 0; i < sizeof targets / sizeof *targets; i++)
-        annotation_testbed_refuse(t, targets[i], NULL, 409, "exists", "no signed family");
-    annotation_testbed_refuse(t, "POST /v1/channels", "{\"name\":\"a\"}", 409, "exists", "family");
+        annotation_testbed_refuse(t, targets[i], NULL, 409, "exists",
+                                  "not a signed channel namespace");
+    annotation_testbed_refuse(t, "POST /v1/channels", "{\"name\":\"a\"}", 409, "exists",
+                              "namespace");
 }
 
 // --- lists
@@ -207,18 +213,18 @@ TEST_WITH(test_channels__refuse_other_lists, annotation_testbed_setup, testbed_t
         const char *query;
         const char *words;
     } cases[] = {
-        {"chanel=a", "no such argument"},
-        {"channel=A", "channel is wrong"},
+        {"chanel=a", "unknown argument"},
+        {"channel=A", "channel name is invalid"},
         {"channel=films&channel=links", "given twice"},
-        {"link=http%3A%2F%2Fa%20b", "link is wrong at byte 8"},
-        {"link=%zz", "percent-encoded"},
+        {"link=http%3A%2F%2Fa%20b", "link is invalid at byte 8"},
+        {"link=%zz", "percent-encoding"},
         {"author=x", "author must be"},
         {"q=", "q is empty"},
-        {"q=%00", "q is wrong at byte 0"},
+        {"q=%00", "q is invalid at byte 0"},
         {"sort=size", "sort must be"},
         {"order=up", "order must be"},
         {"limit=0", "limit must be"},
-        {"cursor=x", "cursor must be"},
+        {"cursor=x", "invalid cursor"},
         {"muted=yes", "muted must be"},
     };
     char target[256];
@@ -227,7 +233,7 @@ TEST_WITH(test_channels__refuse_other_lists, annotation_testbed_setup, testbed_t
         annotation_testbed_refuse(t, target, NULL, 400, "invalid", cases[i].words);
     }
     annotation_testbed_refuse(t, "GET /v1/annotations?channel=music", NULL, 404, "not_found",
-                              "no channel");
+                              "does not have the channel");
     assert_int_equal(t->host.request_count, 1);
 }
 
