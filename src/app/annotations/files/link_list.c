@@ -48,10 +48,10 @@ static bool is_entry(struct slice line)
     return line.length > 0 && line.bytes[0] != '#';
 }
 
-// Returns true if the line has a tab, or a comma or semicolon in its first word.
+// Returns true if the line has a tab, or a comma or semicolon in or right after its first word.
 static bool looks_like_row(struct slice line)
 {
-    for (size_t i = 0; i < line.length && line.bytes[i] != ' '; i++)
+    for (size_t i = 0; i < line.length && (i < 2 || line.bytes[i - 2] != ' '); i++)
         if (line.bytes[i] == ',' || line.bytes[i] == ';')
             return true;
     return memchr(line.bytes, '\t', line.length) != NULL;

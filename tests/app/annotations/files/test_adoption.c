@@ -78,6 +78,9 @@ TEST(test_adoption__refuses_files_that_it_would_misread)
                    "line 2");
     expect_refusal(slice_of_text("url,date\nhttp://a,01/02/2026\n"), "line 2 has the ambiguous");
     expect_refusal(slice_of_text("{\"url\":\"http://a\"}\n{\"url\":}\n"), "JSON in line 2");
+    expect_refusal(slice_of_text("url,private,title\nhttp://a,0,\"A\nhttp://b,1,\"Secret\"\n"),
+                   "line 2");
+    expect_refusal(slice_of_text("http://a ; Secret ; private\n"), "unknown format");
     expect_refusal(slice_of_text("http://a,Secret,private\n"), "unknown format");
     expect_refusal(slice_of_text("<meta charset=klingon><a href=http://a>\xf6</a>"), "klingon");
     expect_refusal(slice_of("PK\3\4\24\0\0\0", 8), "unzip");
