@@ -22,11 +22,9 @@ struct place {
     const char *before; // the prefix that precedes the keyspace id in this table's keys
 };
 
-static const struct place places[] = {{STORE_RECORDS, ""},
-                                      {STORE_MARKS, ""},
-                                      {STORE_EXPIRIES, ""},
-                                      {STORE_META, NOTE_DONE},
-                                      {STORE_META, NOTE_SWEPT}};
+static const struct place places[] = {{STORE_RECORDS, ""},      {STORE_MARKS, ""},
+                                      {STORE_EXPIRIES, ""},     {STORE_META, NOTE_DONE},
+                                      {STORE_META, NOTE_SWEPT}, {STORE_META, NOTE_UNSWEPT}};
 
 struct bit {
     struct buf names; // length-prefixed store keys

@@ -78,7 +78,7 @@ static void apply_one(struct strong *strong, struct effects *effects, struct sli
     expiries_move(&strong->expiries, effects, joiner->keyspace, slot, key, former_ms,
                   record->expiry_ms);
     if (record->dead)
-        sweep_add(strong, joiner->keyspace, slot);
+        sweep_add_tombstone(strong, effects, joiner->keyspace, slot);
 }
 
 bool joiner_apply(struct strong *strong, struct effects *effects, struct slice records)

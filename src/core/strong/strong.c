@@ -72,6 +72,8 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     strong->joiner = joiner_new();
     strong->authorities = authorities_new();
     enum err error = expiries_init(&strong->expiries, data);
+    if (error == ERR_OK)
+        error = sweep_load(strong);
     return error != ERR_OK ? error : load_marks(strong, now_us);
 }
 

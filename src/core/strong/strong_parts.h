@@ -13,9 +13,10 @@
 #define MESSAGE_RECORDS_BYTES_MAX (14u << 20)
 
 // Notes beside the records: the number of their keyspace follows.
-#define NOTE_LISTED "prefix:" // in which slots the node is listed
-#define NOTE_SWEPT "swept:"   // the greatest certificate that went
-#define NOTE_DONE "done:"     // operations that may be repeated
+#define NOTE_LISTED "prefix:"   // in which slots the node is listed
+#define NOTE_SWEPT "swept:"     // the greatest certificate that went
+#define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
+#define NOTE_DONE "done:"       // operations that may be repeated
 
 // The replicas of a slot in the newest map; NULL when the keyspace is not there.
 const struct replica_set *strong_slot(const struct strong *strong, uint32_t keyspace,
@@ -192,6 +193,11 @@ void authority_on_fetch(struct strong *strong, struct effects *effects, node_id 
 // --- sweep.c
 
 void sweep_add(struct strong *strong, uint32_t keyspace, unsigned slot);
+// Schedules a sweep for a tombstone that has to outlast a join, and notes that in the store.
+void sweep_add_tombstone(struct strong *strong, struct effects *effects, uint32_t keyspace,
+                         uint16_t slot);
+// Schedules the sweeps that were noted before a restart.
+WARN_UNUSED enum err sweep_load(struct strong *strong);
 void sweep_tick(struct strong *strong, struct effects *effects);
 
 // --- clear.c

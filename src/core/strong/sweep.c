@@ -24,6 +24,52 @@ void sweep_add(struct strong *strong, uint32_t keyspace, unsigned slot)
     slot_set_add(&strong->sweeps[at].slots, slot);
 }
 
+// --- the durable notes of slots that hold tombstones
+
+struct note_key {
+    uint8_t bytes[sizeof NOTE_UNSWEPT - 1 + STORE_KEY_PREFIX_BYTES];
+};
+
+static struct slice note_key_make(struct note_key *out, uint32_t keyspace, unsigned slot)
+{
+    struct store_key prefix;
+    store_key_make(&prefix, keyspace, slot, slice_of(NULL, 0));
+    memcpy(out->bytes, NOTE_UNSWEPT, sizeof NOTE_UNSWEPT - 1);
+    memcpy(out->bytes + sizeof NOTE_UNSWEPT - 1, prefix.bytes, STORE_KEY_PREFIX_BYTES);
+    return slice_of(out->bytes, sizeof out->bytes);
+}
+
+void sweep_add_tombstone(struct strong *strong, struct effects *effects, uint32_t keyspace,
+                         uint16_t slot)
+{
+    struct note_key note;
+    effects_put(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot),
+                slice_of(NULL, 0));
+    sweep_add(strong, keyspace, slot);
+}
+
+static bool load_note(void *context, struct slice name, struct slice value)
+{
+    struct cursor in = cursor_of(name);
+    (void)value;
+    (void)cursor_bytes(&in, sizeof NOTE_UNSWEPT - 1);
+    uint32_t keyspace = cursor_u32_be(&in);
+    uint16_t slot = cursor_u16_be(&in);
+    if (cursor_finish(&in) == ERR_OK && slot < SLOTS)
+        sweep_add(context, keyspace, slot);
+    return true;
+}
+
+enum err sweep_load(struct strong *strong)
+{
+    struct note_key first;
+    struct note_key end;
+    return strong->data->ops->scan(strong->data->self, STORE_META, note_key_make(&first, 0, 0),
+                                   note_key_make(&end, UINT32_MAX, SLOTS), load_note, strong);
+}
+
+// --- sweeping
+
 struct sweeping {
     struct strong *strong;
     struct effects *effects;
@@ -61,12 +107,14 @@ static bool sweep_slot(struct strong *strong, struct effects *effects, uint32_t 
     node_set holders = set != NULL ? set->in_sync | set->joining | set->target : 0;
     bool held = node_set_has(holders, strong->self);
     if (held && (set->joining != 0 || !node_set_has(set->in_sync, strong->self)))
-        return set->joining == 0;
+        return false;
     struct sweeping sweeping = {
         .strong = strong, .effects = effects, .keyspace = keyspace, .slot = slot, .all = !held};
     if (record_store_scan(strong->data, keyspace, slot, slice_of(NULL, 0), sweep_record,
                           &sweeping) != ERR_OK)
         return false;
+    struct note_key note;
+    effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
     if (sweeping.all)
         prefix_forget(effects, keyspace, slot);
     else

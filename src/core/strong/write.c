@@ -95,7 +95,7 @@ static void retire_flight(struct strong *strong, struct effects *effects, struct
         repeats_on_retired(effects, flight->keyspace, flight->slot, flight_key(flight),
                            &flight->record);
     } else if (flight->record.dead) {
-        sweep_add(strong, flight->keyspace, flight->slot);
+        sweep_add_tombstone(strong, effects, flight->keyspace, flight->slot);
     }
     if (must_be_kept(strong, flight))
         flight_keep(&strong->flights, effects, flight);

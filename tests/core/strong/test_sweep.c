@@ -115,3 +115,28 @@ TEST(test_sweep__leaves_a_key_in_flight)
     assert_true(bench_gave(bench, bench_read(bench, B, KEY), "again"));
     bench_free(bench);
 }
+
+TEST(test_sweep__removes_tombstones_that_were_kept_before_a_restart)
+{
+    struct strong_bench *bench = with_value(node_bit(A));
+    map(bench, node_bit(A), node_bit(B));
+    bench_run(bench);
+    bench_delete(bench, A, KEY);
+    bench_live(bench, SWEEPS, SWEEP_US);
+    // The in-flight marks are cleared with a later batch.
+    bench_put(bench, A, BENCH_TAG "other", "value");
+    bench_run(bench);
+    for (node_id id = A; id <= B; id++) {
+        assert_false(is_gone(bench, id));
+        bench_restart(bench, id);
+    }
+    map(bench, BOTH, 0);
+    bench_live(bench, SWEEPS, SWEEP_US);
+    for (node_id id = A; id <= B; id++) {
+        assert_true(is_gone(bench, id));
+        // The note was removed too, so another restart has nothing to sweep.
+        bench_restart(bench, id);
+        assert_int_equal(bench->nodes[id]->strong.sweep_count, 0);
+    }
+    bench_free(bench);
+}
