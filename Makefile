@@ -8,6 +8,7 @@ HTTP_PORT ?= 5000
 REDIS_PORT ?= 6379
 BRUSIO_RUN_DIR ?= run
 FUZZ_SECONDS ?= 60
+SOAK_SECONDS ?= 600
 JOBS ?= $(shell nproc)
 # The release that the upgrade test starts from.
 RELEASE := 27053bd
@@ -26,7 +27,7 @@ help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 16
 	@echo
 	@echo "variables: NODES=$(NODES) HTTP_PORT=$(HTTP_PORT) REDIS_PORT=$(REDIS_PORT) BRUSIO_RUN_DIR=$(BRUSIO_RUN_DIR)" \
-		"FUZZ_SECONDS=$(FUZZ_SECONDS) JOBS=$(JOBS)"
+		"FUZZ_SECONDS=$(FUZZ_SECONDS) SOAK_SECONDS=$(SOAK_SECONDS) JOBS=$(JOBS)"
 
 .PHONY: run
 run: programs ## build the programs and run a local cluster until Ctrl-C
@@ -104,6 +105,13 @@ bench: ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS 
 models: ## check the protocol models with Spin, including the wide bounds (docs/internals/models.md)
 	@tools/install-deps models
 	@$(PYTHON) tools/run-models --wide --jobs $(JOBS)
+
+.PHONY: soak
+soak: ## run the simulator on random seeds for SOAK_SECONDS; a failure prints the command that reproduces it
+	@tools/install-deps run
+	$(call configure,build,release)
+	$(call compile,build,brusio-sim)
+	@$(PYTHON) tools/soak --simulator build/brusio-sim --seconds $(SOAK_SECONDS) --jobs $(JOBS)
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing inputs are saved in build/fuzz
