@@ -100,6 +100,8 @@ void coverage_of_step(struct coverage *coverage, const struct cluster_map *befor
     if (first->strategy != second->strategy ||
         first->replication_factor != second->replication_factor)
         coverage_met(coverage, COVERAGE_STRATEGY);
+    if (first->min_in_sync == 1 && second->min_in_sync > 1)
+        coverage_met(coverage, COVERAGE_MIN_IN_SYNC);
     bool any = false;
     for (unsigned i = 0; i < slot_count; i++)
         any |= of_slot(coverage, map_keyspace_slot(&before->keyspaces[0], slots[i]),

@@ -41,6 +41,12 @@
     X(NODE_STARTED_AGAIN, "a node starts again over what it had")                                  \
     X(SUSPECT_ADMITTED, "a node serves again that lost some of what it had")                       \
     X(NODE_WENT_ON, "a stopped node goes on")                                                      \
+    X(MIN_IN_SYNC, "map: min_in_sync rises above 1")                                               \
+    X(TRANSACTION_COMMITTED, "transaction: committed")                                             \
+    X(TRANSACTION_UNKNOWN, "transaction: outcome unknown")                                         \
+    X(WATCH_PRESENT, "transaction: committed after a WATCH of an existing key")                    \
+    X(WATCH_ABSENT, "transaction: committed after a WATCH of an absent key")                       \
+    X(WATCH_FAILED, "transaction: aborted by a WATCH")                                             \
     X(OUTCOME_DONE, "client: done")                                                                \
     X(OUTCOME_MISMATCH, "client: a condition did not hold")                                        \
     X(OUTCOME_REFUSED, "client: refused")                                                          \

@@ -248,6 +248,68 @@ static void plan_sieges(struct fault_plan *plan, struct rng *rng, const struct s
     }
 }
 
+// --- failovers
+
+// Fails the primary while transactions are not reaching its replicas. Returns the time of the
+// drill. The victim is the first node, which founds the cluster and stays its preferred primary.
+static uint64_t add_primary_outage(struct fault_plan *plan, struct rng *rng, unsigned round,
+                                   uint64_t at_us)
+{
+    struct fault loss = {.round = round,
+                         .kind = FAULT_KINDS_LOST,
+                         .at_us = at_us,
+                         .lasts_us = (200 + rng_below(rng, 200)) * MILLISECOND_US,
+                         .messages = kind_bit(MESSAGE_INV_GROUP),
+                         .needs_clients = true};
+    if (rng_one_in(rng, 3))
+        loss.messages |= kind_bit(rng_one_in(rng, 2) ? MESSAGE_INV : MESSAGE_PIECE);
+    add_fault(plan, rng, &loss);
+    const struct fault drill = {.round = round,
+                                .kind = FAULT_DRILL,
+                                .at_us = at_us + rng_below(rng, 100 * MILLISECOND_US),
+                                .aim = FAULT_AIM_VICTIM,
+                                .drill = FAULT_DRILL_FAIL};
+    add_fault(plan, rng, &drill);
+    return drill.at_us;
+}
+
+// Recovers the old primary right after the failover, often while the voters cannot decide on a new
+// map. The new primary then works for a while with the old one still in the in-sync set. Returns a
+// time at which the cluster has probably healed.
+static uint64_t add_primary_return(struct fault_plan *plan, struct rng *rng, unsigned round,
+                                   uint64_t at_us)
+{
+    const struct fault stall = {.round = round,
+                                .kind = FAULT_KINDS_LOST,
+                                .at_us = at_us,
+                                .lasts_us = 1 + rng_below(rng, 2 * SECOND_US),
+                                .aim = FAULT_AIM_VICTIM,
+                                .messages = kind_bit(MESSAGE_ACCEPT),
+                                .awaits_failover = true};
+    if (!rng_one_in(rng, 4))
+        add_fault(plan, rng, &stall);
+    add_fault(plan, rng,
+              &(struct fault){.round = round,
+                              .kind = FAULT_DRILL,
+                              .at_us = at_us,
+                              .aim = FAULT_AIM_VICTIM,
+                              .drill = FAULT_DRILL_RECOVER,
+                              .awaits_failover = true});
+    return at_us + stall.lasts_us + SECOND_US + rng_below(rng, SECOND_US);
+}
+
+static void plan_failovers(struct fault_plan *plan, struct rng *rng, const struct scene *scene)
+{
+    for (unsigned round = 0; round < plan->rounds; round++) {
+        // New members become voters only after one lease.
+        uint64_t at_us = 2 * SECOND_US;
+        for (uint64_t left = 1 + rng_below(rng, scene->count_max); left > 0; left--)
+            at_us =
+                add_primary_return(plan, rng, round, add_primary_outage(plan, rng, round, at_us));
+        plan->round_us[round] = at_us;
+    }
+}
+
 static void add_joins(struct fault_plan *plan, struct rng *rng, unsigned joins)
 {
     for (unsigned i = 0; i < joins; i++) {
@@ -271,11 +333,9 @@ void fault_plan_draw(struct fault_plan *plan, struct rng *rng, const struct scen
 {
     static void (*const planners[SCENE_KIND_COUNT])(struct fault_plan *, struct rng *,
                                                     const struct scene *) = {
-        [SCENE_MIXED] = plan_mixed,
-        [SCENE_PRIMARIES] = plan_primaries,
-        [SCENE_JOINS] = plan_joins,
-        [SCENE_CRASHES] = plan_crashes,
-        [SCENE_SIEGES] = plan_sieges};
+        [SCENE_MIXED] = plan_mixed,   [SCENE_PRIMARIES] = plan_primaries,
+        [SCENE_JOINS] = plan_joins,   [SCENE_CRASHES] = plan_crashes,
+        [SCENE_SIEGES] = plan_sieges, [SCENE_FAILOVERS] = plan_failovers};
     CHECK(joins <= FAULT_JOINS_MAX);
     *plan = (struct fault_plan){.rounds = FAULT_ROUNDS_MAX, .victim = rng_u64(rng)};
     planners[scene->kind](plan, rng, scene);

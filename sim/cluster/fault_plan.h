@@ -72,6 +72,9 @@ enum fault_aim {
     FAULT_AIM_ORDERER // who orders a key's writes, or should
 };
 
+// What a drill asks for. By default it fails a node that is up and recovers any other.
+enum fault_drill { FAULT_DRILL_TOGGLE, FAULT_DRILL_FAIL, FAULT_DRILL_RECOVER };
+
 struct fault {
     unsigned number;
     unsigned round;
@@ -81,6 +84,12 @@ struct fault {
     uint64_t seed;     // of whatever else it draws
     enum fault_aim aim;
     uint64_t victim; // its node's index, modulo how many nodes there are
+    // For late or lost messages: a bit for each kind of which every message is affected. With 0,
+    // the kinds and the affected share are drawn.
+    uint64_t messages;
+    enum fault_drill drill;
+    bool needs_clients;   // the fault matters only if transactions are sent as it begins
+    bool awaits_failover; // it is postponed until all nodes know that the victim is not up
     bool left_out;
 };
 

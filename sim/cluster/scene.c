@@ -50,6 +50,8 @@ static const struct scene scenes[SCENE_KIND_COUNT] = {
                       .readers = true,
                       .reader_think_us_max = 6 * MILLISECOND_US,
                       .writer_think_us_max = 60 * MILLISECOND_US},
+    [SCENE_FAILOVERS] =
+        {.count_max = 10, .nodes_most = 4, .keys_least = 1, .keys_most = 3, .operations_times = 1},
 };
 
 static const struct pace {
@@ -106,6 +108,12 @@ void scene_draw_mixed(struct scene *scene, struct rng *rng)
     *scene = scenes[SCENE_MIXED];
     scene->kind = SCENE_MIXED;
     set_pace(scene, (enum scene_pace)rng_below(rng, SCENE_PACE_LONG));
+}
+
+void scene_set_failovers(struct scene *scene)
+{
+    *scene = scenes[SCENE_FAILOVERS];
+    scene->kind = SCENE_FAILOVERS;
 }
 
 void scene_draw(struct scene *scene, struct rng *rng)

@@ -17,9 +17,10 @@
 #define SCENE_TABLE(X)                                                                             \
     X(MIXED, "mixed", 8)                                                                           \
     X(PRIMARIES, "primaries come and go", 2) /* fast, over a network that loses writes */          \
-    X(JOINS, "joins", 2)     /* while their messages are late and clients delete */                \
-    X(CRASHES, "crashes", 2) /* of whom clients write through, the last of which ends them */      \
-    X(SIEGES, "sieges", 2)   /* a node is read while others go on without it */
+    X(JOINS, "joins", 2)         /* while their messages are late and clients delete */            \
+    X(CRASHES, "crashes", 2)     /* of whom clients write through, the last of which ends them */  \
+    X(SIEGES, "sieges", 2)       /* a node is read while others go on without it */                \
+    X(FAILOVERS, "failovers", 0) /* of a single primary that holds unreplicated transactions */
 
 enum scene_kind {
 #define X(name, text, weight) SCENE_##name,
@@ -61,5 +62,8 @@ const char *scene_name(enum scene_kind kind);
 void scene_draw(struct scene *scene, struct rng *rng);
 // The same of a mixed one, of any pace but the long one.
 void scene_draw_mixed(struct scene *scene, struct rng *rng);
+
+// Selects the scene SCENE_FAILOVERS, which scene_draw never draws. It needs a single primary.
+void scene_set_failovers(struct scene *scene);
 
 #endif

@@ -57,6 +57,8 @@ bool fault_drill(struct faults *faults, const struct fault *fault, struct rng *r
     // Mostly a majority stays up here too.
     bool most_up = 2 * node_set_count(cluster_map_live(map)) > map->node_count + 1u;
     bool fails = known->state == NODE_UP && (most_up || rng_one_in(rng, 8));
+    if (fault->drill != FAULT_DRILL_TOGGLE)
+        fails = fault->drill == FAULT_DRILL_FAIL;
     enum change_kind kind = fails ? CHANGE_FAIL : CHANGE_RECOVER;
     faults_change(faults, rng, &(struct change){.kind = kind, .node = known->id});
     return true;

@@ -8,6 +8,7 @@ enum {
     SECOND_US = 1000000,
     RESTART_SPREAD_US = 500000,
     RESTART_SOON_US = 20000,
+    FAILOVER_POLL_US = 500,
     HELD_KINDS_MAX = 3
 };
 
@@ -226,6 +227,10 @@ static bool hold_kinds(struct faults *faults, const struct fault *fault, struct 
         kinds |= UINT64_C(1) << draw_kind(faults->plan, rng);
     uint64_t us_max = lost ? 0 : 1 + rng_below(rng, rng_one_in(rng, 3) ? SECOND_US : 50000);
     uint64_t in_four = 1 + rng_below(rng, 4);
+    if (fault->messages != 0) {
+        kinds = fault->messages;
+        in_four = 4;
+    }
     held_kinds_begin(&faults->held, faults->cluster->net, kinds, us_max, in_four, rng_u64(rng));
     return true;
 }
@@ -361,7 +366,9 @@ static void end_fault(struct fault_event *event)
         break;
     case FAULT_KINDS_LATE:
     case FAULT_KINDS_LOST:
-        held_kinds_end(&faults->held, faults->cluster->net);
+        faults->held.kinds &= ~event->fault->messages;
+        if (event->fault->messages == 0 || faults->held.kinds == 0)
+            held_kinds_end(&faults->held, faults->cluster->net);
         break;
     case FAULT_SHUT_DOWN:
     case FAULT_DISK_BREAKS:
@@ -388,12 +395,30 @@ static void on_end(void *context, void *argument)
     end_fault(event);
 }
 
+static bool has_failed_over(struct faults *faults, const struct fault *fault)
+{
+    const struct cluster_sim *cluster = faults->cluster;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    const struct map_node *victim =
+        cluster_map_node_of_store(map, fault_victim(faults, fault)->store_id);
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (fault_runs(&cluster->nodes[i]) && cluster->nodes[i].epoch_seen != map->epoch)
+            return false;
+    return victim == NULL || victim->state != NODE_UP;
+}
+
 static void on_begin(void *context, void *argument)
 {
     struct fault_event *event = context;
     struct faults *faults = event->faults;
     struct rng rng;
     (void)argument;
+    if (event->fault->awaits_failover && !has_failed_over(faults, event->fault)) {
+        event->event = timeline_add(timeline_of(faults),
+                                    timeline_now_us(timeline_of(faults)) + FAILOVER_POLL_US,
+                                    on_begin, event, NULL);
+        return;
+    }
     rng_init(&rng, event->fault->seed);
     cluster_sim_trace(faults->cluster, "fault %u: %s for %" PRIu64 " us", event->fault->number,
                       fault_name(event->fault->kind), event->fault->lasts_us);

@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "sim/runs/end_checks.h"
 #include "sim/faults/faults.h"
-#include "sim/runs/group_load.h"
 #include "sim/runs/optimistic_load.h"
 #include "sim/runs/passing_load.h"
+#include "sim/runs/transaction_load.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,7 +31,8 @@ enum {
     PEERS_MOST = 4,
     KINDS_MOST = 6,
     MEMBERS_MOST = 5,
-    PASSING_ACTS = 25, // about as many things happen to it in a round
+    PASSING_ACTS = 25,   // about as many things happen to it in a round
+    STEPS_PER_BURST = 3, // a run has one burst of transaction clients for this many --steps
     ABSENCE_US_MAX = 30 * SECOND_US,
     SPREADING_US_MAX = 200 * SECOND_US,
     SESSIONS_TO_SPREAD = 60
@@ -39,10 +40,10 @@ enum {
 
 struct run {
     struct cluster_sim cluster;
-    struct workload_sim workload;       // of a strong keyspace,
-    struct group_load *groups;          // beside it, in some runs; owned
-    struct passing_load passing;        // and a keyspace that comes and goes, in others
-    struct optimistic_load *optimistic; // or of an optimistic one; owned
+    struct workload_sim workload;          // of a strong keyspace,
+    struct transaction_load *transactions; // beside it, in some runs; owned
+    struct passing_load passing;           // and a keyspace that comes and goes, in others
+    struct optimistic_load *optimistic;    // or of an optimistic one; owned
     struct scene scene;
     struct fault_plan plan;
     struct faults faults;
@@ -138,10 +139,23 @@ static bool is_steady(const struct strong_run_setting *setting)
     return setting->seed % 4 == 3;
 }
 
-// In one run in four one node orders all, and clients change several keys at once.
-static bool has_groups(const struct strong_run_setting *setting)
+// In one run in four, the keyspace starts with a single primary.
+static bool has_one_primary(const struct strong_run_setting *setting)
 {
     return setting->seed % 4 == 2 && !setting->optimistic;
+}
+
+// Every run with a single primary has transactions, and so does one in seven of the others. Seven
+// is coprime to the other moduli, so transactions meet every kind of run.
+static bool has_transactions(const struct strong_run_setting *setting)
+{
+    return has_one_primary(setting) || (setting->seed % 7 == 0 && !setting->optimistic);
+}
+
+// One run in twelve consists of failovers of a single primary.
+static bool has_failovers(const struct strong_run_setting *setting)
+{
+    return has_one_primary(setting) && setting->seed % 3 == 0;
 }
 
 // In one run in eight a second keyspace comes and goes.
@@ -203,6 +217,8 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
     scene_draw(&run->scene, &run->rng);
     if (run->only != 0)
         scene_draw_mixed(&run->scene, &run->rng);
+    else if (has_failovers(setting))
+        scene_set_failovers(&run->scene);
     run->node_count = draw_nodes(setting, &run->scene, &run->rng);
     if (run->only != 0)
         fault_plan_draw_only(&run->plan, &run->rng, &run->scene, run->only);
@@ -260,12 +276,12 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
     } else {
         draw_workload(run);
     }
-    if (has_groups(setting)) {
+    if (has_one_primary(setting)) {
         run->cluster.strategy = STRATEGY_FULL;
         run->cluster.primaries = PRIMARIES_ONE;
-        run->groups = memory_new(sizeof *run->groups);
-        group_load_init(run->groups, &run->cluster, setting->seed);
     }
+    if (has_transactions(setting))
+        run->transactions = transaction_load_new(&run->cluster, setting->seed);
     faults_init(&run->faults, &run->cluster, &run->plan, &net, run->node_count);
     if (setting->seed % 8 == 5 && !setting->optimistic)
         passing_load_init(&run->passing, &run->faults, setting->seed);
@@ -273,12 +289,17 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
 
 // --- its course
 
+static unsigned min_in_sync(const struct run *run)
+{
+    return cluster_sim_map(&run->cluster)->keyspaces[0].keyspace.min_in_sync;
+}
+
 static bool wait_until_whole(struct run *run, uint64_t us_max, unsigned nodes)
 {
     uint64_t end_us = now_us(run) + us_max;
     while (now_us(run) < end_us && is_well(run)) {
         if (end_checks_is_whole(cluster_sim_map(&run->cluster), nodes) &&
-            end_checks_at_rest(&run->cluster))
+            end_checks_at_rest(&run->cluster) && min_in_sync(run) == 1)
             return true;
         faults_restart(&run->faults);
         run_for(run, LOOK_US);
@@ -298,13 +319,14 @@ static void start_clients(struct run *run, unsigned round)
         run->workload.think_us_max = run->scene.writer_think_us_max;
     run->workload.operations_left = share * run->scene.operations_times;
     workload_start(&run->workload);
-    if (run->groups != NULL)
-        group_load_start(run->groups, share / 2 + 1, run->workload.think_us_max);
+    if (run->transactions != NULL)
+        transaction_load_start(run->transactions, &run->plan, round, share / STEPS_PER_BURST + 1);
 }
 
 static bool clients_ended(const struct run *run)
 {
-    return workload_ended(&run->workload) && (run->groups == NULL || group_load_ended(run->groups));
+    return workload_ended(&run->workload) &&
+           (run->transactions == NULL || transaction_load_ended(run->transactions));
 }
 
 static void await_answers(struct run *run)
@@ -325,6 +347,25 @@ static bool is_there(const struct cluster_sim *cluster, uint64_t store_id)
         if (cluster->nodes[i].store_id == store_id)
             return true;
     return false;
+}
+
+static void set_min_in_sync(struct run *run, unsigned copies)
+{
+    const struct change change = {.kind = CHANGE_MIN_IN_SYNC, .min_in_sync = (uint8_t)copies};
+    if (copies != min_in_sync(run))
+        faults_change_surely(&run->faults, &run->rng, &change);
+}
+
+// Some rounds with transactions require two copies, or a copy on every node. Most rounds of
+// failovers require every node, so that no write removes the old primary from the in-sync set.
+static void draw_min_in_sync(struct run *run)
+{
+    const struct cluster_map *map = cluster_sim_map(&run->cluster);
+    unsigned replicas = node_set_count(map->keyspaces[0].sets[0].target);
+    bool needs_all =
+        run->scene.kind == SCENE_FAILOVERS ? !rng_one_in(&run->rng, 4) : rng_one_in(&run->rng, 8);
+    bool needs_two = replicas >= 2 && rng_one_in(&run->rng, 3);
+    set_min_in_sync(run, needs_all ? replicas : needs_two ? 2 : 1);
 }
 
 // Operators end their drills, and remove members whose stores are gone.
@@ -389,6 +430,8 @@ static void check_service(struct run *run)
 // Clients act under faults; then faults pause, and what was begun must end.
 static void run_round(struct run *run, unsigned round)
 {
+    if (run->transactions != NULL)
+        draw_min_in_sync(run);
     faults_begin(&run->faults, round);
     if (run->scene.homed)
         run->workload.home = &run->cluster.nodes[run->plan.victim % run->cluster.node_count];
@@ -403,8 +446,8 @@ static void run_round(struct run *run, unsigned round)
     if (run->scene.operations_times > 1)
         workload_stop(&run->workload);
     faults_stop(&run->faults);
-    if (run->groups != NULL)
-        group_load_stop(run->groups);
+    if (run->transactions != NULL)
+        transaction_load_stop(run->transactions);
     await_answers(run);
     check_service(run);
     bool rests = comes_to_rest(run);
@@ -423,6 +466,7 @@ static void heal(struct run *run)
         cluster_sim_add_node(&run->cluster);
     for (unsigned asked = 0; asked < HEALING_TIMES_MAX; asked++) {
         recover_all(run);
+        set_min_in_sync(run, 1);
         if (wait_until_whole(run, HEALING_US_MAX, run->node_count) || !is_well(run))
             return;
     }
@@ -517,8 +561,8 @@ static void run_strong_phases(struct run *run)
         run_round(run, round);
     if (is_well(run))
         heal(run);
-    if (run->groups != NULL && is_well(run))
-        group_load_check(run->groups);
+    if (run->transactions != NULL && is_well(run))
+        transaction_load_check(run->transactions, run->cluster.tracing ? stdout : NULL);
     if (has_passing(run) && is_well(run))
         passing_load_check(&run->passing);
     end_checks(&run->workload);
@@ -546,6 +590,8 @@ static void report(const struct run *run, struct strong_run_result *out)
     out->operations = run->optimistic != NULL
                           ? run->optimistic->oracle.count
                           : run->workload.done + run->workload.unsure + run->workload.refused;
+    if (run->transactions != NULL)
+        out->operations += transaction_load_requests(run->transactions);
     out->epochs = run->cluster.newest.epoch;
     out->messages = net_sim_count(run->cluster.net, NET_SIM_DELIVERED);
     out->events = timeline_steps(run->cluster.timeline);
@@ -567,9 +613,8 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
     else
         workload_release(&run.workload);
     free(run.optimistic);
-    if (run.groups != NULL)
-        group_load_release(run.groups);
-    free(run.groups);
+    if (run.transactions != NULL)
+        transaction_load_free(run.transactions);
 }
 
 unsigned strong_run_faults(const struct strong_run_setting *setting)

@@ -72,6 +72,17 @@ class Repeatability(Strong, seeds.RepeatabilityTest):
 class BrokenRules(Strong):
     """Rules that random seeds see broken within 200; tests/core/strong has a schedule for every rule."""
 
+    def caught_as_a_cycle(self, rule):
+        """The serializability checker must find the broken rule. Seeds 6, 18, 30 and so on consist of failovers."""
+        for seed in range(6, 2 * self.broken_seeds, 12):
+            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule)
+            if run.returncode != 0:
+                break
+        self.assertEqual(run.returncode, 1, f"no seed detects that {rule} is broken")
+        self.assertIn(f"seed {seed} failed: not strictly serializable: dependency cycle", run.stdout)
+        intact = self.simulate(seeds.FAST, "--seeds", str(seed))
+        self.assertEqual(intact.returncode, 0, intact.stdout)
+
     def test_commits_that_count_live_replicas_only(self):
         self.caught("whole-list")
 
@@ -89,6 +100,15 @@ class BrokenRules(Strong):
 
     def test_groups_that_are_sent_in_parts(self):
         self.caught("whole-groups")
+
+    def test_writes_that_commit_before_a_transaction_that_read_their_key(self):
+        self.caught_as_a_cycle("commit-order")
+
+    def test_watches_that_miss_a_key_that_was_created_and_deleted(self):
+        self.caught_as_a_cycle("watch-absent")
+
+    def test_expiry_that_tears_a_transaction_below_min_in_sync(self):
+        self.caught_as_a_cycle("expiry-whole-list")
 
     def test_stamps_that_start_again_below_older_epochs(self):
         self.caught("epoch-stamps")

@@ -29,7 +29,7 @@ TEST(test_scene__every_kind_and_pace_is_drawn)
         assert_true(!scene.readers || scene.reader_think_us_max > 0);
     }
     for (unsigned i = 0; i < SCENE_KIND_COUNT; i++)
-        assert_true(kinds[i] > SEEDS / 50);
+        assert_true(i == SCENE_FAILOVERS ? kinds[i] == 0 : kinds[i] > SEEDS / 50);
     for (unsigned i = 0; i < SCENE_PACE_COUNT; i++)
         assert_true(paces[i] > 0);
 }

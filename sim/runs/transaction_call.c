@@ -1,0 +1,204 @@
+#include "sim/runs/transaction_call.h"
+
+#include "base/check.h"
+#include "model/group.h"
+
+#include <inttypes.h>
+
+static uint64_t now_us(const struct transaction_call *call)
+{
+    return timeline_now_us(call->cluster->timeline);
+}
+
+static bool is_guarded(const struct transaction_call *call)
+{
+    return call->kind == TRANSACTION_CALL_MULTI && call->watch.key != NULL;
+}
+
+// --- the reply
+
+static enum serial_outcome outcome_of(const struct transaction_call *call, enum err error)
+{
+    switch (error) {
+    case ERR_OK:
+        return SERIAL_COMMITTED;
+    case ERR_NOT_FOUND:
+        return call->kind == TRANSACTION_CALL_MULTI ? SERIAL_UNKNOWN : SERIAL_COMMITTED;
+    // These errors promise that the request had no effect.
+    case ERR_BUSY:
+    case ERR_CUT_OFF:
+    case ERR_FULL:
+    case ERR_ILLEGAL:
+    case ERR_MISMATCH:
+    case ERR_NETWORK:
+    case ERR_NOT_YET:
+    case ERR_RETRY:
+    case ERR_TIMEOUT:
+    case ERR_UNAVAILABLE:
+        return SERIAL_ABORTED;
+    default:
+        return SERIAL_UNKNOWN;
+    }
+}
+
+static void start_watch(struct transaction_call *call, const struct reply *reply,
+                        const struct transaction_observation *observation)
+{
+    call->watch = (struct transaction_watch){.key = call->steps[0].key,
+                                             .condition = reply->error == ERR_OK ? CONDITION_STAMP
+                                                                                 : CONDITION_ABSENT,
+                                             .expected = reply->stamp,
+                                             .observation = *observation};
+}
+
+// Records a step of a call that committed. Returns false if the step's reply is invalid.
+static bool record_step(struct transaction_call *call, const struct transaction_step *step,
+                        const struct reply *reply)
+{
+    struct transaction_observation observation;
+    if (step->is_write) {
+        transaction_key_record_write(step->key, &step->write, call->history, call->transaction);
+        return reply->error == ERR_OK ||
+               (reply->error == ERR_NOT_FOUND && step->write.kind == TRANSACTION_DELETE &&
+                step->key->expires);
+    }
+    if (!transaction_key_observe(step->key, reply, &observation))
+        return false;
+    transaction_observation_record(&observation, call->history, call->transaction);
+    if (call->kind == TRANSACTION_CALL_WATCH)
+        start_watch(call, reply, &observation);
+    return true;
+}
+
+static void record_commit(struct transaction_call *call, const struct reply *reply)
+{
+    struct cursor replies = cursor_of(reply->value);
+    if (is_guarded(call))
+        transaction_observation_record(&call->watch.observation, call->history, call->transaction);
+    for (unsigned i = 0; i < call->step_count; i++) {
+        struct reply part = *reply;
+        if (call->kind == TRANSACTION_CALL_MULTI && !group_reply_next(&replies, &part))
+            part.error = ERR_CORRUPT;
+        if (!record_step(call, &call->steps[i], &part))
+            cluster_sim_violation(call->cluster, "invalid reply for %s in T%" PRIu32 ": %s",
+                                  call->steps[i].key->name, call->transaction,
+                                  part.error == ERR_OK ? "malformed value" : err_name(part.error));
+    }
+}
+
+static void record_writes(struct transaction_call *call)
+{
+    for (unsigned i = 0; i < call->step_count; i++)
+        if (call->steps[i].is_write)
+            transaction_key_record_write(call->steps[i].key, &call->steps[i].write, call->history,
+                                         call->transaction);
+}
+
+static void count_coverage(const struct transaction_call *call, enum err error)
+{
+    struct coverage *coverage = &call->cluster->coverage;
+    if (error == ERR_OK)
+        coverage_met(coverage, COVERAGE_TRANSACTION_COMMITTED);
+    if (error == ERR_UNKNOWN)
+        coverage_met(coverage, COVERAGE_TRANSACTION_UNKNOWN);
+    if (error == ERR_MISMATCH)
+        coverage_met(coverage, COVERAGE_WATCH_FAILED);
+    if (error == ERR_OK && is_guarded(call))
+        coverage_met(coverage, call->watch.condition == CONDITION_ABSENT ? COVERAGE_WATCH_ABSENT
+                                                                         : COVERAGE_WATCH_PRESENT);
+}
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct transaction_call *call = context;
+    enum serial_outcome outcome = outcome_of(call, reply->error);
+    cluster_sim_trace(call->cluster, "T%" PRIu32 " ends: %s stamp %" PRIx64, call->transaction,
+                      err_name(reply->error), reply->stamp.counter);
+    if (outcome == SERIAL_COMMITTED)
+        record_commit(call, reply);
+    else
+        record_writes(call);
+    serial_end(call->history, call->transaction, outcome, now_us(call));
+    if (call->kind == TRANSACTION_CALL_MULTI) {
+        count_coverage(call, reply->error);
+        call->watch.key = NULL;
+    }
+    call->on_end(call->context, outcome);
+}
+
+// --- the request
+
+// The request borrows from `value`.
+static struct request step_request(const struct transaction_step *step, struct buf *value)
+{
+    buf_clear(value);
+    if (step->is_write)
+        return transaction_key_write(step->key, &step->write, value);
+    return (struct request){.kind = REQUEST_READ, .key = slice_of_text(step->key->name)};
+}
+
+// The request borrows from `parts`.
+static struct request multi_request(const struct transaction_call *call, struct buf *parts)
+{
+    const struct transaction_key *first = is_guarded(call) ? call->watch.key : call->steps[0].key;
+    struct buf value;
+    buf_init(&value, VALUE_BYTES_MAX);
+    if (is_guarded(call))
+        group_part_append(parts,
+                          &(struct group_part){.kind = GROUP_GUARD,
+                                               .request = {.kind = REQUEST_READ,
+                                                           .key = slice_of_text(first->name),
+                                                           .condition = call->watch.condition,
+                                                           .expected = call->watch.expected}});
+    for (unsigned i = 0; i < call->step_count; i++)
+        group_part_append(parts,
+                          &(struct group_part){.kind = GROUP_REQUEST,
+                                               .request = step_request(&call->steps[i], &value)});
+    buf_release(&value);
+    return (struct request){
+        .kind = REQUEST_GROUP, .key = slice_of_text(first->name), .value = buf_slice(parts)};
+}
+
+static void trace_call(const struct transaction_call *call, const struct sim_node *node)
+{
+    static const char *const calls[] = {[TRANSACTION_CALL_PLAIN] = "plain",
+                                        [TRANSACTION_CALL_WATCH] = "watch",
+                                        [TRANSACTION_CALL_MULTI] = "multi"};
+    static const char *const writes[] = {[TRANSACTION_APPEND] = "append",
+                                         [TRANSACTION_CREATE] = "create",
+                                         [TRANSACTION_OVERWRITE] = "overwrite",
+                                         [TRANSACTION_DELETE] = "delete"};
+    struct buf text;
+    buf_init(&text, VALUE_BYTES_MAX);
+    buf_append_format(&text, "%s", calls[call->kind]);
+    if (is_guarded(call))
+        buf_append_format(&text, ", guard %s", call->watch.key->name);
+    for (unsigned i = 0; i < call->step_count; i++) {
+        const struct transaction_step *step = &call->steps[i];
+        buf_append_format(&text, ", %s %s", step->is_write ? writes[step->write.kind] : "read",
+                          step->key->name);
+        if (step->is_write)
+            buf_append_format(&text, " %" PRIu32 " (%" PRIu32 " bytes, ttl %" PRIu64 ")",
+                              step->write.element, step->write.padding_bytes, step->write.ttl_ms);
+    }
+    cluster_sim_trace(call->cluster, "T%" PRIu32 " at node %u: %.*s", call->transaction,
+                      node->index + 1, (int)text.length, (const char *)text.bytes);
+    buf_release(&text);
+}
+
+void transaction_call_send(struct transaction_call *call, struct sim_node *node)
+{
+    bool is_multi = call->kind == TRANSACTION_CALL_MULTI;
+    struct buf value;
+    CHECK(call->step_count >= 1 && call->step_count <= (is_multi ? TRANSACTION_STEPS_MAX : 1));
+    buf_init(&value, VALUE_BYTES_MAX);
+    struct request request =
+        is_multi ? multi_request(call, &value) : step_request(&call->steps[0], &value);
+    // This condition asks for the watermark that a guard of an absent key needs (rule 47).
+    if (call->kind == TRANSACTION_CALL_WATCH)
+        request.condition = CONDITION_ABSENT;
+    call->transaction = serial_begin(call->history, now_us(call));
+    trace_call(call, node);
+    cluster_sim_request(node, &request, on_reply, call);
+    buf_release(&value);
+}

@@ -1,0 +1,54 @@
+// Sends one request of the transaction workload to a simulated node, and records the request and
+// its reply as one transaction in a history (check/serial.h).
+//
+// A WATCH is recorded as a read. The transaction that it guards repeats that read, because it may
+// commit only if the key has not changed since.
+//
+// This is the only part of the workload that knows how a transaction is encoded as a request.
+#ifndef BRUSIO_SIM_RUNS_TRANSACTION_CALL_H
+#define BRUSIO_SIM_RUNS_TRANSACTION_CALL_H
+
+#include "sim/cluster/cluster_sim.h"
+#include "sim/runs/transaction_keys.h"
+
+#define TRANSACTION_STEPS_MAX 5
+
+enum transaction_call_kind {
+    TRANSACTION_CALL_PLAIN, // one read or write outside a transaction
+    TRANSACTION_CALL_WATCH, // one read that a later transaction uses as its guard
+    TRANSACTION_CALL_MULTI  // several steps that take effect atomically
+};
+
+struct transaction_step {
+    struct transaction_key *key; // borrowed
+    bool is_write;
+    struct transaction_write write;
+};
+
+struct transaction_watch {
+    struct transaction_key *key; // borrowed; NULL: no key is watched
+    enum condition condition;
+    struct stamp expected;
+    struct transaction_observation observation;
+};
+
+struct transaction_call {
+    // The caller sets these fields. All pointers are borrowed.
+    struct cluster_sim *cluster;
+    struct serial_history *history;
+    void (*on_end)(void *context, enum serial_outcome outcome);
+    void *context;
+    enum transaction_call_kind kind;
+    struct transaction_step steps[TRANSACTION_STEPS_MAX];
+    unsigned step_count;
+
+    // A successful WATCH sets this. The next TRANSACTION_CALL_MULTI uses it and clears it.
+    struct transaction_watch watch;
+    uint32_t transaction; // its number in the history
+};
+
+// Sends the call. `on_end` runs exactly once, possibly before this function returns. The call must
+// stay in place until then.
+void transaction_call_send(struct transaction_call *call, struct sim_node *node);
+
+#endif

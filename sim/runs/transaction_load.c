@@ -1,0 +1,470 @@
+#include "sim/runs/transaction_load.h"
+
+#include "base/check.h"
+#include "sim/runs/transaction_call.h"
+
+#include <stdlib.h>
+
+enum {
+    ACTIVE_LISTS = 4,
+    APPENDS_PER_LIST = 12,
+    RECENT_TEMPORARIES = 3,
+    BURST_CLIENTS_MAX = 5,
+    BURST_LEAD_US_MAX = 10 * 1000,
+    BURST_SPREAD_US_MAX = 20 * 1000,
+    CLIENT_REQUESTS_MAX = 8,
+    CHASER_REQUESTS = 4,
+    CHASE_US_MAX = 3000,
+    THINK_US_MAX = 300,
+    SHORT_TTL_MS_MAX = 4,
+    LONG_TTL_MS_MAX = 3000,
+    FINAL_ATTEMPTS_MAX = 20,
+    FINAL_PAUSE_US = 100 * 1000
+};
+
+_Static_assert(2 * (APPENDS_PER_LIST + TRANSACTION_STEPS_MAX) <= TRANSACTION_LIST_LENGTH_MAX,
+               "a read can return every append twice");
+
+struct owned_key {
+    struct list link;
+    struct transaction_key key;
+};
+
+struct client {
+    struct list link;
+    struct transaction_load *load;
+    struct transaction_call call;
+    uint64_t event; // its next request, or TIMELINE_NO_EVENT while it waits for a reply
+    unsigned requests_left;
+    // A client that chases another client's transaction first appends to a list that the
+    // transaction only reads, and then reads a list that it writes. NULL: that step is done.
+    struct transaction_key *chased_input;
+    struct transaction_key *chased_output;
+    struct transaction_key *created; // a temporary key that it has created and will write again
+};
+
+struct transaction_load {
+    struct cluster_sim *cluster;
+    struct serial_history *history;
+    struct rng rng;
+    struct list clients; // of struct client
+    struct list keys;    // of struct owned_key: every key of the run
+    unsigned key_count;
+    struct transaction_key *lists[ACTIVE_LISTS];
+    // The newest temporary keys. The first one has not been created yet.
+    struct transaction_key *temporaries[RECENT_TEMPORARIES];
+    uint32_t last_element;
+    uint64_t large_one_in; // how rare large values are in this run; 0: there are none
+    uint64_t request_count;
+};
+
+struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed)
+{
+    static const uint64_t large_one_in[] = {0, 30, 10, 10};
+    struct transaction_load *load = memory_zeroed(1, sizeof *load);
+    load->cluster = cluster;
+    load->history = serial_new();
+    rng_init(&load->rng, seed);
+    list_init(&load->clients);
+    list_init(&load->keys);
+    load->large_one_in = large_one_in[rng_below(&load->rng, 4)];
+    return load;
+}
+
+void transaction_load_free(struct transaction_load *load)
+{
+    for (struct list *link; (link = list_take_first(&load->clients)) != NULL;)
+        free(LIST_ITEM(link, struct client, link));
+    for (struct list *link; (link = list_take_first(&load->keys)) != NULL;)
+        free(LIST_ITEM(link, struct owned_key, link));
+    serial_free(load->history);
+    free(load);
+}
+
+static uint64_t now_us(const struct transaction_load *load)
+{
+    return timeline_now_us(load->cluster->timeline);
+}
+
+// --- choosing keys and steps
+
+// The hash tag is a key of the single-key workload, so the faults that aim at that key's primary
+// also hit these transactions.
+static struct transaction_key *new_key(struct transaction_load *load, bool is_temporary)
+{
+    const struct keyspace *keyspace = &cluster_sim_map(load->cluster)->keyspaces[0].keyspace;
+    struct owned_key *owned = memory_new(sizeof *owned);
+    char name[sizeof owned->key.name];
+    snprintf(name, sizeof name, "%s%s-%u", keyspace_has_one_primary(keyspace) ? "" : "{key-0}",
+             is_temporary ? "temp" : "list", load->key_count++);
+    transaction_key_init(&owned->key, load->history, name, is_temporary);
+    list_append(&load->keys, &owned->link);
+    return &owned->key;
+}
+
+// With `is_new`, the list replaces an active one, and no write to it can be in flight.
+static struct transaction_key *draw_list(struct transaction_load *load, bool is_new)
+{
+    struct transaction_key **list = &load->lists[rng_below(&load->rng, ACTIVE_LISTS)];
+    if (is_new || *list == NULL || (*list)->write_count >= APPENDS_PER_LIST)
+        *list = new_key(load, false);
+    return *list;
+}
+
+// Returns the temporary key that will be created next.
+static struct transaction_key *next_temporary(struct transaction_load *load)
+{
+    struct transaction_key **keys = load->temporaries;
+    if (keys[0] == NULL || keys[0]->write_count > 0) {
+        for (unsigned i = RECENT_TEMPORARIES - 1; i > 0; i--)
+            keys[i] = keys[i - 1];
+        keys[0] = new_key(load, true);
+    }
+    return keys[0];
+}
+
+static struct transaction_key *draw_any_key(struct transaction_load *load)
+{
+    struct transaction_key *temporary =
+        load->temporaries[rng_below(&load->rng, RECENT_TEMPORARIES)];
+    return temporary != NULL && rng_one_in(&load->rng, 4) ? temporary : draw_list(load, false);
+}
+
+static void add_read(struct transaction_call *call, struct transaction_key *key)
+{
+    call->steps[call->step_count++] = (struct transaction_step){.key = key};
+}
+
+// Records of 1 KiB are resent only on request, and messages of 4 KiB travel in fragments.
+static uint32_t draw_padding_bytes(struct transaction_load *load)
+{
+    if (!rng_one_in(&load->rng, load->large_one_in))
+        return 0;
+    uint64_t bytes_max = rng_one_in(&load->rng, 3) ? 2048 : TRANSACTION_PADDING_BYTES_MAX;
+    return (uint32_t)rng_below(&load->rng, bytes_max);
+}
+
+static void add_write(struct transaction_load *load, struct transaction_call *call,
+                      struct transaction_key *key, enum transaction_write_kind kind)
+{
+    struct transaction_write write = {
+        .kind = kind, .element = ++load->last_element, .padding_bytes = draw_padding_bytes(load)};
+    if (kind == TRANSACTION_CREATE && !rng_one_in(&load->rng, 4))
+        write.ttl_ms = 1 + rng_below(&load->rng, rng_one_in(&load->rng, 4) ? SHORT_TTL_MS_MAX
+                                                                           : LONG_TTL_MS_MAX);
+    call->steps[call->step_count++] =
+        (struct transaction_step){.key = key, .is_write = true, .write = write};
+}
+
+static void plan_transaction(struct transaction_load *load, struct transaction_call *call)
+{
+    uint64_t steps_max = rng_one_in(&load->rng, 2) ? 2 : TRANSACTION_STEPS_MAX;
+    call->kind = TRANSACTION_CALL_MULTI;
+    for (uint64_t left = 1 + rng_below(&load->rng, steps_max); left > 0; left--) {
+        if (rng_one_in(&load->rng, 2))
+            add_read(call, draw_any_key(load));
+        else
+            add_write(load, call, draw_list(load, false), TRANSACTION_APPEND);
+    }
+}
+
+// Writes a temporary key, either alone or in a transaction with an append.
+static void plan_temporary_write(struct transaction_load *load, struct transaction_call *call,
+                                 struct transaction_key *key, enum transaction_write_kind kind)
+{
+    bool is_multi = kind == TRANSACTION_OVERWRITE || rng_one_in(&load->rng, 3);
+    if (is_multi && call->watch.key == NULL) {
+        call->kind = TRANSACTION_CALL_MULTI;
+        add_write(load, call, draw_list(load, rng_one_in(&load->rng, 2)), TRANSACTION_APPEND);
+    }
+    add_write(load, call, key, kind);
+}
+
+static void plan_request(struct client *client)
+{
+    struct transaction_load *load = client->load;
+    struct transaction_call *call = &client->call;
+    bool is_watching = call->watch.key != NULL;
+    uint64_t choice = rng_below(&load->rng, 10);
+    call->kind = TRANSACTION_CALL_PLAIN;
+    call->step_count = 0;
+    if (client->created != NULL) {
+        plan_temporary_write(load, call, client->created,
+                             rng_one_in(&load->rng, 2) ? TRANSACTION_OVERWRITE
+                                                       : TRANSACTION_DELETE);
+        client->created = NULL;
+    } else if (client->chased_input != NULL &&
+               client->chased_input->write_count < APPENDS_PER_LIST) {
+        add_write(load, call, client->chased_input, TRANSACTION_APPEND);
+        client->chased_input = NULL;
+    } else if (client->chased_output != NULL) {
+        add_read(call, client->chased_output);
+    } else if (choice < 2 || (is_watching && (choice < 4 || client->requests_left == 0))) {
+        plan_transaction(load, call);
+    } else if (choice < 4) {
+        call->kind = TRANSACTION_CALL_WATCH;
+        add_read(call, rng_one_in(&load->rng, 3) ? next_temporary(load) : draw_any_key(load));
+    } else if (choice < 6) {
+        plan_temporary_write(load, call, next_temporary(load), TRANSACTION_CREATE);
+    } else if (choice < 7) {
+        add_write(load, call, draw_list(load, false), TRANSACTION_APPEND);
+    } else {
+        add_read(call, draw_any_key(load));
+    }
+}
+
+// --- clients
+
+static void chase(struct transaction_load *load, const struct transaction_call *call);
+
+static void ignore_reply(void *context, const struct reply *reply)
+{
+    (void)context;
+    (void)reply;
+}
+
+static void send_request(void *context, void *argument)
+{
+    struct client *client = context;
+    struct transaction_load *load = client->load;
+    struct cluster_sim *cluster = load->cluster;
+    struct sim_node *node = &cluster->nodes[rng_below(&load->rng, cluster->node_count)];
+    (void)argument;
+    client->event = TIMELINE_NO_EVENT;
+    client->requests_left -= client->requests_left > 0;
+    load->request_count++;
+    // Pub/sub messages share the network with transactions. They may be lost, so none is checked.
+    if (rng_one_in(&load->rng, 30))
+        cluster_sim_request(node,
+                            &(struct request){.kind = REQUEST_POST, .key = slice_of_text("news")},
+                            ignore_reply, NULL);
+    plan_request(client);
+    if (client->call.kind == TRANSACTION_CALL_MULTI)
+        chase(load, &client->call);
+    transaction_call_send(&client->call, node);
+}
+
+static void schedule_request(struct client *client, uint64_t at_us)
+{
+    client->event =
+        timeline_add(client->load->cluster->timeline, at_us, send_request, client, NULL);
+}
+
+static void remove_client(struct client *client)
+{
+    list_remove(&client->link);
+    free(client);
+}
+
+static void on_client_reply(void *context, enum serial_outcome outcome)
+{
+    struct client *client = context;
+    struct transaction_load *load = client->load;
+    const struct transaction_step *last = &client->call.steps[client->call.step_count - 1];
+    if (client->requests_left == 0) {
+        remove_client(client);
+        return;
+    }
+    if (outcome == SERIAL_COMMITTED && last->is_write && last->write.kind == TRANSACTION_CREATE &&
+        !rng_one_in(&load->rng, 8))
+        client->created = last->key;
+    schedule_request(client, now_us(load) + rng_below(&load->rng, THINK_US_MAX));
+}
+
+static struct client *add_client(struct transaction_load *load, unsigned requests, uint64_t at_us)
+{
+    struct client *client = memory_zeroed(1, sizeof *client);
+    client->load = load;
+    client->call = (struct transaction_call){.cluster = load->cluster,
+                                             .history = load->history,
+                                             .on_end = on_client_reply,
+                                             .context = client};
+    client->requests_left = requests;
+    list_append(&load->clients, &client->link);
+    schedule_request(client, at_us);
+    return client;
+}
+
+// Starts a client that tries to overtake the transaction. If its append is ordered after the
+// transaction, then its reads must see the transaction at every node.
+static void chase(struct transaction_load *load, const struct transaction_call *call)
+{
+    struct transaction_key *input = call->watch.key;
+    struct transaction_key *output = NULL;
+    for (unsigned i = 0; i < call->step_count; i++)
+        *(call->steps[i].is_write ? &output : &input) = call->steps[i].key;
+    if (input == NULL || output == NULL || input == output || input->is_temporary)
+        return;
+    struct client *chaser =
+        add_client(load, CHASER_REQUESTS, now_us(load) + rng_below(&load->rng, CHASE_US_MAX));
+    chaser->chased_input = input;
+    chaser->chased_output = output;
+}
+
+static void schedule_burst(struct transaction_load *load, uint64_t at_us)
+{
+    uint64_t spread_us = 1 + rng_below(&load->rng, BURST_SPREAD_US_MAX);
+    for (uint64_t left = 2 + rng_below(&load->rng, BURST_CLIENTS_MAX - 1); left > 0; left--) {
+        unsigned requests = 1 + (unsigned)rng_below(&load->rng, CLIENT_REQUESTS_MAX);
+        add_client(load, requests, at_us + rng_below(&load->rng, spread_us));
+    }
+}
+
+// Returns a random fault of the round, or NULL. Faults that need clients take precedence. Faults
+// that were left out count too, so that leaving one out does not move the bursts.
+static const struct fault *draw_fault(struct transaction_load *load, const struct fault_plan *plan,
+                                      unsigned round)
+{
+    const struct fault *candidates[FAULTS_MAX];
+    unsigned count = 0;
+    for (unsigned i = 0; i < plan->count; i++)
+        if (plan->faults[i].round == round && plan->faults[i].needs_clients)
+            candidates[count++] = &plan->faults[i];
+    bool takes_any = count == 0;
+    for (unsigned i = 0; i < plan->count && takes_any; i++)
+        if (plan->faults[i].round == round)
+            candidates[count++] = &plan->faults[i];
+    return count > 0 ? candidates[rng_below(&load->rng, count)] : NULL;
+}
+
+// Returns a time relative to the start of the round.
+static uint64_t draw_burst_us(struct transaction_load *load, const struct fault_plan *plan,
+                              unsigned round)
+{
+    const struct fault *fault = rng_one_in(&load->rng, 4) ? NULL : draw_fault(load, plan, round);
+    uint64_t lead_us = rng_below(&load->rng, BURST_LEAD_US_MAX);
+    if (fault == NULL)
+        return rng_below(&load->rng, plan->round_us[round] + 1);
+    return fault->at_us > lead_us ? fault->at_us - lead_us : 0;
+}
+
+void transaction_load_start(struct transaction_load *load, const struct fault_plan *plan,
+                            unsigned round, unsigned burst_count)
+{
+    for (unsigned i = 0; i < burst_count; i++)
+        schedule_burst(load, now_us(load) + draw_burst_us(load, plan, round));
+}
+
+void transaction_load_stop(struct transaction_load *load)
+{
+    struct list *next;
+    for (struct list *link = load->clients.next; link != &load->clients; link = next) {
+        struct client *client = LIST_ITEM(link, struct client, link);
+        next = link->next;
+        client->requests_left = 0;
+        if (client->event != TIMELINE_NO_EVENT) {
+            timeline_cancel(load->cluster->timeline, client->event);
+            remove_client(client);
+        }
+    }
+}
+
+bool transaction_load_ended(const struct transaction_load *load)
+{
+    return list_empty(&load->clients);
+}
+
+uint64_t transaction_load_requests(const struct transaction_load *load)
+{
+    return load->request_count;
+}
+
+// --- the final checks
+
+enum final_state { FINAL_WAITING, FINAL_SUCCEEDED, FINAL_FAILED };
+
+static void on_final_call(void *context, enum serial_outcome outcome)
+{
+    *(enum final_state *)context = outcome == SERIAL_COMMITTED ? FINAL_SUCCEEDED : FINAL_FAILED;
+}
+
+static void on_final_delete(void *context, const struct reply *reply)
+{
+    bool is_gone = reply->error == ERR_OK || reply->error == ERR_NOT_FOUND;
+    *(enum final_state *)context = is_gone ? FINAL_SUCCEEDED : FINAL_FAILED;
+}
+
+// Runs the cluster until the reply arrives, which it does at the latest when the request times out.
+// Pauses after a failure, because the caller will retry.
+static bool await_success(struct transaction_load *load, const enum final_state *state)
+{
+    while (*state == FINAL_WAITING)
+        CHECK(timeline_step(load->cluster->timeline));
+    if (*state == FINAL_FAILED)
+        timeline_run_until(load->cluster->timeline, now_us(load) + FINAL_PAUSE_US);
+    return *state == FINAL_SUCCEEDED;
+}
+
+static bool call_succeeds(struct transaction_load *load, struct transaction_call call,
+                          struct sim_node *node)
+{
+    enum final_state state = FINAL_WAITING;
+    call.cluster = load->cluster;
+    call.history = load->history;
+    call.on_end = on_final_call;
+    call.context = &state;
+    transaction_call_send(&call, node);
+    return await_success(load, &state);
+}
+
+static void check_transaction_commits(struct transaction_load *load)
+{
+    for (unsigned attempt = 0; attempt < FINAL_ATTEMPTS_MAX; attempt++) {
+        struct transaction_call call = {.kind = TRANSACTION_CALL_MULTI};
+        add_write(load, &call, new_key(load, false), TRANSACTION_APPEND);
+        add_write(load, &call, new_key(load, false), TRANSACTION_APPEND);
+        if (call_succeeds(load, call, &load->cluster->nodes[0]))
+            return;
+    }
+    cluster_sim_violation(load->cluster, "no transaction commits after the faults have ended");
+}
+
+static void read_through(struct transaction_load *load, struct transaction_key *key,
+                         struct sim_node *node)
+{
+    struct transaction_call call = {.kind = TRANSACTION_CALL_PLAIN};
+    add_read(&call, key);
+    for (unsigned attempt = 0; attempt < FINAL_ATTEMPTS_MAX; attempt++)
+        if (call_succeeds(load, call, node))
+            return;
+    cluster_sim_violation(load->cluster, "%s cannot be read at node %u", key->name,
+                          node->index + 1);
+}
+
+static void read_everywhere(struct transaction_load *load, struct transaction_key *key)
+{
+    for (unsigned i = 0; i < load->cluster->node_count; i++)
+        read_through(load, key, &load->cluster->nodes[i]);
+}
+
+static void delete_key(struct transaction_load *load, struct transaction_key *key)
+{
+    const struct request request = {.kind = REQUEST_DELETE, .key = slice_of_text(key->name)};
+    for (unsigned attempt = 0; attempt < FINAL_ATTEMPTS_MAX; attempt++) {
+        enum final_state state = FINAL_WAITING;
+        cluster_sim_request(&load->cluster->nodes[0], &request, on_final_delete, &state);
+        if (await_success(load, &state))
+            return;
+    }
+    cluster_sim_violation(load->cluster, "%s cannot be deleted", key->name);
+}
+
+// Stops at the first violation.
+static void for_each_key(struct transaction_load *load,
+                         void (*visit)(struct transaction_load *load, struct transaction_key *key))
+{
+    for (struct list *link = load->keys.next;
+         link != &load->keys && load->cluster->violation == NULL; link = link->next)
+        visit(load, &LIST_ITEM(link, struct owned_key, link)->key);
+}
+
+void transaction_load_check(struct transaction_load *load, FILE *out)
+{
+    struct serial_verdict verdict;
+    check_transaction_commits(load);
+    for_each_key(load, read_everywhere);
+    serial_check(load->history, out, &verdict);
+    if (verdict.anomaly != SERIAL_NO_ANOMALY)
+        cluster_sim_violation(load->cluster, "not strictly serializable: %s", verdict.summary);
+    for_each_key(load, delete_key);
+}

@@ -1,0 +1,40 @@
+// A workload of multi-key transactions, whose history must be strictly serializable.
+//
+// Clients send transactions, plain reads and plain writes to random nodes. A transaction reads some
+// keys and writes others, and a WATCH may guard it. Some values are large, so that small messages
+// overtake them. transaction_keys.h describes the keys.
+//
+// Clients arrive in bursts, because anomalies need requests that overlap. Most bursts begin around
+// the time of a planned fault.
+//
+// While the keyspace has a single primary, new keys are spread over all slots. Otherwise they share
+// a hash tag, because a transaction is then limited to one slot.
+#ifndef BRUSIO_SIM_RUNS_TRANSACTION_LOAD_H
+#define BRUSIO_SIM_RUNS_TRANSACTION_LOAD_H
+
+#include "sim/cluster/cluster_sim.h"
+
+struct transaction_load;
+
+// Borrows the cluster. The caller frees the workload with transaction_load_free, after the cluster
+// has been released.
+struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed);
+void transaction_load_free(struct transaction_load *load);
+
+// Schedules bursts of clients for a round of the plan that begins now.
+void transaction_load_start(struct transaction_load *load, const struct fault_plan *plan,
+                            unsigned round, unsigned burst_count);
+
+// Cancels the bursts that have not begun. Clients stop after their current request.
+void transaction_load_stop(struct transaction_load *load);
+bool transaction_load_ended(const struct transaction_load *load);
+
+// The number of requests that clients have sent.
+uint64_t transaction_load_requests(const struct transaction_load *load);
+
+// Requires a healthy cluster to commit a transaction, reads every key through every node, and
+// checks the history. Then deletes all keys. Reports a failure as a violation of the cluster, and
+// explains an anomaly on `out` unless that is NULL.
+void transaction_load_check(struct transaction_load *load, FILE *out);
+
+#endif
