@@ -158,7 +158,7 @@ const char *epidemic_oracle_judge_removal(const struct epidemic_oracle *oracle,
         bool had_expired = older->expiry_ms != 0 && older->expiry_ms <= until_ms;
         if (!older->dead && !had_expired && epidemic_oracle_covers(operation, older) &&
             !is_covered_without(oracle, older, known, operation))
-            return "removes what had not expired";
+            return "the expiry removes a version that had not expired";
     }
     return NULL;
 }

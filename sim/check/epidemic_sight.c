@@ -121,13 +121,15 @@ static const char *judge_shown(const struct epidemic_oracle *oracle,
 {
     const struct oracle_operation *operation = epidemic_oracle_find(oracle, shown->dot);
     if (operation == NULL)
-        return say(text, "shown, and nobody wrote it", sight->key, shown->dot);
+        return say(text, "the version is visible but was never written", sight->key, shown->dot);
     if (!is_as_written(operation, shown, sight->key))
-        return say(text, "shown otherwise than it was written", sight->key, shown->dot);
+        return say(text, "the visible version differs from what was written", sight->key,
+                   shown->dot);
     if (!knowledge_has(sight->known, shown->dot))
-        return say(text, "shown and not known", sight->key, shown->dot);
+        return say(text, "the version is visible but missing from the version vector", sight->key,
+                   shown->dot);
     if (shown->is_stable != knowledge_has(sight->stable, shown->dot))
-        return say(text, "its mark of stability is wrong", sight->key, shown->dot);
+        return say(text, "the version's stable flag is wrong", sight->key, shown->dot);
     return NULL;
 }
 
@@ -164,9 +166,10 @@ static const char *judge_written(const struct epidemic_oracle *oracle,
     bool marked = epidemic_marks_have(marks, operation->number);
     bool shown = is_shown(sight, dot);
     if (shown && marked)
-        return say(text, "shown again, though it was gone here", sight->key, dot);
+        return say(text, "the version reappeared after it was superseded here", sight->key, dot);
     if (shown && is_covered_here(oracle, sight, operation))
-        return say(text, "shown, though an operation that is here covers it", sight->key, dot);
+        return say(text, "the version is visible although a local operation supersedes it",
+                   sight->key, dot);
     if (shown || marked || !knowledge_has(sight->known, dot))
         return NULL;
     // What was dropped is not known to be covered here: another audit may bring it back before
@@ -175,7 +178,8 @@ static const char *judge_written(const struct epidemic_oracle *oracle,
     if (is_covered_here(oracle, sight, operation))
         epidemic_marks_set(marks, operation->number);
     else if (!dropped)
-        return say(text, "known and not shown, though nothing covers it", sight->key, dot);
+        return say(text, "the version is known and not superseded, but not visible", sight->key,
+                   dot);
     return NULL;
 }
 
@@ -187,7 +191,8 @@ const char *epidemic_sight_judge(const struct epidemic_oracle *oracle,
     for (uint32_t i = 0; i < sight->count && wrong == NULL; i++) {
         wrong = judge_shown(oracle, sight, &sight->list[i], text);
         if (wrong == NULL && i > 0 && !is_above(&sight->list[i - 1], &sight->list[i]))
-            wrong = say(text, "shown in the wrong order", sight->key, sight->list[i].dot);
+            wrong =
+                say(text, "the versions are in the wrong order", sight->key, sight->list[i].dot);
     }
     if (rigor == EPIDEMIC_RIGOR_WRITTEN)
         return wrong;
@@ -220,11 +225,13 @@ const char *epidemic_sight_judge_stable(const struct epidemic_oracle *oracle,
 {
     const struct oracle_operation *operation = epidemic_oracle_find(oracle, shown->dot);
     if (operation == NULL || !is_as_written(operation, shown, sight->key))
-        return say(text, "stable, and nobody wrote it so", sight->key, shown->dot);
+        return say(text, "a stable read returned a version that was never written", sight->key,
+                   shown->dot);
     if (!knowledge_has(sight->stable, shown->dot))
-        return say(text, "shown as stable, and is not", sight->key, shown->dot);
+        return say(text, "a stable read returned a version that is not stable", sight->key,
+                   shown->dot);
     if (epidemic_marks_have(marks, operation->number))
-        return say(text, "shown as stable after what covers it", sight->key, shown->dot);
+        return say(text, "a stable read went back to a superseded version", sight->key, shown->dot);
     mark_covered(oracle, operation, marks);
     return NULL;
 }

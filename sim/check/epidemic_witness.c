@@ -42,7 +42,7 @@ static void must_hold(const struct epidemic_court *court, uint32_t peer,
                       const struct knowledge *now, const struct knowledge *before, const char *what)
 {
     if (!knowledge_contains(now, before))
-        wrong(court, "peer %" PRIu32 ": what is %s has shrunk", peer, what);
+        wrong(court, "peer %" PRIu32 ": the set of %s operations has shrunk", peer, what);
 }
 
 // --- what is lost with its disk
@@ -79,14 +79,14 @@ static void note_operation(struct epidemic_court *court, struct epidemic_witness
     struct operation operation;
     enum operation_form form;
     if (space_find_dot(space, witness->written, &operation, &form) != ERR_OK) {
-        wrong(court, "peer %" PRIu32 " does not have what it wrote", peer);
+        wrong(court, "peer %" PRIu32 " has lost an operation that it wrote", peer);
         return;
     }
     const struct oracle_operation *noted = epidemic_oracle_add(
         court->oracle, &operation, epidemic_oracle_key_of(court->oracle, operation.key), peer);
     if (noted == NULL)
         wrong(court,
-              "peer %" PRIu32 " uses the name %016" PRIx64 ".%" PRIu64 " for a second operation",
+              "peer %" PRIu32 " reused the dot %016" PRIx64 ".%" PRIu64 " for a second operation",
               peer, witness->written.origin, witness->written.sequence);
     else
         court->on_written(court->context, peer, space, noted);

@@ -50,7 +50,7 @@ static uint64_t read_number(struct reader *reader, const char *name, uint64_t ot
     if (found == NULL)
         return otherwise;
     if (!json_is_integer(found) || json_integer_value(found) < 0) {
-        refuse(reader, "a number is no whole number, or below 0");
+        refuse(reader, "numbers must be non-negative integers");
         return otherwise;
     }
     return (uint64_t)json_integer_value(found);
@@ -77,7 +77,7 @@ static struct stamp read_stamp(struct reader *reader, const char *name)
     const char *text = json_string_value(found);
     if (text == NULL || stamp_parse(slice_of_text(text), &stamp) != ERR_OK ||
         stamp_is_zero(stamp)) {
-        refuse(reader, "a stamp cannot be read");
+        refuse(reader, "a stamp is malformed");
         return (struct stamp){0};
     }
     return stamp;
@@ -90,17 +90,18 @@ static void read_condition(struct reader *reader, int kind, struct linear_operat
         out->condition = CONDITION_STAMP;
     else if (field(reader, "condition") != NULL)
         out->condition = (enum condition)read_word(reader, "condition", CONDITIONS,
-                                                   "the condition is absent, present or stamp");
+                                                   "condition must be absent, present or stamp");
     out->expected = read_stamp(reader, "expected");
     if ((out->condition == CONDITION_STAMP) == stamp_is_zero(out->expected))
-        refuse(reader, "an expected stamp goes with cas, or with the condition stamp");
+        refuse(reader,
+               "expected must be given for cas and for the condition stamp, and only there");
     if (kind == LINEAR_READ && out->condition != CONDITION_NONE)
-        refuse(reader, "a read has no condition");
+        refuse(reader, "a read cannot have a condition");
 }
 
 static void read_operation(struct reader *reader, struct history_operation *out)
 {
-    int kind = read_word(reader, "kind", KINDS, "the kind is read, put, delete or cas");
+    int kind = read_word(reader, "kind", KINDS, "kind must be read, put, delete or cas");
     struct linear_operation *operation = &out->operation;
     operation->kind = kind == KIND_CAS ? LINEAR_PUT : (enum linear_kind)kind;
     operation->client = read_number(reader, "client", 0);
@@ -108,7 +109,7 @@ static void read_operation(struct reader *reader, struct history_operation *out)
     if (operation->kind == LINEAR_PUT) {
         operation->value = read_number(reader, "value", 0);
         if (operation->value == 0)
-            refuse(reader, "a put has a value above 0");
+            refuse(reader, "a put needs a value above 0");
     }
 }
 
@@ -118,7 +119,7 @@ static void read_existed(struct reader *reader, struct linear_outcome *out)
     if (found == NULL)
         return;
     if (!json_is_boolean(found))
-        refuse(reader, "existed is true or false");
+        refuse(reader, "existed must be true or false");
     out->existed = json_is_true(found) ? LINEAR_EXISTED_YES : LINEAR_EXISTED_NO;
 }
 
@@ -128,7 +129,7 @@ static void read_absent(struct reader *reader, struct history_operation *out)
     out->outcome.existed =
         out->operation.kind == LINEAR_DELETE ? LINEAR_EXISTED_NO : LINEAR_EXISTED_UNSAID;
     if (out->operation.kind == LINEAR_PUT)
-        refuse(reader, "a put is not answered with absent");
+        refuse(reader, "a put cannot have the outcome absent");
 }
 
 static void read_ok(struct reader *reader, struct history_operation *out)
@@ -137,7 +138,7 @@ static void read_ok(struct reader *reader, struct history_operation *out)
     enum linear_kind kind = out->operation.kind;
     outcome->stamp = read_stamp(reader, "stamp");
     if (kind != LINEAR_DELETE && stamp_is_zero(outcome->stamp))
-        refuse(reader, "what was read or written has a stamp");
+        refuse(reader, "a successful read or put needs a stamp");
     if (kind == LINEAR_PUT)
         read_existed(reader, outcome);
     if (kind == LINEAR_DELETE)
@@ -146,13 +147,13 @@ static void read_ok(struct reader *reader, struct history_operation *out)
         return;
     outcome->value = read_number(reader, "value", 0);
     if (outcome->value == 0)
-        refuse(reader, "a read that is ok has a value above 0");
+        refuse(reader, "a successful read needs a value above 0");
 }
 
 static void read_outcome(struct reader *reader, struct history_operation *out)
 {
     int meaning = read_word(reader, "outcome", OUTCOMES,
-                            "the outcome is ok, absent, mismatch, refused or unknown");
+                            "outcome must be ok, absent, mismatch, refused or unknown");
     if (meaning == OUTCOME_ABSENT) {
         read_absent(reader, out);
         return;
@@ -164,7 +165,7 @@ static void read_outcome(struct reader *reader, struct history_operation *out)
         return;
     out->outcome.stamp = read_stamp(reader, "stamp");
     if (out->operation.condition == CONDITION_NONE)
-        refuse(reader, "what has no condition is not answered with mismatch");
+        refuse(reader, "the outcome mismatch needs a condition");
 }
 
 static void read_times(struct reader *reader, struct history_operation *out)
@@ -172,11 +173,11 @@ static void read_times(struct reader *reader, struct history_operation *out)
     out->start_ns = read_number(reader, "start_ns", HISTORY_FILE_NEVER);
     out->end_ns = read_number(reader, "end_ns", HISTORY_FILE_NEVER);
     if (out->start_ns == HISTORY_FILE_NEVER)
-        refuse(reader, "an operation has a start_ns");
+        refuse(reader, "start_ns is missing");
     else if (out->end_ns < out->start_ns)
-        refuse(reader, "an operation ends before it starts");
+        refuse(reader, "end_ns is before start_ns");
     if (out->end_ns == HISTORY_FILE_NEVER && out->outcome.result != LINEAR_UNKNOWN)
-        refuse(reader, "an operation without end_ns is of unknown outcome");
+        refuse(reader, "an operation without end_ns must have the outcome unknown");
 }
 
 // NULL when the line could be read; then `out` owns its key.
@@ -188,9 +189,9 @@ static const char *read_line(const char *text, size_t length, struct history_ope
     *out = (struct history_operation){0};
     const char *key = json_string_value(field(&reader, "key"));
     if (!json_is_object(line))
-        refuse(&reader, "it is no JSON object");
+        refuse(&reader, "the line is not a JSON object");
     if (key == NULL)
-        refuse(&reader, "an operation has a key");
+        refuse(&reader, "key is missing or is not a string");
     read_operation(&reader, out);
     read_outcome(&reader, out);
     read_times(&reader, out);
@@ -215,7 +216,7 @@ static int compare_numbers(const void *left, const void *right)
     return (*a > *b) - (*a < *b);
 }
 
-// Whether two puts of the run have one value.
+// Whether two puts of the run have the same value.
 static bool repeats_value(const struct history_operation *run, uint32_t count)
 {
     uint64_t *values = memory_new(count * sizeof *values);
@@ -236,7 +237,7 @@ static enum err check_values(const struct history_file *file, struct errmsg *det
     uint32_t run;
     for (uint32_t first = 0; (run = history_file_run(file, first)) > 0; first += run)
         if (repeats_value(file->operations + first, run))
-            return errmsg_set(detail, ERR_INVALID, "two puts of key %.200s have one value",
+            return errmsg_set(detail, ERR_INVALID, "two puts of key %.200s have the same value",
                               file->operations[first].key);
     return ERR_OK;
 }
@@ -265,11 +266,11 @@ static enum err add_line(struct history_file *file, const char *text, size_t len
                          uint64_t number, struct errmsg *detail)
 {
     if (file->count == HISTORY_FILE_OPERATIONS_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "there are more than %u operations",
+        return errmsg_set(detail, ERR_TOO_LARGE, "the history exceeds the limit of %u operations",
                           HISTORY_FILE_OPERATIONS_MAX);
     if (length > HISTORY_FILE_LINE_BYTES_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "line %" PRIu64 " has more than %d bytes", number,
-                          HISTORY_FILE_LINE_BYTES_MAX);
+        return errmsg_set(detail, ERR_TOO_LARGE, "line %" PRIu64 " exceeds the limit of %d bytes",
+                          number, HISTORY_FILE_LINE_BYTES_MAX);
     if (file->count == file->capacity) {
         file->capacity = file->capacity > 0 ? file->capacity * 2 : CAPACITY_FIRST;
         file->operations =
@@ -292,7 +293,7 @@ enum err history_file_read(struct history_file *file, FILE *in, struct errmsg *d
         if (!is_blank(text, length))
             error = add_line(file, text, length, number, detail);
     if (error == ERR_OK && ferror(in))
-        error = errmsg_set(detail, ERR_IO, "it cannot be read");
+        error = errmsg_set(detail, ERR_IO, "cannot read the file");
     if (error != ERR_OK)
         return error;
     if (file->count > 0)

@@ -88,7 +88,7 @@ static const char *reason_of(enum linear_answer answer)
     case LINEAR_OK:
         return "";
     case LINEAR_VIOLATION:
-        return "no order of the operations explains their answers";
+        return "no order of the operations explains their replies";
     case LINEAR_UNDECIDED:
         break;
     }
@@ -104,7 +104,7 @@ void linear_check(struct linear_history *history, struct linear_verdict *verdict
     history->prefix_count = 0;
     if (history->overflown) {
         verdict->answer = LINEAR_UNDECIDED;
-        verdict->reason = "more operations than a history can hold";
+        verdict->reason = "the history has too many operations";
         return;
     }
     linear_meanings_init(&meanings, history);

@@ -112,7 +112,7 @@ static void print_next(const struct linear_history *history, const bool *taken, 
         if (!taken[i] && has_outcome(&history->entries[i]) &&
             history->entries[i].end_order < limit_order)
             limit_order = history->entries[i].end_order;
-    fprintf(out, "of these, none can come next:\n");
+    fprintf(out, "none of these operations can come next:\n");
     for (uint32_t i = 0; i < history->count && shown < SHOWN_MAX; i++) {
         const struct linear_entry *entry = &history->entries[i];
         if (!taken[i] && has_outcome(entry) && entry->begin_order < limit_order) {
@@ -120,7 +120,7 @@ static void print_next(const struct linear_history *history, const bool *taken, 
             shown++;
         }
     }
-    fprintf(out, "of unknown outcome, begun by then and not needed so far (the latest):\n");
+    fprintf(out, "the latest unused writes with an unknown outcome that had begun by then:\n");
     for (uint32_t i = history->count, left = SHOWN_MAX; i-- > 0 && left > 0;) {
         const struct linear_entry *entry = &history->entries[i];
         if (!taken[i] && entry->outcome.result == LINEAR_UNKNOWN &&
@@ -146,7 +146,7 @@ void linear_explain(const struct linear_history *history, const struct linear_ve
         return;
     bool *taken = memory_zeroed(history->count, sizeof *taken);
     uint32_t first = verdict->prefix_count > SHOWN_MAX ? verdict->prefix_count - SHOWN_MAX : 0;
-    fprintf(out, "of %" PRIu32 " operations, %" PRIu32 " can be ordered; the last of them:\n",
+    fprintf(out, "of %" PRIu32 " operations, %" PRIu32 " can be ordered; the last ones are:\n",
             history->count, verdict->prefix_count);
     for (uint32_t i = 0; i < verdict->prefix_count; i++) {
         taken[verdict->prefix[i]] = true;

@@ -119,7 +119,7 @@ static void collect_known_stamps(struct builder *builder)
             continue;
         uint32_t writer = writer_shown(builder, i);
         if (writer == LINEAR_NO_OPERATION)
-            contradict(builder, i, "an answer shows a value that was never written");
+            contradict(builder, i, "a reply shows a value that was never written");
         else if (stamp_is_zero(entry->outcome.stamp))
             contradict(builder, i, "a version has no stamp");
         else
@@ -136,7 +136,7 @@ static void collect_known_stamps(struct builder *builder)
     for (uint32_t i = 1; i < builder->stamp_count; i++)
         if (stamps[i - 1].state != stamps[i].state &&
             compare_stamp_places(&stamps[i - 1], &stamps[i]) == 0)
-            contradict(builder, stamps[i].operation, "two versions have one stamp");
+            contradict(builder, stamps[i].operation, "two versions have the same stamp");
 }
 
 static const struct stamp_place *known_stamp(const struct builder *builder, struct stamp stamp)
@@ -196,7 +196,7 @@ static void mean_read(struct builder *builder, uint32_t i, struct linear_meaning
         return;
     meaning->role = LINEAR_ROLE_SURE;
     if (outcome->result == LINEAR_MISMATCH)
-        contradict(builder, i, "a read has no condition that could fail");
+        contradict(builder, i, "a read returned a mismatch but has no condition");
     else if (outcome->value == 0)
         meaning->need = LINEAR_NEED_ABSENT;
     else
@@ -211,7 +211,7 @@ static void need_former(struct builder *builder, uint32_t i, struct linear_meani
     if (value == 0)
         meaning->need = LINEAR_NEED_ABSENT;
     else if (writer == LINEAR_NO_OPERATION)
-        contradict(builder, i, "an answer shows a value that was never written");
+        contradict(builder, i, "a reply shows a value that was never written");
     else
         need_state(meaning, linear_state_of(writer));
 }
@@ -226,7 +226,8 @@ static void mean_write(struct builder *builder, uint32_t i, struct linear_meanin
     enum condition condition = entry->operation.condition;
     if ((condition == CONDITION_ABSENT && present) ||
         ((condition == CONDITION_PRESENT || condition == CONDITION_STAMP) && absent))
-        contradict(builder, i, "the condition held, and what existed before says that it did not");
+        contradict(builder, i,
+                   "the write succeeded, but its existed flag contradicts its condition");
     uint32_t ends = entry->operation.ends;
     if (ends != 0 && entry_at(builder, ends - 1)->outcome.result == LINEAR_DONE)
         need_state(meaning, linear_state_of(ends - 1));
@@ -254,7 +255,7 @@ static void mean_mismatch(struct builder *builder, uint32_t i, struct linear_mea
                  (operation->condition == CONDITION_STAMP && !absent &&
                   stamp_compare(operation->expected, entry->outcome.stamp) == 0);
     if (holds)
-        contradict(builder, i, "a mismatch shows what the condition asked for");
+        contradict(builder, i, "a mismatch reports a version that satisfies the condition");
     if (absent)
         meaning->need = LINEAR_NEED_ABSENT;
     else
@@ -276,7 +277,7 @@ static void mean_change(struct builder *builder, uint32_t i, struct linear_meani
         mean_mismatch(builder, i, meaning);
     } else if (impossible) {
         if (result == LINEAR_DONE)
-            contradict(builder, i, "a condition held that never holds");
+            contradict(builder, i, "a write succeeded although its condition can never hold");
     } else {
         meaning->role = result == LINEAR_DONE ? LINEAR_ROLE_SURE : LINEAR_ROLE_UNSEEN;
         mean_write(builder, i, meaning);

@@ -164,7 +164,7 @@ void cluster_sim_look(struct sim_node *node)
     uint64_t hash = map_hash(map);
     CHECK(map->epoch < CLUSTER_SIM_EPOCHS_MAX);
     if (cluster->map_hashes[map->epoch] != 0 && cluster->map_hashes[map->epoch] != hash)
-        cluster_sim_violation(cluster, "two maps of epoch %" PRIu64, map->epoch);
+        cluster_sim_violation(cluster, "two different maps exist for epoch %" PRIu64, map->epoch);
     if (map->epoch < node->epoch_seen)
         cluster_sim_violation(cluster, "node %u went back to epoch %" PRIu64, node->index + 1,
                               map->epoch);

@@ -164,7 +164,7 @@ unsigned coverage_print(const struct coverage *coverage, FILE *out)
         for (unsigned i = 0; i < parts[p].count; i++) {
             if (parts[p].counts[i] > 0 || (parts[p].is_spared != NULL && parts[p].is_spared(i)))
                 continue;
-            fprintf(out, "never met: %s: %s\n", parts[p].what, parts[p].text(i));
+            fprintf(out, "not covered: %s: %s\n", parts[p].what, parts[p].text(i));
             never++;
         }
     }

@@ -17,37 +17,37 @@
 #define COVERAGE_TABLE(X)                                                                          \
     X(NODE_ADMITTED, "map: a node is admitted")                                                    \
     X(INCARNATION, "map: a new incarnation is admitted")                                           \
-    X(NODE_FAILED, "map: a node fails by a drill")                                                 \
+    X(NODE_FAILED, "map: a drill fails a node")                                                    \
     X(NODE_RECOVERED, "map: a node recovers from a drill")                                         \
-    X(NODE_DOWN, "map: a node is taken down")                                                      \
+    X(NODE_DOWN, "map: a node is marked down")                                                     \
     X(NODE_UP, "map: a node is up again")                                                          \
     X(NODE_REMOVED, "map: a node is removed")                                                      \
     X(VOTERS, "map: the voters change")                                                            \
-    X(STRATEGY, "map: a keyspace has another strategy or factor")                                  \
-    X(NOTHING, "map: a step that changes no replica of a key")                                     \
-    X(JOIN_BEGUN, "map: a join of a slot begins")                                                  \
-    X(JOIN_SECOND, "map: several join a slot at once")                                             \
-    X(JOIN_GIVEN_UP, "map: a joiner is dropped")                                                   \
-    X(PROMOTED, "map: a joiner is in sync")                                                        \
+    X(STRATEGY, "map: the strategy or replication factor changes")                                 \
+    X(NOTHING, "map: a new epoch changes no replica of a key")                                     \
+    X(JOIN_BEGUN, "map: a learner starts to catch up on a slot")                                   \
+    X(JOIN_SECOND, "map: several learners catch up on one slot")                                   \
+    X(JOIN_GIVEN_UP, "map: a learner is dropped")                                                  \
+    X(PROMOTED, "map: a learner is promoted")                                                      \
     X(DROPPED_LIVE, "map: a live replica leaves a slot")                                           \
     X(SHRUNK, "map: a replica that is not live leaves a slot")                                     \
-    X(PRIMARY_MOVED, "map: another primary")                                                       \
+    X(PRIMARY_MOVED, "map: the primary changes")                                                   \
     X(PRIMARY_LOST, "map: a slot has no live replica left")                                        \
     X(PRIMARY_FOUND, "map: a slot has a live replica again")                                       \
     X(TAKEOVER_RECORDS, "a takeover with records in flight")                                       \
     X(RECORD_SENT_AGAIN, "a record of an older epoch is sent again")                               \
-    X(CERTIFICATE, "a death certificate is replicated")                                            \
-    X(SYNC_SENT, "a joiner is sent records")                                                       \
-    X(NODE_STARTED_AGAIN, "a node starts again over what it had")                                  \
-    X(SUSPECT_ADMITTED, "a node serves again that lost some of what it had")                       \
-    X(NODE_WENT_ON, "a stopped node goes on")                                                      \
+    X(CERTIFICATE, "a tombstone is replicated")                                                    \
+    X(SYNC_SENT, "a learner receives records")                                                     \
+    X(NODE_STARTED_AGAIN, "a node restarts with its data")                                         \
+    X(SUSPECT_ADMITTED, "a node serves again after it lost data")                                  \
+    X(NODE_WENT_ON, "a paused node resumes")                                                       \
     X(MIN_IN_SYNC, "map: min_in_sync rises above 1")                                               \
     X(TRANSACTION_COMMITTED, "transaction: committed")                                             \
     X(TRANSACTION_UNKNOWN, "transaction: outcome unknown")                                         \
     X(WATCH_PRESENT, "transaction: committed after a WATCH of an existing key")                    \
     X(WATCH_ABSENT, "transaction: committed after a WATCH of an absent key")                       \
     X(WATCH_FAILED, "transaction: aborted by a WATCH")                                             \
-    X(OUTCOME_DONE, "client: done")                                                                \
+    X(OUTCOME_DONE, "client: succeeded")                                                           \
     X(OUTCOME_MISMATCH, "client: a condition did not hold")                                        \
     X(OUTCOME_REFUSED, "client: refused")                                                          \
     X(OUTCOME_UNKNOWN, "client: outcome unknown")

@@ -16,8 +16,8 @@
 // Name, text, and how often it is drawn among the others.
 #define SCENE_TABLE(X)                                                                             \
     X(MIXED, "mixed", 8)                                                                           \
-    X(PRIMARIES, "primaries come and go", 2) /* fast, over a network that loses writes */          \
-    X(JOINS, "joins", 2)         /* while their messages are late and clients delete */            \
+    X(PRIMARIES, "primary changes", 2) /* fast, over a network that loses writes */                \
+    X(JOINS, "joins", 2)               /* while their messages are late and clients delete */      \
     X(CRASHES, "crashes", 2)     /* of whom clients write through, the last of which ends them */  \
     X(SIEGES, "sieges", 2)       /* a node is read while others go on without it */                \
     X(FAILOVERS, "failovers", 0) /* of a single primary that holds unreplicated transactions */

@@ -70,11 +70,11 @@ static void note_failure(struct sim_node *node)
     bool expected = failure == ERR_OK || node->disk_fails || damaged ||
                     (failure == ERR_REMOVED && node->leaves);
     if (!expected)
-        cluster_sim_violation(node->cluster, "node %u stopped: %s", node->index + 1,
+        cluster_sim_violation(node->cluster, "node %u stopped unexpectedly: %s", node->index + 1,
                               err_name(failure));
     if (!left && !host_is_over(node->host))
         return;
-    cluster_sim_trace(node->cluster, "node %u ends: %s", node->index + 1, err_name(failure));
+    cluster_sim_trace(node->cluster, "node %u exits: %s", node->index + 1, err_name(failure));
     node->removed = failure == ERR_REMOVED;
     node->let_go = node->removed;
     sim_node_crash(node);
@@ -262,7 +262,7 @@ static void end_node(struct sim_node *node, enum ending ending)
     net_sim_detach(node->cluster->net, node->store_id);
     struct clock clock = clock_sim_port(node->clock);
     clock.ops->wake_at(clock.self, UINT64_MAX);
-    cluster_sim_trace(node->cluster, "node %u is gone", node->index + 1);
+    cluster_sim_trace(node->cluster, "node %u is dead", node->index + 1);
     for (struct list *link; (link = list_take_first(&node->requests)) != NULL;) {
         struct waiting_request *waiting = LIST_ITEM(link, struct waiting_request, link);
         waiting->reply(waiting->context, &(struct reply){.error = ERR_UNKNOWN});
@@ -342,7 +342,8 @@ void sim_node_put_back(struct sim_node *node, const struct pairs data[STORE_TABL
     tell_loss(node);
     store_sim_put_back(node->data, data);
     store_sim_put_back(node->voter, voter);
-    cluster_sim_trace(node->cluster, "node %u: its stores are what they were", node->index + 1);
+    cluster_sim_trace(node->cluster, "node %u: an old copy of its stores is restored",
+                      node->index + 1);
 }
 
 static bool was_member(const struct sim_node *node)
@@ -388,7 +389,7 @@ bool sim_node_start(struct sim_node *node)
 void sim_node_shut_down(struct sim_node *node)
 {
     CHECK(node->state == SIM_NODE_RUNS);
-    cluster_sim_trace(node->cluster, "node %u is asked to end", node->index + 1);
+    cluster_sim_trace(node->cluster, "node %u is asked to shut down", node->index + 1);
     node->ends = true;
     host_stop(node->host);
     after_event(node);
@@ -398,7 +399,7 @@ void sim_node_stop(struct sim_node *node)
 {
     CHECK(node->state == SIM_NODE_RUNS);
     node->state = SIM_NODE_STOPPED;
-    cluster_sim_trace(node->cluster, "node %u is stopped", node->index + 1);
+    cluster_sim_trace(node->cluster, "node %u is paused", node->index + 1);
 }
 
 // --- requests
@@ -477,8 +478,8 @@ void sim_node_continue(struct sim_node *node)
     CHECK(node->state == SIM_NODE_STOPPED);
     node->state = SIM_NODE_RUNS;
     coverage_met(&node->cluster->coverage, COVERAGE_NODE_WENT_ON);
-    cluster_sim_trace(node->cluster, "node %u goes on with %" PRIu32 " events", node->index + 1,
-                      node->kept_count);
+    cluster_sim_trace(node->cluster, "node %u resumes with %" PRIu32 " queued events",
+                      node->index + 1, node->kept_count);
     if (rng_one_in(&node->cluster->rng, 2))
         wake_first(node);
     while (!list_empty(&node->kept)) {

@@ -19,9 +19,9 @@ static void take(struct sim_node *node, const struct commit *commit)
     if (known != NULL &&
         (stamp_compare(commit->stamp, known->stamp) < 0 ||
          (!stamp_is_zero(commit->former) && stamp_compare(commit->former, known->stamp) < 0)))
-        cluster_sim_violation(node->cluster, "node %u tells an older version of %.*s last",
-                              node->index + 1, (int)commit->key.length,
-                              (const char *)commit->key.bytes);
+        cluster_sim_violation(
+            node->cluster, "the change feed of node %u went back to an older version of %.*s",
+            node->index + 1, (int)commit->key.length, (const char *)commit->key.bytes);
     if (known == NULL && watcher->count < WATCHER_KEYS_MAX)
         known = &watcher->keys[watcher->count++];
     if (known != NULL)
@@ -54,6 +54,7 @@ void watcher_sim_compare(struct sim_node *node, const char *key, struct stamp st
     if (known == NULL || !strong_has_all(host_strong(node->host), 0))
         return;
     if (known->is_gone != is_gone || (!is_gone && stamp_compare(known->stamp, stamp) != 0))
-        cluster_sim_violation(node->cluster, "node %u did not tell the newest version of %s",
+        cluster_sim_violation(node->cluster,
+                              "the change feed of node %u lacks the latest version of %s",
                               node->index + 1, key);
 }

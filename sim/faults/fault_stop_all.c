@@ -75,7 +75,8 @@ static void let_most_return(struct stop_all *stop)
     struct faults *faults = stop->faults;
     faults->away = draw_away(stop);
     faults->must_serve = true;
-    cluster_sim_trace(faults->cluster, "all have stopped; %x stay away", faults->away);
+    cluster_sim_trace(faults->cluster, "all nodes have stopped; the nodes in mask %x stay down",
+                      faults->away);
     mix_order(stop);
     uint64_t at_us = 0;
     for (unsigned i = 0; i < stop->count; i++) {

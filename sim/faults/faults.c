@@ -492,6 +492,6 @@ void faults_stop(struct faults *faults)
         store_sim_set_sync(node->voter, &disk_delay);
         fault_start(faults, node);
         if (node->state == SIM_NODE_DEAD && (faults->away >> i & 1) == 0)
-            cluster_sim_violation(cluster, "node %u cannot start again", i + 1);
+            cluster_sim_violation(cluster, "node %u cannot restart", i + 1);
     }
 }

@@ -20,7 +20,7 @@ static void judge_removal(struct epidemic_world *world, struct epidemic_peer *pe
     const char *wrong =
         epidemic_oracle_judge_removal(&world->oracle, operation, &space->known, until_ms);
     if (wrong == NULL && !epidemic_peer_replica(peer)->primary.is_self)
-        wrong = "removes what has expired, and is not the primary";
+        wrong = "a peer other than the primary removed an expired version";
     world->removals++;
     if (wrong != NULL)
         epidemic_world_violation(world, "peer %" PRIu32 ", operation %" PRIu32 ": %s", peer->index,
@@ -38,7 +38,7 @@ static void judge_operation(struct epidemic_world *world, struct epidemic_peer *
     if (epidemic_oracle_skips_own(&world->oracle, operation))
         epidemic_world_violation(world,
                                  "peer %" PRIu32 ", operation %" PRIu32
-                                 ": it does not cover what its origin wrote before",
+                                 ": it does not supersede its origin's earlier writes",
                                  peer->index, operation->number);
 }
 
@@ -137,9 +137,9 @@ void epidemic_checks_on_left(struct epidemic_world *world, struct epidemic_peer 
         const struct oracle_operation *operation = world->oracle.list[i];
         if (operation->writer == peer->index && operation->acknowledged &&
             !operation->may_be_lost && !is_known_elsewhere(world, peer, operation->dot))
-            epidemic_world_violation(world,
-                                     "peer %" PRIu32 " may leave with the only copy of %" PRIu32,
-                                     peer->index, operation->number);
+            epidemic_world_violation(
+                world, "peer %" PRIu32 " may leave with the only copy of operation %" PRIu32,
+                peer->index, operation->number);
     }
     epidemic_checks_on_disk_lost(world, peer);
 }
@@ -178,11 +178,11 @@ bool epidemic_checks_stable(const struct epidemic_world *world)
 static void explain(const struct epidemic_world *world, char *text, size_t length)
 {
     const struct space *first = space_of(world, 0);
-    snprintf(text, length, "all are alike");
+    snprintf(text, length, "all peers agree");
     for (uint32_t i = 0; i < world->peer_count; i++) {
         const struct space *space = space_of(world, i);
         if (space == NULL) {
-            snprintf(text, length, "peer %" PRIu32 " does not run", i);
+            snprintf(text, length, "peer %" PRIu32 " is not running", i);
             return;
         }
         if (!knowledge_equal(&space->known, &first->known) ||
@@ -206,7 +206,7 @@ static void check_acknowledged(struct epidemic_world *world, const struct knowle
         if (operation->acknowledged && !operation->may_be_lost &&
             !knowledge_has(known, operation->dot))
             epidemic_world_violation(
-                world, "operation %" PRIu32 " of peer %" PRIu32 " was acknowledged and is lost",
+                world, "operation %" PRIu32 " of peer %" PRIu32 " was acknowledged but is lost",
                 operation->number, operation->writer);
     }
 }
@@ -216,14 +216,14 @@ static void check_peer(struct epidemic_world *world, struct epidemic_peer *peer)
     struct replica *replica = epidemic_peer_replica(peer);
     bool equal = false;
     if (replica == NULL) {
-        epidemic_world_violation(world, "peer %" PRIu32 " takes no part", peer->index);
+        epidemic_world_violation(world, "peer %" PRIu32 " has no replica", peer->index);
         return;
     }
     // By now no store is damaged any more: whatever happened, the live versions are those of R9.
     epidemic_witness_look_at_all(&world->court, &peer->witness, peer->index, &replica->space);
     enum err error = space_recount(&replica->space, &peer->effects, &equal);
     if (error != ERR_OK || !equal)
-        epidemic_world_violation(world, "peer %" PRIu32 ": its digests are not those of a recount",
+        epidemic_world_violation(world, "peer %" PRIu32 ": its digests differ from recomputed ones",
                                  peer->index);
     epidemic_peer_after_step(peer);
 }
@@ -235,7 +235,7 @@ void epidemic_checks_end(struct epidemic_world *world)
         return;
     if (!epidemic_checks_converged(world)) {
         explain(world, text, sizeof text);
-        epidemic_world_violation(world, "peers do not come to be alike: %s", text);
+        epidemic_world_violation(world, "the peers did not converge: %s", text);
         return;
     }
     for (uint32_t i = 0; i < world->peer_count && world->violation == NULL; i++)

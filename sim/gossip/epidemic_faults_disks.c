@@ -17,7 +17,7 @@ static bool change_disk(struct epidemic_faults *faults, struct epidemic_peer *pe
     epidemic_world_trace(world, "peer %" PRIu32 " has %s disk", peer->index,
                          disk == NULL ? "an empty"
                          : own        ? "an older copy of its"
-                                      : "another's");
+                                      : "another peer's");
     if (peer == epidemic_world_primary_of(world))
         epidemic_fault_move_primary_from(faults, peer);
     bool at_once = faults->scene->meets;
@@ -89,7 +89,7 @@ bool epidemic_fault_lower_room(struct epidemic_faults *faults, enum epidemic_fau
 {
     struct epidemic_peer *peer = epidemic_fault_draw_peer(faults);
     store_sim_set_room(peer->disk, STORE_ROOM_LOW);
-    epidemic_world_trace(faults->world, "peer %" PRIu32 " has little room", peer->index);
+    epidemic_world_trace(faults->world, "peer %" PRIu32 " is low on disk space", peer->index);
     epidemic_fault_ends_of(faults, kind, peer, epidemic_fault_draw_time_us(faults));
     return true;
 }
@@ -102,13 +102,14 @@ void epidemic_fault_recount(struct epidemic_faults *faults, struct epidemic_peer
         return;
     enum err error = space_recount(&replica->space, &peer->effects, &equal);
     if (error != ERR_OK)
-        epidemic_world_violation(faults->world, "peer %" PRIu32 " cannot be counted: %s",
-                                 peer->index, err_name(error));
+        epidemic_world_violation(faults->world,
+                                 "peer %" PRIu32 ": cannot recompute its digests: %s", peer->index,
+                                 err_name(error));
     else if (!equal && !peer->is_damaged)
         epidemic_world_violation(faults->world, "peer %" PRIu32 ": its digests are wrong",
                                  peer->index);
     if (!equal)
-        epidemic_world_trace(faults->world, "peer %" PRIu32 " finds that it is damaged",
+        epidemic_world_trace(faults->world, "peer %" PRIu32 " detects that its store is damaged",
                              peer->index);
     peer->is_damaged = false;
     epidemic_peer_after_step(peer);

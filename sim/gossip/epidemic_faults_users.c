@@ -111,7 +111,7 @@ bool epidemic_fault_time_of_day(struct epidemic_faults *faults, enum epidemic_fa
                        : rng_one_in(&faults->rng, 3) ? -(int64_t)off_ms
                                                      : (int64_t)off_ms;
     clock_sim_set_wall(peer->clock, ahead_ms);
-    epidemic_world_trace(faults->world, "peer %" PRIu32 ": the time of day is %" PRId64 " ms off",
+    epidemic_world_trace(faults->world, "peer %" PRIu32 ": its wall clock is %" PRId64 " ms off",
                          peer->index, ahead_ms);
     sweep(peer);
     epidemic_fault_ends_of(faults, kind, peer, lasts_ms * 1000);

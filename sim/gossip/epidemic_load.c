@@ -62,7 +62,7 @@ void epidemic_load_on_written(struct epidemic_load *load, uint32_t number)
 static void unexpected(struct epidemic_world *world, const struct epidemic_peer *peer,
                        const struct reply *reply)
 {
-    epidemic_world_violation(world, "peer %" PRIu32 " answers %s, and should %s", peer->index,
+    epidemic_world_violation(world, "peer %" PRIu32 " replied %s instead of %s", peer->index,
                              err_name(reply->error), err_name(world->load.expected));
 }
 
@@ -106,7 +106,7 @@ static void on_read(struct epidemic_world *world, const struct epidemic_peer *pe
     if (stamp_compare(winner->stamp, reply->stamp) != 0 ||
         winner->value_hash != hash64(reply->value, 0) || winner->is_stable != reply->is_stable ||
         count_versions(reply->versions) != count_conflicts(sight))
-        epidemic_world_violation(world, "peer %" PRIu32 ": a read tells another version",
+        epidemic_world_violation(world, "peer %" PRIu32 ": a read returned the wrong version",
                                  peer->index);
 }
 
@@ -178,7 +178,8 @@ static void ask(struct epidemic_world *world, struct epidemic_peer *peer,
     waiting->operation = load->written;
     list_append(&load->waiting, &waiting->link);
     if (load->expected != ERR_OK)
-        epidemic_world_violation(world, "peer %" PRIu32 " writes, and should answer %s",
+        epidemic_world_violation(world,
+                                 "peer %" PRIu32 " accepted a write that should fail with %s",
                                  peer->index, err_name(load->expected));
 }
 
@@ -248,9 +249,10 @@ static void check_expiry(struct epidemic_world *world, const struct epidemic_pee
         return;
     uint64_t expiry_ms = world->oracle.list[world->load.written]->expiry_ms;
     if (expiry_ms > right_ms + CLOCKS_APART_MS || expiry_ms + CLOCKS_APART_MS < right_ms)
-        epidemic_world_violation(
-            world, "peer %" PRIu32 ": what is to live %" PRIu64 " ms expires in %" PRId64 " ms",
-            peer->index, life_ms, (int64_t)(expiry_ms + life_ms - right_ms));
+        epidemic_world_violation(world,
+                                 "peer %" PRIu32 ": a value with a TTL of %" PRIu64
+                                 " ms expires in %" PRId64 " ms",
+                                 peer->index, life_ms, (int64_t)(expiry_ms + life_ms - right_ms));
 }
 
 static void write_key(struct epidemic_world *world, struct epidemic_peer *peer, uint32_t key,

@@ -96,7 +96,8 @@ static uint64_t meet(struct epidemic_meetings *meetings)
         world->peers[i].offline -= meetings->is_away[i];
         meetings->is_away[i] = false;
     }
-    epidemic_world_trace(world, "all meet; messages take up to %" PRIu64 " us", delay_us);
+    epidemic_world_trace(world, "all peers are connected; messages take up to %" PRIu64 " us",
+                         delay_us);
     if (anew != epidemic_world_primary_of(world))
         (void)epidemic_fault_empty_disk(faults, anew);
     meetings->step = MEETING_WRITE;

@@ -57,7 +57,7 @@ static bool join(struct epidemic_peer *peer)
     enum err error = gossip_join(peer->core, world->space, EPIDEMIC_WORLD_KEYSPACE,
                                  slice_of(NULL, 0), &world->replica, now_us(peer));
     if (error != ERR_OK)
-        epidemic_world_violation(world, "peer %" PRIu32 " cannot take part: %s", peer->index,
+        epidemic_world_violation(world, "peer %" PRIu32 " cannot open its replica: %s", peer->index,
                                  err_name(error));
     return error == ERR_OK;
 }
@@ -219,7 +219,7 @@ static void on_message(void *context, uint64_t from, struct slice bytes)
         return;
     }
     if (message_decode(bytes, &message) != ERR_OK) {
-        epidemic_world_violation(peer->world, "peer %" PRIu32 " was sent a message that is none",
+        epidemic_world_violation(peer->world, "peer %" PRIu32 " received a malformed message",
                                  peer->index);
         return;
     }
@@ -368,7 +368,7 @@ void epidemic_peer_crash(struct epidemic_peer *peer)
     forget_process(peer);
     store_sim_crash(peer->disk, draw == 0 ? 0 : draw == 1 ? unreported : some);
     net_sim_detach(world->net, peer->store_id);
-    epidemic_world_trace(world, "peer %" PRIu32 " is gone", peer->index);
+    epidemic_world_trace(world, "peer %" PRIu32 " is dead", peer->index);
 }
 
 void epidemic_peer_join(struct epidemic_peer *peer)

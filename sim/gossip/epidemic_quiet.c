@@ -113,11 +113,11 @@ static void judge(const struct epidemic_world *world, struct epidemic_quiet_resu
     if (world->violation != NULL)
         wrong = world->violation;
     else if (out->residue > 0)
-        wrong = "not everybody has it when nobody tells of it any more";
+        wrong = "the rumor stopped before the write reached every peer";
     else if (out->rounds == 0 || out->rounds > out->rounds_max)
-        wrong = "it took too many rounds";
+        wrong = "the write took too many rounds to spread";
     else if ((double)out->payloads > EPIDEMIC_QUIET_PAYLOADS_MAX * peers)
-        wrong = "it was sent too often";
+        wrong = "the write was sent too many times";
     out->passed = wrong == NULL;
     if (wrong != NULL)
         snprintf(out->violation, sizeof out->violation, "%s", wrong);

@@ -51,7 +51,7 @@ static void run_phases(struct run *run, struct epidemic_run_result *out)
         out->settling_us = epidemic_world_now_us(world) - quiet_us;
     epidemic_checks_end(world);
     if (!settle(world, epidemic_checks_stable))
-        epidemic_world_violation(world, "what is known does not become stable everywhere");
+        epidemic_world_violation(world, "the operations did not become stable at every peer");
 }
 
 static void set_up(const struct epidemic_run_setting *setting, struct run *run)

@@ -100,35 +100,34 @@ enum {
 };
 
 static const struct option_spec specs[OPTION_COUNT] = {
-    [OPTION_SEEDS] =
-        SPEC_TEXT("seeds", "A..B", "the seeds to run, both included (or one: --seeds A)"),
+    [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
     [OPTION_JOBS] =
-        SPEC_NUMBER("jobs", "J", 1, STRONG_POOL_JOBS_MAX, "so many seeds at once (default 1)"),
+        SPEC_NUMBER("jobs", "J", 1, STRONG_POOL_JOBS_MAX, "seeds to run in parallel (default 1)"),
     [OPTION_NODES] = SPEC_NUMBER("nodes", "N", NODES_LEAST, NODES_MOST,
-                                 "so many nodes, 3 to 16 (default: drawn, 3 to 7)"),
+                                 "number of nodes, 3 to 16 (default: random, 3 to 7)"),
     [OPTION_STEPS] =
-        SPEC_NUMBER("steps", "S", 1, STEPS_MAX, "operations of clients in each run (250)"),
+        SPEC_NUMBER("steps", "S", 1, STEPS_MAX, "client operations per run (default 250)"),
     [OPTION_ROUNDS] =
         SPEC_NUMBER("rounds", "R", 1, FAULT_ROUNDS_MAX, "rounds of faults, 1 to 3 (default 3)"),
     [OPTION_WITHOUT] =
-        SPEC_TEXT("without", "F", "leave out these faults of the plan, by number: 3,7-12"),
+        SPEC_TEXT("without", "F", "skip these faults of the plan, by number: 3,7-12"),
     [OPTION_ONLY] = SPEC_TEXT("only", "K",
-                              "faults of these kinds and no others, over a calm\n"
+                              "inject only these kinds of faults, on a reliable\n"
                               "network: stop-of-all, disk-lost-in-a-loop,\n"
-                              "old-copy, or any that a run prints\n"
+                              "old-copy, or any other kind that a run prints\n"
                               "(crash,power-loss)"),
-    [OPTION_COVERAGE] = SPEC_FLAG("coverage", "what was met, and how often; what no seed met\n"
-                                              "fails the run"),
-    [OPTION_ALL] = SPEC_FLAG("all", "go on after a seed that failed"),
-    [OPTION_SHRINK] = SPEC_FLAG("shrink", "look for the smallest run that fails as this seed\n"
-                                          "does"),
+    [OPTION_COVERAGE] = SPEC_FLAG("coverage", "print how often each event occurred, and fail\n"
+                                              "if one never did"),
+    [OPTION_ALL] = SPEC_FLAG("all", "continue after a seed fails"),
+    [OPTION_SHRINK] = SPEC_FLAG("shrink", "search for the smallest run that fails in the\n"
+                                          "same way"),
     [OPTION_PLAN] = SPEC_FLAG("plan", "print the seed's faults"),
-    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event of a run; the same seed prints the\n"
-                                        "same"),
-    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "a line for every seed"),
+    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event and explain a failure; the\n"
+                                        "trace is deterministic"),
+    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
     [OPTION_BREAK] = SPEC_TEXT("break", "RULE",
-                               "break a protocol rule on purpose (in a build\n"
-                               "that can)"),
+                               "disable a protocol rule (mutants builds\n"
+                               "only)"),
 };
 
 static bool take(void *context, unsigned option, const char *text)
@@ -156,15 +155,15 @@ static const struct sim_command strong_command = {
         "       brusio-sim sync          (see brusio-sim sync --help)\n"
         "       brusio-sim epidemic      (see brusio-sim epidemic --help)\n"
         "\n"
-        "Runs clusters of strong keyspaces in virtual time: the daemon's own host and cores over\n"
-        "a simulated network, store and clock. Clients read, write, delete and compare-and-set\n"
-        "while processes crash, stop and start again, power is lost, the network splits, loses,\n"
-        "repeats, reorders and delays, disks are slow, full and broken, clocks drift, nodes join,\n"
-        "drills fail and recover nodes, and the strategy and the factor change. Each seed draws\n"
-        "its own mix of these. Then faults stop, and the cluster must become whole. Each key's\n"
-        "history must be linearizable.\n",
-    .notes = "Exit status: 0 all seeds passed; 1 one failed (it is named, and how to run it\n"
-             "again), or something was never met; 2 usage.\n",
+        "Runs clusters with strong keyspaces in virtual time, using the daemon's host and cores\n"
+        "on a simulated network, store and clock. Clients read, write, delete, compare-and-set\n"
+        "and run transactions. Each seed selects its faults: crashes, pauses, power loss,\n"
+        "partitions, lost, duplicated and delayed messages, slow, full and broken disks, clock\n"
+        "drift, membership changes, drills and changes of strategy. After the faults, the\n"
+        "cluster must recover fully. Each key's history must be linearizable, and the\n"
+        "transactions must be strictly serializable.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed, or --coverage found an event that\n"
+             "never occurred; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,
     .take = take,
@@ -176,17 +175,16 @@ static const struct sim_command optimistic_command = {
         "Usage: brusio-sim optimistic --seeds A..B [--jobs J] [--verbose]\n"
         "       brusio-sim optimistic --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
         "\n"
-        "Runs clusters as `brusio-sim strong` does, whose clients use an optimistic keyspace, or\n"
-        "a channel of one. One to four roaming peers keep it beside the members (3 to 12 with\n"
-        "--nodes, else 3 to 5), leave it and take it up again, and start at other addresses.\n"
-        "Users carry bundles between nodes. Faults are the same: members are removed and join\n"
-        "anew, and disks are lost or put back to what they were. In the end all nodes must show\n"
-        "the same and find it stable; nothing that was acknowledged may be lost unless its disk\n"
-        "was, and nothing that was replaced or deleted come back.\n"
-        "`brusio-sim epidemic run` has thousands of peers, cloned disks and wrong clocks, and\n"
-        "runs the gossip core alone.\n",
-    .notes = "Exit status: 0 all seeds passed; 1 one failed (it is named, and how to run it\n"
-             "again); 2 usage.\n",
+        "Runs clusters like `brusio-sim strong`, but clients use an optimistic keyspace or one\n"
+        "of its channels. A cluster has 3 to 5 members (up to 12 with --nodes) and 1 to 4\n"
+        "non-member peers, which subscribe, unsubscribe and restart at new addresses.\n"
+        "Clients also carry bundles between nodes. The faults are the same, and include removed\n"
+        "members and lost or restored disks. At the end, all nodes must converge on a stable\n"
+        "state. An acknowledged write may be lost only with the disks that held it, and an\n"
+        "overwritten or deleted value must not reappear.\n"
+        "`brusio-sim epidemic run` runs only the gossip core, with thousands of peers, cloned\n"
+        "disks and wrong clocks.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,
     .take = take,
@@ -294,9 +292,9 @@ static int run_seeds(const struct options *options)
     if (totals.failed > 0) {
         if (options->all)
             printf("%" PRIu64 " of %" PRIu64 " seeds failed\n", totals.failed, totals.seeds);
-        printf("seed %" PRIu64 " failed: %s\nrun it again: ", totals.failed_seed, totals.violation);
+        printf("seed %" PRIu64 " failed: %s\nreproduce it: ", totals.failed_seed, totals.violation);
         print_command(&options->setting, totals.failed_seed);
-        printf(" --trace, or make it smaller: --shrink\n");
+        printf(" --trace\nuse --shrink instead of --trace to minimize it\n");
         return EXIT_FAILURE;
     }
     print_totals(&totals);
@@ -309,10 +307,10 @@ static int shrink(const struct options *options)
     struct strong_run_setting smallest = options->setting;
     struct strong_run_result result;
     if (!strong_shrink(&smallest, &result)) {
-        printf("seed %" PRIu64 " passed: there is nothing to make smaller\n", smallest.seed);
+        printf("seed %" PRIu64 " passed: there is nothing to minimize\n", smallest.seed);
         return EXIT_SUCCESS;
     }
-    printf("seed %" PRIu64 " failed: %s\nthe smallest run that fails alike: ", smallest.seed,
+    printf("seed %" PRIu64 " failed: %s\nthe smallest run that fails the same way: ", smallest.seed,
            result.violation);
     print_command(&smallest, smallest.seed);
     printf("\n");
@@ -345,9 +343,10 @@ static enum sim_reading read_options(int count, char **arguments, struct options
     if (out->setting.seed > out->last)
         return sim_command_refuse(command, "--seeds is missing");
     if (out->setting.seed != out->last && (out->shrink || out->plan || out->setting.trace))
-        return sim_command_refuse(command, "--shrink, --plan and --trace are for one seed");
+        return sim_command_refuse(command, "--shrink, --plan and --trace need a single seed");
     if (optimistic && (out->coverage || out->setting.nodes > MEMBERS_MOST))
-        return sim_command_refuse(command, "there are 12 members at most, and no --coverage");
+        return sim_command_refuse(command,
+                                  "optimistic runs allow at most 12 nodes and no --coverage");
     return SIM_READ;
 }
 

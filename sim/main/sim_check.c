@@ -10,21 +10,21 @@
 static const char help[] =
     "Usage: brusio-sim check FILE\n"
     "\n"
-    "Judges a history that clients of a real cluster recorded: whether each key's operations are\n"
+    "Checks whether each key's operations in a history recorded by clients of a real cluster are\n"
     "linearizable. FILE (- for standard input) has one JSON object per line, such as\n"
     "\n"
     "  {\"client\": 1, \"key\": \"a\", \"kind\": \"put\", \"value\": 7, \"start_ns\": 100,\n"
     "   \"end_ns\": 250, \"outcome\": \"ok\", \"stamp\": \"10000002b-1\", \"existed\": false}\n"
     "\n"
     "  kind       read, put, delete, cas (a put with an expected stamp)\n"
-    "  condition  of a put or delete: absent, present, or stamp with \"expected\"\n"
-    "  end_ns     null when no answer came\n"
+    "  condition  for a put or delete: absent, present, or stamp with \"expected\"\n"
+    "  end_ns     null if no reply arrived\n"
     "  outcome    ok, absent, mismatch, refused (it had no effect), unknown\n"
     "\n"
-    "Every put of a key writes a number of its own, and a key is absent before its first put.\n"
+    "Each put of a key must write a unique number. A key is absent before its first put.\n"
     "\n"
-    "Exit status: 0 all linearizable; 1 a violation (explained, from the shortest beginning of\n"
-    "the history that shows it); 2 unusable arguments or file; 3 too hard to decide.\n";
+    "Exit status: 0 linearizable; 1 a violation, explained on the shortest prefix of the\n"
+    "history that shows it; 2 invalid arguments or file; 3 the search limit was reached.\n";
 
 enum { EXIT_LINEARIZABLE, EXIT_VIOLATION, EXIT_UNUSABLE, EXIT_UNDECIDED };
 
@@ -64,7 +64,7 @@ static int judge(const struct history_file *file)
     uint32_t run;
     for (uint32_t first = 0; (run = history_file_run(file, first)) > 0; first += run)
         judge_key(file->operations + first, run, origin_ns, &tally);
-    printf("%" PRIu32 " keys, %" PRIu32 " operations, %" PRIu32 " writes of unknown outcome: ",
+    printf("%" PRIu32 " keys, %" PRIu32 " operations, %" PRIu32 " writes with an unknown outcome: ",
            tally.keys, file->count, tally.unknown);
     if (tally.violations + tally.undecided == 0)
         printf("linearizable\n");
@@ -86,7 +86,7 @@ int sim_check(int count, char **arguments)
         return EXIT_LINEARIZABLE;
     }
     if (count != 2) {
-        fputs("brusio-sim: check takes one file; see brusio-sim check --help\n", stderr);
+        fputs("brusio-sim: check needs exactly one file; see brusio-sim check --help\n", stderr);
         return EXIT_UNUSABLE;
     }
     const char *path = arguments[1];

@@ -36,7 +36,7 @@ static bool take(const struct sim_command *command, unsigned option, uint64_t *n
         sim_command_refuse(command, detail.text);
         return false;
     } else if (spec->kind == OPTION_KIND_TEXT && !command->take(context, option, optarg)) {
-        (void)errmsg_set(&detail, ERR_INVALID, "--%s cannot be '%s'", spec->name, optarg);
+        (void)errmsg_set(&detail, ERR_INVALID, "invalid value '%s' for --%s", optarg, spec->name);
         sim_command_refuse(command, detail.text);
         return false;
     }
@@ -54,11 +54,11 @@ enum sim_reading sim_command_read(const struct sim_command *command, int count, 
     option_spec_list(command->options, command->option_count, list);
     while ((option = getopt_long(count, arguments, "", list, NULL)) != -1) {
         if (option == '?')
-            return sim_command_refuse(command, "unusable arguments");
+            return sim_command_refuse(command, "invalid arguments");
         if (!take(command, (unsigned)option, numbers, context))
             return SIM_UNUSABLE;
     }
-    return optind < count ? sim_command_refuse(command, "too many words") : SIM_READ;
+    return optind < count ? sim_command_refuse(command, "too many arguments") : SIM_READ;
 }
 
 bool sim_range_parse(const char *text, const char *between, uint64_t most, uint64_t *first,
@@ -87,7 +87,10 @@ bool sim_break_rule(const char *name)
         }
     }
 #endif
-    fprintf(stderr, "brusio-sim: this build cannot break the rule %s\n", name);
+    fprintf(stderr,
+            "brusio-sim: cannot disable the rule %s: it needs a mutants build and a name "
+            "from src/base/rule.h\n",
+            name);
     return false;
 }
 

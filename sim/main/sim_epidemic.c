@@ -20,14 +20,16 @@ enum {
 };
 
 static const struct option_spec options[OPTION_COUNT] = {
-    [OPTION_VARIANT] = SPEC_TEXT("variant", "VARIANT", "how they tell it: one of those below"),
+    [OPTION_VARIANT] = SPEC_TEXT("variant", "VARIANT", "how the rumor spreads; see below"),
     [OPTION_NODES] =
-        SPEC_NUMBER("nodes", "N", 2, EPIDEMIC_TABLE_NODES_MAX, "how many nodes (default 1000)"),
-    [OPTION_K] = SPEC_NUMBER("k", "K", 1, RUMOR_K_MAX, "rounds in vain, as below (default 4)"),
-    [OPTION_RUNS] = SPEC_NUMBER("runs", "R", 1, EPIDEMIC_TABLE_RUNS_MAX, "how often (default 100)"),
-    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 0, UINT64_MAX, "what all follows from (1)"),
-    [OPTION_JSON] = SPEC_FLAG("json", "one JSON object; without, each value with its\n"
-                                      "standard error"),
+        SPEC_NUMBER("nodes", "N", 2, EPIDEMIC_TABLE_NODES_MAX, "number of nodes (default 1000)"),
+    [OPTION_K] =
+        SPEC_NUMBER("k", "K", 1, RUMOR_K_MAX, "the parameter K of the variant (default 4)"),
+    [OPTION_RUNS] =
+        SPEC_NUMBER("runs", "R", 1, EPIDEMIC_TABLE_RUNS_MAX, "number of runs (default 100)"),
+    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 0, UINT64_MAX, "random seed (default 1)"),
+    [OPTION_JSON] = SPEC_FLAG("json", "print one JSON object instead of values with\n"
+                                      "standard errors"),
 };
 
 static bool take(void *context, unsigned option, const char *text)
@@ -39,29 +41,29 @@ static bool take(void *context, unsigned option, const char *text)
 
 static const struct sim_command command = {
     .name = "epidemic",
-    .usage = "Usage: brusio-sim epidemic table --variant VARIANT [--nodes N] [--k K] [--runs R]\n"
-             "                                 [--seed S] [--json]\n"
-             "       brusio-sim epidemic run --help\n"
+    .usage =
+        "Usage: brusio-sim epidemic table --variant VARIANT [--nodes N] [--k K] [--runs R]\n"
+        "                                 [--seed S] [--json]\n"
+        "       brusio-sim epidemic run --help\n"
+        "\n"
+        "Spreads one rumor among N nodes in synchronous rounds until no node sends it any\n"
+        "more. Repeats this R times and prints the means. Each node runs the real rumor core.\n"
+        "Tables 1 to 3 of Demers et al. (1987) give the expected values.\n",
+    .notes = "VARIANT is one of:\n"
              "\n"
-             "Spreads one rumor among N nodes in synchronous rounds until nobody tells it any\n"
-             "more, R times, and prints the means. Every node is the rumor core itself; Demers et\n"
-             "al. (1987), Tables 1 to 3, say what to expect.\n",
-    .notes =
-        "VARIANT is\n"
-        "\n"
-        "  push-feedback-counter   who has it tells one node in each round, and stops after K\n"
-        "                          rounds in vain with no useful one between them\n"
-        "  push-blind-coin         who has it tells one node in each round, and stops after\n"
-        "                          each by a chance of 1/K\n"
-        "  pull-feedback-counter   each node asks one in each round; who has it stops after K\n"
-        "                          rounds in which all that asked knew it, as above\n"
-        "\n"
-        "  residue   the part of the nodes that never had it\n"
-        "  traffic   how often it was sent, for each node\n"
-        "  t_ave     rounds until a node first had it, the mean over those who had it\n"
-        "  t_last    rounds until the last of them first had it\n"
-        "\n"
-        "Exit status: 0 done, 2 usage.\n",
+             "  push-feedback-counter   an infected node pushes to one node per round, and stops\n"
+             "                          after K consecutive unnecessary pushes\n"
+             "  push-blind-coin         an infected node pushes to one node per round, and then\n"
+             "                          stops with probability 1/K\n"
+             "  pull-feedback-counter   each node pulls from one node per round; an infected node\n"
+             "                          stops after K consecutive rounds of unnecessary pulls\n"
+             "\n"
+             "  residue   the fraction of nodes that never received the rumor\n"
+             "  traffic   messages sent per node\n"
+             "  t_ave     the mean number of rounds until a node received the rumor\n"
+             "  t_last    the number of rounds until the last node received it\n"
+             "\n"
+             "Exit status: 0 success; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
     .take = take,
@@ -104,7 +106,7 @@ int sim_epidemic(int count, char **arguments)
     enum sim_reading reading =
         helps || strcmp(word, "table") == 0
             ? sim_command_read(&command, count - 1, arguments + 1, numbers, &setting)
-            : sim_command_refuse(&command, "it is epidemic table, or epidemic run");
+            : sim_command_refuse(&command, "expected 'epidemic table' or 'epidemic run'");
     if (reading == SIM_READ && setting.variant == EPIDEMIC_VARIANT_COUNT)
         reading = sim_command_refuse(&command, "--variant is missing");
     if (reading != SIM_READ)

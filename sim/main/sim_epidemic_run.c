@@ -28,22 +28,21 @@ enum {
 };
 
 static const struct option_spec specs[OPTION_COUNT] = {
-    [OPTION_SEEDS] =
-        SPEC_TEXT("seeds", "A..B", "the seeds to run, both included (or one: --seeds A)"),
+    [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
     [OPTION_PEERS] = SPEC_NUMBER("peers", "N", 2, EPIDEMIC_WORLD_PEERS_MAX,
-                                 "so many peers (default: drawn, 2 to 50)"),
-    [OPTION_JOBS] = SPEC_NUMBER("jobs", "J", 1, JOBS_MAX, "so many seeds at once (default 1)"),
-    [OPTION_QUIET] = SPEC_FLAG("quiet-network", "no faults, the settings that keyspaces have by\n"
-                                                "default, and one write: how far it goes, how\n"
-                                                "soon, and what that costs (1000 peers by\n"
+                                 "number of peers (default: random, 2 to 50)"),
+    [OPTION_JOBS] = SPEC_NUMBER("jobs", "J", 1, JOBS_MAX, "seeds to run in parallel (default 1)"),
+    [OPTION_QUIET] = SPEC_FLAG("quiet-network", "measure the reach, latency and cost of one\n"
+                                                "write, with default keyspace settings and no\n"
+                                                "faults (with 1000 peers by\n"
                                                 "default)"),
-    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "a line for each seed"),
-    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event; the same seed prints the same"),
-    [OPTION_JSON] = SPEC_FLAG("json", "what all seeds did, as one JSON object (of a quiet\n"
-                                      "network: one each)"),
+    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print one line per seed"),
+    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event; the trace is deterministic"),
+    [OPTION_JSON] = SPEC_FLAG("json", "print the totals as one JSON object (with\n"
+                                      "--quiet-network: one per seed)"),
     [OPTION_BREAK] = SPEC_TEXT("break", "RULE",
-                               "break a protocol rule on purpose (in a build\n"
-                               "that can)"),
+                               "disable a protocol rule (mutants builds\n"
+                               "only)"),
 };
 
 struct options {
@@ -108,7 +107,7 @@ static void fail(const struct options *options, struct totals *totals, uint64_t 
 {
     totals->failed++;
     printf("seed %" PRIu64 " failed: %s\n", seed, why);
-    printf("run it again: brusio-sim epidemic run --seeds %" PRIu64, seed);
+    printf("reproduce it: brusio-sim epidemic run --seeds %" PRIu64, seed);
     if (options->peers > 0)
         printf(" --peers %" PRIu32, options->peers);
     sim_print_broken_rule();
@@ -173,9 +172,9 @@ static void end_job(const struct options *options, struct job *job, struct total
     job->fd = -1;
     CHECK(waitpid(job->pid, &status, 0) == job->pid);
     if (WIFSIGNALED(status))
-        snprintf(why, sizeof why, "the run was ended by signal %d", WTERMSIG(status));
+        snprintf(why, sizeof why, "the run was killed by signal %d", WTERMSIG(status));
     else
-        snprintf(why, sizeof why, "the run ended with status %d", WEXITSTATUS(status));
+        snprintf(why, sizeof why, "the run exited with status %d", WEXITSTATUS(status));
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
         fail(options, totals, job->last.seed, why);
 }
@@ -239,7 +238,7 @@ static void print_totals(const struct options *options, const struct totals *tot
                options->last - options->first + 1);
     else
         printf("%" PRIu64 " seeds passed: %u peers, %.1f peer-hours, %" PRIu64
-               " operations, %" PRIu64 " looks, %" PRIu64 " messages, %" PRIu64 " sessions\n",
+               " operations, %" PRIu64 " key checks, %" PRIu64 " messages, %" PRIu64 " sessions\n",
                totals->seeds, sum->peers,
                (double)sum->virtual_us / 3.6e9 * sum->peers / (double)totals->seeds,
                sum->operations, sum->looks, sum->messages, sum->counts.sessions);
@@ -264,10 +263,10 @@ static void print_quiet(const struct options *options, uint64_t seed,
                seed, options->peers, result->rounds, result->rounds_max, result->cold_rounds,
                result->residue, payloads, payload_bytes, control_bytes, idle_bytes);
     else
-        printf("seed %" PRIu64 ": %" PRIu32 " peers, one write: everybody has it after %" PRIu64
-               " rounds (at most %" PRIu64 "), nobody tells of it after %" PRIu64
-               ", residue %" PRIu32 "\n  for each peer: %.3f payloads (%.1f bytes), %.1f bytes of "
-               "all else (%.1f when idle for as long)\n",
+        printf("seed %" PRIu64 ": %" PRIu32 " peers, one write: every peer has it after %" PRIu64
+               " rounds (at most %" PRIu64 "), the rumor stops after %" PRIu64 ", residue %" PRIu32
+               "\n  per peer: %.3f payloads (%.1f bytes), %.1f bytes of "
+               "control traffic (%.1f when idle for the same time)\n",
                seed, options->peers, result->rounds, result->rounds_max, result->cold_rounds,
                result->residue, payloads, payload_bytes, control_bytes, idle_bytes);
 }
@@ -306,16 +305,15 @@ static const struct sim_command command = {
         "       brusio-sim epidemic run --seeds A --trace\n"
         "       brusio-sim epidemic run --quiet-network [--seeds A..B] [--peers N] [--json]\n"
         "\n"
-        "Runs peers of one optimistic keyspace in virtual time, with the node's own code, amid\n"
-        "faults that each seed draws: lost, late and repeated messages, cut sessions,\n"
-        "partitions, peers that are away, crashes, destroyed, restored and cloned disks, full\n"
-        "ones, bundles old and new, clocks ahead, unsubscribing, a primary that moves, stores\n"
-        "that are silently damaged. In the end all come back, and must come to know the same and\n"
-        "show the same; what was covered is never shown again, what was acknowledged is not lost\n"
-        "while a store has it, what was stable stays so.\n",
-    .notes =
-        "Exit status: 0 all seeds passed; 1 one failed (it is named), or a quiet network took\n"
-        "longer or sent more than it may; 2 usage.\n",
+        "Runs peers of one optimistic keyspace in virtual time, using the real gossip core.\n"
+        "Each seed selects its faults: lost, delayed and duplicated messages, interrupted\n"
+        "sessions, partitions, offline peers, crashes, disks that are destroyed, restored,\n"
+        "cloned, full or silently damaged, stale bundles, wrong clocks, unsubscribing and\n"
+        "primary changes. At the end, all peers return and must converge. A superseded version\n"
+        "must never reappear, an acknowledged write must survive as long as one store has it,\n"
+        "and a stable version must remain stable.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed, or a quiet network exceeded its\n"
+             "limit for time or traffic; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,
     .take = take_text,
@@ -338,7 +336,8 @@ int sim_epidemic_run(int count, char **arguments)
     if (reading == SIM_READ && options.last < options.first)
         reading = sim_command_refuse(&command, "--seeds is missing");
     if (reading == SIM_READ && options.trace && (options.first != options.last || options.quiet))
-        reading = sim_command_refuse(&command, "--trace is for one seed, with its faults");
+        reading = sim_command_refuse(
+            &command, "--trace needs a single seed and cannot be used with --quiet-network");
     if (reading != SIM_READ)
         return sim_command_status(reading);
     if (options.quiet)

@@ -10,22 +10,21 @@ enum { OPTION_RECORDS, OPTION_CHANGED, OPTION_SEED, OPTION_COUNT };
 
 static const struct option_spec options[OPTION_COUNT] = {
     [OPTION_RECORDS] = SPEC_NUMBER("records", "N", 1, SYNC_RUN_RECORDS_MAX,
-                                   "that both nodes hold (default 1000000)"),
+                                   "records on both nodes (default 1000000)"),
     [OPTION_CHANGED] = SPEC_NUMBER("changed", "D", 1, SYNC_RUN_RECORDS_MAX,
-                                   "of them, while one node is away (default 1000)"),
-    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, SYNC_RUN_RECORDS_MAX, "what all follows from (1)"),
+                                   "records changed during the outage (default 1000)"),
+    [OPTION_SEED] = SPEC_NUMBER("seed", "S", 1, SYNC_RUN_RECORDS_MAX, "random seed (default 1)"),
 };
 
 static const struct sim_command command = {
     .name = "sync",
-    .usage =
-        "Usage: brusio-sim sync [--records N] [--changed D] [--seed S]\n"
-        "\n"
-        "Two nodes hold N records of 100 bytes; one is away while D of them change, and is\n"
-        "brought in sync again. Prints what that cost, one line of JSON: bytes of control for\n"
-        "each record that changed (all but the records themselves), and round trips for each\n"
-        "batch of slots.\n",
-    .notes = "Exit status: 0 it is in sync, 1 it is not, 2 usage.\n",
+    .usage = "Usage: brusio-sim sync [--records N] [--changed D] [--seed S]\n"
+             "\n"
+             "Two nodes hold N records of 100 bytes. One node is down while D records change, and\n"
+             "then catches up. Prints the cost as one line of JSON: control bytes per changed\n"
+             "record, which exclude the records themselves, and round trips per\n"
+             "batch of slots.\n",
+    .notes = "Exit status: 0 the node caught up; 1 it did not; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,
 };
@@ -35,7 +34,7 @@ int sim_sync(int count, char **arguments)
     uint64_t numbers[OPTION_COUNT] = {1000000, 1000, 1};
     enum sim_reading reading = sim_command_read(&command, count, arguments, numbers, NULL);
     if (reading == SIM_READ && numbers[OPTION_CHANGED] > numbers[OPTION_RECORDS])
-        reading = sim_command_refuse(&command, "no more records change than there are");
+        reading = sim_command_refuse(&command, "--changed must not exceed --records");
     if (reading != SIM_READ)
         return sim_command_status(reading);
     struct sync_run_setting setting = {.seed = numbers[OPTION_SEED],

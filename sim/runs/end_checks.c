@@ -132,7 +132,7 @@ static void compare_replicas(struct workload_sim *workload)
             watcher_sim_compare(node, workload->keys[key].name, own.stamp, own.error != ERR_OK);
             if (own.error != first.error || stamp_compare(own.stamp, first.stamp) != 0 ||
                 own.value_hash != first.value_hash)
-                cluster_sim_violation(workload->cluster, "replicas differ in %s",
+                cluster_sim_violation(workload->cluster, "the replicas of %s differ",
                                       workload->keys[key].name);
         }
     }
@@ -187,8 +187,8 @@ static void wait_until_clean(struct workload_sim *workload)
     const struct sim_node *node = first_unclean(workload);
     if (node != NULL)
         cluster_sim_violation(workload->cluster,
-                              "node %u keeps %zu marks, %zu expiries, and %zu records where %zu "
-                              "are alive",
+                              "garbage remains: node %u has %zu write intents, %zu expiry entries "
+                              "and %zu records for at most %zu live keys",
                               node->index + 1, store_sim_pairs(node->data, STORE_MARKS),
                               store_sim_pairs(node->data, STORE_EXPIRIES),
                               store_sim_pairs(node->data, STORE_RECORDS),

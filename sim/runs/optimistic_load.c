@@ -216,8 +216,8 @@ static void ask_to_keep(struct optimistic_load *load, struct sim_node *node, boo
     const struct request request = {.kind = keep ? REQUEST_SUBSCRIBE : REQUEST_UNSUBSCRIBE,
                                     .keyspace = load->id,
                                     .channel = load->channel};
-    cluster_sim_trace(load->cluster, "node %u is asked to %s the keyspace", node->index + 1,
-                      keep ? "keep" : "leave");
+    cluster_sim_trace(load->cluster, "node %u is asked to %s", node->index + 1,
+                      keep ? "subscribe" : "unsubscribe");
     load->waiting++;
     cluster_sim_request(node, &request, on_done, load);
 }
@@ -298,14 +298,15 @@ static void on_answer(void *context, const struct reply *reply)
     coverage_met(&load->cluster->coverage, outcome_of(reply->error));
     if (reply->error != ERR_OK) {
         if (waiting->must_succeed)
-            cluster_sim_violation(load->cluster, "node %" PRIu32 " does not take a write: %s",
+            cluster_sim_violation(load->cluster, "node %" PRIu32 " rejected a write: %s",
                                   waiting->node + 1, err_name(reply->error));
         free(waiting);
         return;
     }
     struct oracle_operation *operation = find_stamped(load, waiting->key, reply->stamp);
     if (operation == NULL) {
-        cluster_sim_violation(load->cluster, "node %" PRIu32 " answers for what it did not write",
+        cluster_sim_violation(load->cluster,
+                              "node %" PRIu32 " acknowledged a write that it did not make",
                               waiting->node + 1);
     } else {
         operation->acknowledged = true;
@@ -386,20 +387,20 @@ static void explain(const struct optimistic_load *load)
     for (uint32_t i = 0; i < load->cluster->node_count && load->cluster->violation == NULL; i++) {
         const struct space *space = space_of(load, i);
         if (space == NULL)
-            cluster_sim_violation(load->cluster, "node %" PRIu32 " does not keep the keyspace",
+            cluster_sim_violation(load->cluster, "node %" PRIu32 " has no replica of the keyspace",
                                   i + 1);
         else if (!is_alike(space, first))
             cluster_sim_violation(load->cluster,
-                                  "nodes do not come to be alike: 1 knows %" PRIu64
-                                  " and shows %" PRIu64 ", %" PRIu32 " knows %" PRIu64
-                                  " and shows %" PRIu64,
+                                  "the nodes did not converge: node 1 knows %" PRIu64
+                                  " operations and shows %" PRIu64 ", node %" PRIu32
+                                  " knows %" PRIu64 " and shows %" PRIu64,
                                   knowledge_dots(&first->known), first->digests.total.count, i + 1,
                                   knowledge_dots(&space->known), space->digests.total.count);
         else if (!knowledge_contains(&space->stable, &space->known))
             cluster_sim_violation(load->cluster,
-                                  "what is known does not become stable at node %" PRIu32, i + 1);
+                                  "the operations did not become stable at node %" PRIu32, i + 1);
     }
-    cluster_sim_violation(load->cluster, "%" PRIu64 " requests are never answered", load->waiting);
+    cluster_sim_violation(load->cluster, "%" PRIu64 " requests were never answered", load->waiting);
 }
 
 void optimistic_load_check(struct optimistic_load *load)
@@ -415,7 +416,7 @@ void optimistic_load_check(struct optimistic_load *load)
             !knowledge_has(&space_of(load, 0)->known, operation->dot))
             cluster_sim_violation(load->cluster,
                                   "operation %" PRIu32 " of node %" PRIu32
-                                  " was acknowledged and is lost",
+                                  " was acknowledged but is lost",
                                   operation->number, operation->writer + 1);
     }
 }

@@ -113,7 +113,7 @@ static const struct keyspace *await(struct passing_load *load, const struct chan
         look_on(load);
     if ((find(load) != NULL) != is_there)
         cluster_sim_violation(load->faults->cluster, "the keyspace \"%s\" %s", passing_name,
-                              is_there ? "is not made" : "is not deleted");
+                              is_there ? "was not created" : "was not deleted");
     return find(load);
 }
 
@@ -144,7 +144,7 @@ void passing_load_check(struct passing_load *load)
     for (unsigned looks = 0; looks < LOOKS_MAX && load->waiting > 0; looks++)
         look_on(load);
     if (load->found)
-        cluster_sim_violation(cluster, "a new keyspace \"%s\" has keys", passing_name);
+        cluster_sim_violation(cluster, "the re-created keyspace \"%s\" is not empty", passing_name);
     if (made != NULL)
         delete_it(load);
 }

@@ -53,10 +53,10 @@ static void job_end(struct job *job, int status, struct strong_run_result *out)
         return;
     *out = (struct strong_run_result){.passed = false};
     if (WIFSIGNALED(status))
-        snprintf(out->violation, sizeof out->violation, "the run was ended by signal %d",
+        snprintf(out->violation, sizeof out->violation, "the run was killed by signal %d",
                  WTERMSIG(status));
     else
-        snprintf(out->violation, sizeof out->violation, "the run ended with status %d",
+        snprintf(out->violation, sizeof out->violation, "the run exited with status %d",
                  WEXITSTATUS(status));
 }
 

@@ -422,7 +422,8 @@ static void check_service(struct run *run)
     const struct cluster_sim *cluster = &run->cluster;
     if (run->faults.must_serve && needs_no_operator(cluster) && is_well(run) &&
         !end_checks_serves(&run->workload, SERVING_US_MAX) && needs_no_operator(cluster))
-        cluster_sim_violation(&run->cluster, "the cluster does not serve (nodes %x are away)",
+        cluster_sim_violation(&run->cluster,
+                              "the cluster is unavailable while the nodes in mask %x are down",
                               run->faults.away);
     faults_end_absence(&run->faults);
 }
@@ -456,7 +457,7 @@ static void run_round(struct run *run, unsigned round)
         rests = comes_to_rest(run);
     }
     if (!rests)
-        cluster_sim_violation(&run->cluster, "records stay in flight");
+        cluster_sim_violation(&run->cluster, "writes remain in flight after the faults");
 }
 
 // Operators ask again: nobody may have had a lease yet, and an earlier `fail` may come true late.
@@ -470,7 +471,7 @@ static void heal(struct run *run)
         if (wait_until_whole(run, HEALING_US_MAX, run->node_count) || !is_well(run))
             return;
     }
-    cluster_sim_violation(&run->cluster, "the cluster does not become whole");
+    cluster_sim_violation(&run->cluster, "the cluster did not recover fully");
 }
 
 // --- the same of an optimistic keyspace
@@ -489,7 +490,7 @@ static void form_optimistic(struct run *run)
     while (!optimistic_load_is_kept(run->optimistic) && now_us(run) < end_us && is_well(run))
         run_for(run, SECOND_US);
     if (!optimistic_load_is_kept(run->optimistic))
-        cluster_sim_violation(&run->cluster, "not everybody keeps the keyspace");
+        cluster_sim_violation(&run->cluster, "some nodes have no replica of the keyspace");
 }
 
 // Users act under faults, and a little longer.
@@ -532,7 +533,7 @@ static void delete_optimistic(struct run *run)
         run_for(run, LOOK_US);
     if (end_checks_optimistic_pairs(&run->cluster) > 0)
         cluster_sim_violation(&run->cluster,
-                              "%zu pairs of a deleted keyspace stay (node %u was away)",
+                              "%zu entries of a deleted keyspace remain (node %u was down)",
                               end_checks_optimistic_pairs(&run->cluster), away->index + 1);
 }
 
@@ -574,7 +575,7 @@ static void run_phases(struct run *run)
     while (run->cluster.node_count < first_nodes(run))
         cluster_sim_add_node(&run->cluster);
     if (!wait_until_whole(run, FORMING_US_MAX, run->cluster.node_count))
-        cluster_sim_violation(&run->cluster, "the cluster does not form");
+        cluster_sim_violation(&run->cluster, "the cluster did not form");
     else if (run->optimistic != NULL)
         run_optimistic_phases(run);
     else
@@ -636,6 +637,6 @@ void strong_run_print_plan(const struct strong_run_setting *setting)
             continue;
         printf("  %3u: round %u, after %" PRIu64 " ms: %s for %" PRIu64 " ms%s\n", fault->number,
                fault->round + 1, fault->at_us / 1000, fault_name(fault->kind),
-               fault->lasts_us / 1000, fault->left_out ? " (left out)" : "");
+               fault->lasts_us / 1000, fault->left_out ? " (skipped)" : "");
     }
 }

@@ -164,7 +164,7 @@ static void follow_life(const struct attempt *attempt, const struct linear_outco
     if (attempt->ttl_ms == 0 || outcome->result != LINEAR_DONE)
         return;
     if (expiry_ms == 0)
-        cluster_sim_violation(cluster, "%s was put for a while, and stays for ever",
+        cluster_sim_violation(cluster, "%s was written with a TTL but has no expiry time",
                               workload->keys[attempt->key].name);
     if (latest_ms(cluster) + NEARLY_MS >= expiry_ms)
         return;
@@ -192,7 +192,7 @@ static void on_reply(void *context, const struct reply *reply)
         cluster_sim_told(cluster, attempt->key);
     if (!stamp_is_zero(reply->stamp))
         key->seen = reply->stamp;
-    cluster_sim_trace(cluster, "answer %s #%u: %s value %llu stamp %llx", key->name, attempt->index,
+    cluster_sim_trace(cluster, "reply %s #%u: %s value %llu stamp %llx", key->name, attempt->index,
                       err_name(reply->error), (unsigned long long)outcome.value,
                       (unsigned long long)reply->stamp.counter);
     if (attempt->answered != NULL)

@@ -45,7 +45,7 @@ class QuietNetwork(Epidemic):
 
     def test_it_is_told_for_people_and_the_same_each_time(self):
         runs = [self.simulate(seeds.FAST, "--quiet-network", "--peers", "100", "--seeds", "4").stdout for _ in range(2)]
-        self.assertRegex(runs[0], r"everybody has it after \d+ rounds")
+        self.assertRegex(runs[0], r"every peer has it after \d+ rounds")
         self.assertEqual(runs[0], runs[1])
 
 

@@ -39,7 +39,7 @@ class Coverage(Strong):
     def test_what_was_never_met_fails_the_run_and_is_named(self):
         run = self.simulate(seeds.FAST, "--seeds", "3", "--steps", "1", "--coverage")
         self.assertEqual(run.returncode, 1)
-        self.assertRegex(run.stdout, r"never met: fault: ")
+        self.assertRegex(run.stdout, r"not covered: fault: ")
 
 
 class Repeatability(Strong, seeds.RepeatabilityTest):
@@ -54,8 +54,8 @@ class Repeatability(Strong, seeds.RepeatabilityTest):
         whole = self.simulate(seeds.FAST, "--seeds", "9", "--plan").stdout.splitlines()
         part = self.simulate(seeds.FAST, "--seeds", "9", "--plan", "--without", "2-3,5").stdout.splitlines()
         self.assertGreater(len(whole), 5)
-        self.assertEqual(sum(line.endswith("(left out)") for line in part), 3)
-        self.assertEqual([line.replace(" (left out)", "") for line in part], whole)
+        self.assertEqual(sum(line.endswith("(skipped)") for line in part), 3)
+        self.assertEqual([line.replace(" (skipped)", "") for line in part], whole)
 
     def test_faults_that_are_asked_for_are_the_only_ones(self):
         plan = self.simulate(seeds.FAST, "--seeds", "9", "--plan", "--only", "crash,stop-of-all").stdout
@@ -128,7 +128,7 @@ class BrokenRules(Strong):
     def test_a_failing_run_is_made_smaller_and_its_command_repeats_it(self):
         seed = self.caught("takeover")
         run = self.simulate(seeds.FAST, "--seeds", seed, "--break", "takeover", "--shrink")
-        command = re.search(r"fails alike: brusio-sim strong (.*)", run.stdout)
+        command = re.search(r"fails the same way: brusio-sim strong (.*)", run.stdout)
         self.assertIsNotNone(command, run.stdout)
         again = self.simulate(seeds.FAST, *command.group(1).split())
         self.assertEqual(again.returncode, 1)

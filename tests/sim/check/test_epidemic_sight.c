@@ -93,30 +93,30 @@ TEST_WITH(test_epidemic_sight__minds_what_nobody_wrote_so, set_up, tear_down)
     epidemic_sample_know(&scene.known, put);
     struct epidemic_shown *shown = show(put);
     shown->value_hash++;
-    assert_wrong("otherwise than it was written");
+    assert_wrong("differs from what was written");
     shown->value_hash--;
     shown->stamp.counter++;
-    assert_wrong("otherwise than it was written");
+    assert_wrong("differs from what was written");
     shown->stamp.counter--;
     shown->id.bytes[0] ^= 1;
-    assert_wrong("otherwise than it was written");
+    assert_wrong("differs from what was written");
     shown->id.bytes[0] ^= 1;
     assert_right();
     shown->dot.sequence = 99;
-    assert_wrong("nobody wrote it");
+    assert_wrong("never written");
 }
 
 TEST_WITH(test_epidemic_sight__minds_what_is_not_known, set_up, tear_down)
 {
     (void)show(put);
-    assert_wrong("not known");
+    assert_wrong("missing from the version vector");
 }
 
 TEST_WITH(test_epidemic_sight__minds_a_wrong_mark_of_stability, set_up, tear_down)
 {
     epidemic_sample_know(&scene.known, put);
     show(put)->is_stable = true;
-    assert_wrong("mark of stability");
+    assert_wrong("stable flag");
 }
 
 TEST_WITH(test_epidemic_sight__minds_the_order, set_up, tear_down)
@@ -134,7 +134,7 @@ TEST_WITH(test_epidemic_sight__minds_what_a_known_operation_covers, set_up, tear
     epidemic_sample_know(&scene.known, over);
     (void)show(over);
     (void)show(put);
-    assert_wrong("covers it");
+    assert_wrong("supersedes it");
 }
 
 TEST_WITH(test_epidemic_sight__minds_what_a_stray_header_covers, set_up, tear_down)
@@ -143,13 +143,13 @@ TEST_WITH(test_epidemic_sight__minds_what_a_stray_header_covers, set_up, tear_do
     (void)show(put);
     assert_right();
     epidemic_sample_know(&scene.strays, over);
-    assert_wrong("covers it");
+    assert_wrong("supersedes it");
 }
 
 TEST_WITH(test_epidemic_sight__minds_what_is_missing, set_up, tear_down)
 {
     epidemic_sample_know(&scene.known, put);
-    assert_wrong("known and not shown");
+    assert_wrong("but not visible");
     assert_null(judge_with(EPIDEMIC_RIGOR_WRITTEN));
 }
 
@@ -161,7 +161,7 @@ TEST_WITH(test_epidemic_sight__takes_what_was_dropped_under_the_horizon, set_up,
     // What nobody ever replaced may not be dropped.
     epidemic_sample_know(&scene.known, beside);
     epidemic_sample_know(&scene.oracle.horizon, beside);
-    assert_wrong("known and not shown");
+    assert_wrong("but not visible");
 }
 
 TEST_WITH(test_epidemic_sight__minds_what_comes_back, set_up, tear_down)
@@ -172,7 +172,7 @@ TEST_WITH(test_epidemic_sight__minds_what_comes_back, set_up, tear_down)
     // The header that covered it is gone, and it is shown again.
     knowledge_clear(&scene.strays);
     (void)show(put);
-    assert_wrong("shown again");
+    assert_wrong("reappeared");
 }
 
 TEST_WITH(test_epidemic_sight__forgets_marks_with_a_copy_of_older_ones, set_up, tear_down)
@@ -203,7 +203,7 @@ TEST_WITH(test_epidemic_sight__minds_what_is_shown_as_stable, set_up, tear_down)
     assert_null(judge_stable(&first));
     epidemic_sample_know(&scene.stable, over);
     assert_null(judge_stable(&second));
-    assert_non_null(strstr(judge_stable(&first), "after what covers it"));
+    assert_non_null(strstr(judge_stable(&first), "went back to a superseded version"));
     second.value_hash++;
-    assert_non_null(strstr(judge_stable(&second), "nobody wrote it so"));
+    assert_non_null(strstr(judge_stable(&second), "never written"));
 }

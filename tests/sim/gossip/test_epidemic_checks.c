@@ -71,7 +71,7 @@ TEST_WITH(test_epidemic_checks__find_peers_that_are_not_alike, set_up, tear_down
     run_for(10 * SECOND_US);
     assert_false(epidemic_checks_converged(&world));
     epidemic_checks_end(&world);
-    assert_violation("do not come to be alike");
+    assert_violation("did not converge");
 }
 
 TEST_WITH(test_epidemic_checks__find_a_write_that_is_lost, set_up, tear_down)
@@ -90,7 +90,7 @@ TEST_WITH(test_epidemic_checks__find_a_write_that_is_lost, set_up, tear_down)
     assert_null(world.violation);
     lost->may_be_lost = false;
     epidemic_checks_end(&world);
-    assert_violation("acknowledged and is lost");
+    assert_violation("acknowledged but is lost");
 }
 
 TEST_WITH(test_epidemic_checks__find_a_version_that_a_store_lost, set_up, tear_down)
@@ -116,7 +116,7 @@ TEST_WITH(test_epidemic_checks__find_stable_sets_that_shrink, set_up, tear_down)
     assert_int_equal(knowledge_add(&peer->witness.stable, (struct dot){99, 1}), ERR_OK);
     peer->witness.revision--;
     epidemic_checks_after_step(&world, peer);
-    assert_violation("stable has shrunk");
+    assert_violation("stable operations has shrunk");
 }
 
 TEST_WITH(test_epidemic_checks__find_what_a_restart_forgot, set_up, tear_down)
@@ -125,7 +125,7 @@ TEST_WITH(test_epidemic_checks__find_what_a_restart_forgot, set_up, tear_down)
     assert_int_equal(knowledge_add(&peer->witness.known_durable, (struct dot){99, 1}), ERR_OK);
     epidemic_peer_crash(peer);
     epidemic_peer_start(peer);
-    assert_violation("known has shrunk");
+    assert_violation("known operations has shrunk");
 }
 
 TEST_WITH(test_epidemic_checks__forgive_who_lost_its_disk, set_up, tear_down)

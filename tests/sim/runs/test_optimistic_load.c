@@ -82,7 +82,7 @@ TEST_WITH(test_optimistic_load__finds_a_peer_that_hears_nothing, set_up, tear_do
     optimistic_load_put_everywhere(&load);
     assert_false(settle());
     optimistic_load_check(&load);
-    assert_violation("do not come to be alike");
+    assert_violation("did not converge");
 }
 
 // The second node acknowledged it, and nobody has it.
@@ -97,7 +97,7 @@ TEST_WITH(test_optimistic_load__finds_a_write_that_is_lost, set_up, tear_down)
 {
     add_lost_write();
     optimistic_load_check(&load);
-    assert_violation("acknowledged and is lost");
+    assert_violation("acknowledged but is lost");
 }
 
 TEST_WITH(test_optimistic_load__forgives_what_only_a_lost_disk_had, set_up, tear_down)
@@ -113,7 +113,7 @@ TEST_WITH(test_optimistic_load__finds_what_a_removed_node_took_with_it, set_up, 
     add_lost_write();
     cluster.on_loss(cluster.watch_context, &cluster.nodes[1], true);
     optimistic_load_check(&load);
-    assert_violation("acknowledged and is lost");
+    assert_violation("acknowledged but is lost");
 }
 
 TEST_WITH(test_optimistic_load__finds_what_a_restart_forgot, set_up, tear_down)
@@ -123,5 +123,5 @@ TEST_WITH(test_optimistic_load__finds_what_a_restart_forgot, set_up, tear_down)
     sim_node_crash(&cluster.nodes[1]);
     assert_true(sim_node_start(&cluster.nodes[1]));
     run_for(SECOND_US);
-    assert_violation("known has shrunk");
+    assert_violation("known operations has shrunk");
 }
