@@ -45,9 +45,9 @@ static void must_hold(const struct epidemic_court *court, uint32_t peer,
         wrong(court, "peer %" PRIu32 ": the set of %s operations has shrunk", peer, what);
 }
 
-// --- what is lost with its disk
+// --- disk loss
 
-// Whether another peer has it durably.
+// Returns whether another peer has stored the operation durably.
 static bool is_kept_elsewhere(const struct epidemic_court *court, uint32_t peer, struct dot dot)
 {
     for (uint32_t i = 0; i < court->peers; i++)
@@ -61,7 +61,7 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
     struct epidemic_witness *witness = court->witness_of(court->context, peer);
     for (uint32_t i = 0; i < court->oracle->count; i++) {
         struct oracle_operation *operation = court->oracle->list[i];
-        // What was acknowledged was on some disk, perhaps since the last look at that.
+        // An acknowledged operation was on some disk, even if no check has seen it there yet.
         bool had = operation->writer == peer || operation->acknowledged ||
                    knowledge_has(&witness->known_durable, operation->dot);
         if (had && !is_kept_elsewhere(court, peer, operation->dot))
@@ -70,9 +70,9 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
     epidemic_witness_forget(witness);
 }
 
-// --- what it writes
+// --- recording writes
 
-// The operation that `witness->written` names.
+// Adds the operation `witness->written` to the oracle.
 static void note_operation(struct epidemic_court *court, struct epidemic_witness *witness,
                            uint32_t peer, struct space *space)
 {
@@ -92,7 +92,7 @@ static void note_operation(struct epidemic_court *court, struct epidemic_witness
         court->on_written(court->context, peer, space, noted);
 }
 
-// What the peer wrote under an origin that it has left since the last look.
+// Records the last writes under an origin that the peer has replaced since the last check.
 static void note_left(struct epidemic_court *court, struct epidemic_witness *witness, uint32_t peer,
                       struct space *space)
 {
@@ -106,7 +106,7 @@ static void note_left(struct epidemic_court *court, struct epidemic_witness *wit
     }
 }
 
-// Own operations since the last look.
+// Records the peer's writes since the last check.
 static void note_written(struct epidemic_court *court, struct epidemic_witness *witness,
                          uint32_t peer, struct space *space)
 {
@@ -121,7 +121,7 @@ static void note_written(struct epidemic_court *court, struct epidemic_witness *
     }
 }
 
-// --- what it shows
+// --- checking visible versions
 
 static bool take_stable(void *context, const struct space_version *version)
 {
@@ -136,7 +136,7 @@ static void judge(const struct epidemic_court *court, uint32_t peer, const char 
         wrong(court, "peer %" PRIu32 ", %s", peer, what);
 }
 
-// After `sight` was taken.
+// Checks a stable read of the key. `court->sight` must hold the key's current versions.
 static void look_at_stable(struct epidemic_court *court, struct epidemic_witness *witness,
                            uint32_t peer, struct space *space, uint32_t key)
 {
@@ -211,7 +211,7 @@ void epidemic_witness_on_durable(struct epidemic_witness *witness, const struct 
         knowledge_copy(&witness->known_durable, &space->known);
 }
 
-// What a crash took with it may be shown again; what was durable may not.
+// A crash may roll back state that was not durable, so the checks resume from the durable state.
 void epidemic_witness_on_start(struct epidemic_court *court, struct epidemic_witness *witness,
                                uint32_t peer, const struct space *space)
 {

@@ -1,34 +1,34 @@
-// One who follows what a simulated node commits, from when it starts until it dies.
+// Follows the change feed of a simulated node from its start until it dies.
 //
-// Promise: it is a violation when a key's older version is told after a newer one, or when in the
-// end the version that was told last is not the one that the node has.
+// It reports a violation if the feed delivers an older version of a key after a newer one, or if
+// the last version in the feed differs from the node's final version.
 #ifndef BRUSIO_SIM_CLUSTER_WATCHER_SIM_H
 #define BRUSIO_SIM_CLUSTER_WATCHER_SIM_H
 
 #include "model/stamp.h"
 
-#define WATCHER_KEYS_MAX 32u // those past it are not looked at
+#define WATCHER_KEYS_MAX 32u // further keys are not checked
 
 struct sim_node;
 struct reply;
 
 struct watched_key {
     uint64_t hash;
-    struct stamp stamp; // of the version that was told last
+    struct stamp stamp; // the latest version in the feed
     bool is_gone;
 };
 
-// Zeroed: nothing was told.
+// A zeroed watcher has seen no changes.
 struct watcher_sim {
     uint64_t told;
     unsigned count;
     struct watched_key keys[WATCHER_KEYS_MAX];
 };
 
-// To be called after each step of a node that lives.
+// Reads the new entries of the feed. Must be called after each step of a live node.
 void watcher_sim_look(struct sim_node *node);
 
-// What the node, at rest, has of a key.
+// Compares the feed with the version of a key that the idle node has stored.
 void watcher_sim_compare(struct sim_node *node, const char *key, struct stamp stamp, bool is_gone);
 
 #endif

@@ -1,13 +1,13 @@
-// A node loses its disk, starts on an empty one at its old address, loses that too, and so on. The
-// others must keep their majority.
+// A node repeatedly loses its disk and restarts with an empty one at the same address. The other
+// nodes must keep their quorum.
 #include "sim/faults/fault_parts.h"
 
 enum { MILLISECOND_US = 1000, LOSSES_MAX = 10 };
 
 static void lose_next(struct disk_loop *loop, uint64_t us);
 
-// Starts it anew, unless the cluster would lose with it what nobody else has, or the majority:
-// votes may have come to it meanwhile.
+// Restarts the node with an empty disk, unless that would destroy the last replica of a slot or the
+// quorum. The node may have become a replica or a voter since the previous loss.
 static void on_loss(void *context, void *argument)
 {
     struct disk_loop *loop = context;
@@ -34,7 +34,7 @@ static void lose_next(struct disk_loop *loop, uint64_t us)
     loop->event = timeline_add(timeline, timeline_now_us(timeline) + us, on_loss, loop, NULL);
 }
 
-// Of a node that joins just now, or of any when all are there.
+// The victim is a newly added node or, if the cluster is complete, an existing one.
 bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     static const uint64_t gaps_ms[] = {30, 300, 1500, 5000};

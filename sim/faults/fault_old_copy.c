@@ -1,5 +1,5 @@
-// An earlier copy of a node's stores, made while it ran or while it was stopped, is put back: what
-// it acknowledged, promised and voted for since is forgotten there, and only there.
+// Restores an old copy of a node's stores, which was made while the node was running or stopped.
+// That node alone forgets its later acknowledgements, promises and votes.
 #include "sim/faults/fault_parts.h"
 
 enum { START_SPREAD_US = 500 * 1000 };
@@ -35,7 +35,7 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
     return true;
 }
 
-// The others run on, or some are started again at that moment, or all.
+// Restarts none, some or all of the other nodes at the same time.
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
     struct cluster_sim *cluster = faults->cluster;

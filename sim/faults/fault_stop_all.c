@@ -1,5 +1,5 @@
-// All nodes are stopped in order, one after another, as by SIGTERM; then all but a minority come
-// back, in another order, and must serve all that clients were told.
+// Shuts down all nodes one after another, as SIGTERM does. Then a majority restarts in a different
+// order, and must serve all data that clients have seen.
 #include "sim/faults/fault_parts.h"
 
 #include "base/check.h"
@@ -7,7 +7,8 @@
 enum {
     MILLISECOND_US = 1000,
     LOOK_US = 5 * MILLISECOND_US,
-    LEAVE_US_MAX = 1000 * MILLISECOND_US // as the daemon, which then ends without being let go
+    LEAVE_US_MAX =
+        1000 * MILLISECOND_US // the daemon exits after this time, even without a handover
 };
 
 static uint32_t bit_of(const struct sim_node *node)
@@ -27,9 +28,10 @@ static void mix_order(struct stop_all *stop)
     }
 }
 
-// Whether the nodes that stay away could be done without: most voters are among the others, and so
-// is somebody who is listed for each key, and has what clients were told of it. A list may have
-// shrunk for a write that no client heard the end of.
+// Returns whether the cluster can serve without the nodes in `away`. The others must include a
+// quorum of voters and, for each key, an in-sync replica that has the data that clients have seen.
+// The two conditions on a key differ, because an unacknowledged write may have shrunk its in-sync
+// set.
 static bool may_stay_away(const struct faults *faults, uint32_t away)
 {
     const struct cluster_sim *cluster = faults->cluster;
@@ -54,7 +56,8 @@ static bool may_stay_away(const struct faults *faults, uint32_t away)
     return 2 * votes > node_set_count(map->voters);
 }
 
-// A minority, in half of all cases with the one that stopped last; or nobody.
+// Selects the nodes that stay down: a possibly empty minority. Half of the time it includes the
+// node that stopped last.
 static uint32_t draw_away(struct stop_all *stop)
 {
     uint32_t last = UINT32_C(1) << stop->order[stop->count - 1];
@@ -88,7 +91,7 @@ static void let_most_return(struct stop_all *stop)
     look_again(stop, at_us);
 }
 
-// Asks the node to end, and ends it when it takes too long, or stands still.
+// Asks the node to shut down. Kills it if it is paused or takes too long.
 static void stop_node(struct stop_all *stop, struct sim_node *node)
 {
     struct faults *faults = stop->faults;
@@ -104,7 +107,7 @@ static void stop_node(struct stop_all *stop, struct sim_node *node)
     }
 }
 
-// Stops the next node, once the one before it has ended.
+// Stops the next node once the previous one has exited.
 static void on_look(void *context, void *argument)
 {
     struct stop_all *stop = context;

@@ -1,7 +1,6 @@
-// What the commands of brusio-sim share: how their options are read, and what --help says of them.
+// Option parsing and --help output for the commands of brusio-sim.
 //
-// Promise: any arguments give values within the options' specifications, or a sentence that names
-// the word at fault.
+// Parsing yields values within each option's limits, or prints an error.
 #ifndef BRUSIO_SIM_MAIN_SIM_COMMAND_H
 #define BRUSIO_SIM_MAIN_SIM_COMMAND_H
 
@@ -12,19 +11,19 @@
 
 struct sim_command {
     const char *name;  // such as "epidemic run"
-    const char *usage; // of --help: before the options, and after them
+    const char *usage; // --help prints `usage`, the options, and then `notes`
     const char *notes;
     const struct option_spec *options;
     size_t option_count;
-    // Takes the value of a text; NULL when no option has one.
+    // Parses the value of a text option. NULL if the command has no text options.
     bool (*take)(void *context, unsigned option, const char *text);
 };
 
 enum sim_reading { SIM_READ, SIM_HELPED, SIM_UNUSABLE };
 
-// Reads `arguments`, of which the first one is the command's last word. Of options that are no
-// texts the value goes to `numbers`, by their place in the table; flags give 1. What is not given
-// stays as it is there.
+// Parses `arguments`, whose first element is the last word of the command's name. Numeric options
+// are stored in `numbers` at their index in the option table, and flags are stored as 1. The
+// entries of absent options keep their values.
 enum sim_reading sim_command_read(const struct sim_command *command, int count, char **arguments,
                                   uint64_t *numbers, void *context);
 
@@ -34,17 +33,19 @@ static inline int sim_command_status(enum sim_reading reading)
     return reading == SIM_UNUSABLE ? 2 : 0;
 }
 
-// Says that the arguments do not go together.
+// Prints a usage error and returns SIM_UNUSABLE.
 enum sim_reading sim_command_refuse(const struct sim_command *command, const char *why);
 
-// One number or two: "7", "3..9" with `between` "..". The last one is at most `most`.
+// Parses a number such as "7", or a range such as "3..9" where `between` is "..". Neither end may
+// exceed `most`.
 bool sim_range_parse(const char *text, const char *between, uint64_t most, uint64_t *first,
                      uint64_t *last);
 
-// Breaks a protocol rule from now on; false, with a sentence, in a build that cannot.
+// Disables a protocol rule. Prints an error and returns false if the rule is unknown or this is not
+// a mutants build.
 bool sim_break_rule(const char *name);
 
-// What makes a further run break the same rule, if one is broken.
+// Prints the --break option for the rule that is disabled, if there is one.
 void sim_print_broken_rule(void);
 
 #endif

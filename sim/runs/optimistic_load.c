@@ -10,15 +10,15 @@
 enum {
     KEYS_MOST = 8,
     VALUE_BYTES = 24,
-    VALUE_BYTES_LARGE = 700 << 10, // more than a line takes at once
+    VALUE_BYTES_LARGE = 700 << 10, // exceeds the congestion window
     LARGE_ONE_IN = 4,
-    CHANGES_MIND_IN = 8,
-    CARRIES_IN = 10,
-    BUNDLE_BYTES = 256 << 10, // what is larger is not carried
+    RESUBSCRIBE_ONE_IN = 8,
+    BUNDLE_ONE_IN = 10,
+    BUNDLE_BYTES = 256 << 10, // larger bundles are discarded
     DELETES_IN_TEN = 3
 };
 
-// A put or delete that was not answered.
+// A put or delete that is waiting for its reply.
 struct waiting_write {
     struct optimistic_load *load;
     uint32_t node;
@@ -26,9 +26,9 @@ struct waiting_write {
     bool must_succeed;
 };
 
-// --- what nodes have
+// --- observing replicas
 
-// Also while it is being left.
+// Returns the node's replica even if the node is unsubscribing, or NULL.
 static struct replica *any_replica_of(const struct optimistic_load *load,
                                       const struct sim_node *node)
 {
@@ -76,8 +76,8 @@ static void look(struct optimistic_load *load, const struct sim_node *node, stru
         epidemic_witness_on_durable(witness, space);
 }
 
-// The node has nothing more of the keyspace. While no disk was lost a member has what was written
-// there, and must not lose it.
+// Handles a node that has lost or dropped its replica. Unless some disk was lost, a member must
+// still have the node's writes, so none of them may be lost.
 static void forget(struct optimistic_load *load, uint32_t node)
 {
     if (load->disks_lost > 0 && load->starts[node] != 0)
@@ -105,7 +105,7 @@ static void watch(void *context, struct sim_node *node, bool even)
         forget(load, node->index);
         return;
     }
-    // A disk that the node cannot read is read by its witness.
+    // The witness must be able to read a disk whose reads fail for the node.
     enum err reads_fail = store_sim_fail_reads(node->data, ERR_OK);
     store_sim_hide_damage(node->data, true);
     look(load, node, &replica->space, even);
@@ -143,9 +143,9 @@ static bool is_over(const void *context)
     return load->cluster->violation != NULL;
 }
 
-// --- beginning and end
+// --- setup and teardown
 
-// As fast as a run is short.
+// The intervals are short, because a run is short.
 static void draw_keyspace(struct optimistic_load *load)
 {
     static const uint64_t sessions_ms[] = {500, 1000, 2000, 5000};
@@ -203,7 +203,7 @@ void optimistic_load_release(struct optimistic_load *load)
 
 // --- requests
 
-// Of what may be refused.
+// Handles the reply to a request that is allowed to fail.
 static void on_done(void *context, const struct reply *reply)
 {
     struct optimistic_load *load = context;
@@ -211,7 +211,7 @@ static void on_done(void *context, const struct reply *reply)
     load->waiting--;
 }
 
-static void ask_to_keep(struct optimistic_load *load, struct sim_node *node, bool keep)
+static void set_subscription(struct optimistic_load *load, struct sim_node *node, bool keep)
 {
     const struct request request = {.kind = keep ? REQUEST_SUBSCRIBE : REQUEST_UNSUBSCRIBE,
                                     .keyspace = load->id,
@@ -235,7 +235,7 @@ static void on_exported(void *context, const struct reply *reply)
     buf_append_slice(&load->bundles[place], reply->value);
 }
 
-// A bundle is made, for one node or for all; or any that was ever made is brought.
+// Exports a bundle for one node or for all nodes, or imports one of the saved bundles.
 static void carry_bundle(struct optimistic_load *load, struct sim_node *node)
 {
     struct cluster_sim *cluster = load->cluster;
@@ -265,7 +265,7 @@ bool optimistic_load_is_kept(struct optimistic_load *load)
             continue;
         all = false;
         if (load->id != 0)
-            ask_to_keep(load, node, true);
+            set_subscription(load, node, true);
     }
     return all;
 }
@@ -343,11 +343,11 @@ void optimistic_load_act(struct optimistic_load *load)
 {
     uint32_t node = (uint32_t)rng_below(&load->rng, load->cluster->node_count);
     uint32_t key = (uint32_t)rng_below(&load->rng, load->oracle.keys);
-    if (load->cluster->nodes[node].roams && rng_one_in(&load->rng, CHANGES_MIND_IN)) {
-        ask_to_keep(load, &load->cluster->nodes[node], rng_one_in(&load->rng, 2));
+    if (load->cluster->nodes[node].roams && rng_one_in(&load->rng, RESUBSCRIBE_ONE_IN)) {
+        set_subscription(load, &load->cluster->nodes[node], rng_one_in(&load->rng, 2));
         return;
     }
-    if (load->carries && rng_one_in(&load->rng, CARRIES_IN)) {
+    if (load->carries && rng_one_in(&load->rng, BUNDLE_ONE_IN)) {
         carry_bundle(load, &load->cluster->nodes[node]);
         return;
     }
@@ -360,9 +360,9 @@ void optimistic_load_put_everywhere(struct optimistic_load *load)
         write_key(load, i, i % load->oracle.keys, false, true);
 }
 
-// --- when all rests
+// --- final checks
 
-static bool is_alike(const struct space *one, const struct space *other)
+static bool has_same_state(const struct space *one, const struct space *other)
 {
     return knowledge_equal(&one->known, &other->known) &&
            digest_equal(&one->digests.total, &other->digests.total);
@@ -373,14 +373,14 @@ bool optimistic_load_is_settled(const struct optimistic_load *load)
     const struct space *first = space_of(load, 0);
     for (uint32_t i = 0; i < load->cluster->node_count; i++) {
         const struct space *space = space_of(load, i);
-        if (space == NULL || !is_alike(space, first) ||
+        if (space == NULL || !has_same_state(space, first) ||
             !knowledge_contains(&space->stable, &space->known))
             return false;
     }
     return load->waiting == 0;
 }
 
-// What the first node that is not as it should be lacks.
+// Reports why the first unsettled node has not settled.
 static void explain(const struct optimistic_load *load)
 {
     const struct space *first = space_of(load, 0);
@@ -389,7 +389,7 @@ static void explain(const struct optimistic_load *load)
         if (space == NULL)
             cluster_sim_violation(load->cluster, "node %" PRIu32 " has no replica of the keyspace",
                                   i + 1);
-        else if (!is_alike(space, first))
+        else if (!has_same_state(space, first))
             cluster_sim_violation(load->cluster,
                                   "the nodes did not converge: node 1 knows %" PRIu64
                                   " operations and shows %" PRIu64 ", node %" PRIu32

@@ -1,9 +1,9 @@
-// Users of one optimistic keyspace of a simulated cluster: they put and delete a few keys at its
-// members and at roaming peers, and carry bundles between them, whatever goes on there.
+// The workload for an optimistic keyspace in a simulated cluster. Clients put and delete a few keys
+// at members and at non-member peers, and carry bundles between them.
 //
-// Promise: every operation and everything that a node shows is judged as it happens
-// (epidemic_witness.h). In the end all nodes know and show the same, and that is stable;
-// nothing that was acknowledged is lost, but for what only a disk had that is lost.
+// Operations and visible versions are checked as the run proceeds (epidemic_witness.h). At the end,
+// all nodes must have converged on a stable state. An acknowledged write may be missing only if
+// every disk that held it was lost.
 #ifndef BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 #define BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 
@@ -16,41 +16,41 @@ struct optimistic_load {
     struct cluster_sim *cluster;
     struct rng rng;
     struct rng look_rng;
-    struct optimistic_keyspace keyspace; // as it was asked for
-    struct slice channel;                // of a family; empty: there is none
-    uint32_t id;                         // of the keyspace, in the map
-    bool has_large;                      // some values are
-    bool carries;                        // users take bundles from node to node
+    struct optimistic_keyspace keyspace; // the requested settings
+    struct slice channel;                // empty if the keyspace has no channels
+    uint32_t id;                         // the keyspace's id in the cluster map
+    bool has_large;                      // some values are large
+    bool carries;                        // clients carry bundles between nodes
     struct buf bundles[OPTIMISTIC_LOAD_BUNDLES_MAX];
     uint32_t bundle_count;
     struct epidemic_oracle oracle;
     struct epidemic_sight sight;
     struct epidemic_court court;
     struct epidemic_witness witnesses[CLUSTER_SIM_NODES_MAX];
-    uint64_t starts[CLUSTER_SIM_NODES_MAX]; // of the node, when its witness looked last
-    uint64_t disks_lost;                    // or put back to what they were
-    uint64_t waiting;                       // requests that were not answered yet
+    uint64_t starts[CLUSTER_SIM_NODES_MAX]; // each node's start count at its last check
+    uint64_t disks_lost;                    // includes disks that were rolled back
+    uint64_t waiting;                       // requests without a reply
     uint64_t next_value;
 };
 
-// Draws the keyspace, which is still to be made, and its users.
+// Selects random settings for the keyspace and the clients. The caller creates the keyspace.
 void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed);
-// After the cluster has gone: its requests are answered then.
+// Must be called after the cluster is released, because that completes pending requests.
 void optimistic_load_release(struct optimistic_load *load);
 
-// Whether all nodes keep the keyspace; asks those again that do not.
+// Returns whether every node has a replica, and asks those without one to subscribe.
 bool optimistic_load_is_kept(struct optimistic_load *load);
 
-// A user puts or deletes something somewhere, carries a bundle, or has a roaming peer keep the
-// keyspace or leave it.
+// Performs one random action: a put, a delete, a bundle export or import, or a change of a
+// non-member peer's subscription.
 void optimistic_load_act(struct optimistic_load *load);
-// A put at each node, which must take it.
+// Sends a put to every node. Each put must succeed.
 void optimistic_load_put_everywhere(struct optimistic_load *load);
 
-// Whether all nodes know and show the same, and all of that is stable.
+// Returns whether all nodes have converged and all operations are stable.
 bool optimistic_load_is_settled(const struct optimistic_load *load);
 
-// Judges all that every node shows, once they are to be alike. Tells the cluster what is wrong.
+// Runs the final checks, and reports a failure as a violation of the cluster.
 void optimistic_load_check(struct optimistic_load *load);
 
 #endif

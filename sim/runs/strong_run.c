@@ -4,7 +4,7 @@
 #include "sim/runs/end_checks.h"
 #include "sim/faults/faults.h"
 #include "sim/runs/optimistic_load.h"
-#include "sim/runs/passing_load.h"
+#include "sim/runs/keyspace_churn.h"
 #include "sim/runs/transaction_load.h"
 
 #include <inttypes.h>
@@ -31,7 +31,7 @@ enum {
     PEERS_MOST = 4,
     KINDS_MOST = 6,
     MEMBERS_MOST = 5,
-    PASSING_ACTS = 25,   // about as many things happen to it in a round
+    CHURN_ACTS = 25,     // about as many things happen to it in a round
     STEPS_PER_BURST = 3, // a run has one burst of transaction clients for this many --steps
     ABSENCE_US_MAX = 30 * SECOND_US,
     SPREADING_US_MAX = 200 * SECOND_US,
@@ -42,7 +42,7 @@ struct run {
     struct cluster_sim cluster;
     struct workload_sim workload;          // of a strong keyspace,
     struct transaction_load *transactions; // beside it, in some runs; owned
-    struct passing_load passing;           // and a keyspace that comes and goes, in others
+    struct keyspace_churn churn;           // and a keyspace that comes and goes, in others
     struct optimistic_load *optimistic;    // or of an optimistic one; owned
     struct scene scene;
     struct fault_plan plan;
@@ -159,9 +159,9 @@ static bool has_failovers(const struct strong_run_setting *setting)
 }
 
 // In one run in eight a second keyspace comes and goes.
-static bool has_passing(const struct run *run)
+static bool has_churn(const struct run *run)
 {
-    return run->passing.faults != NULL;
+    return run->churn.faults != NULL;
 }
 
 // In one run in eight pages of stores are damaged.
@@ -284,7 +284,7 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
         run->transactions = transaction_load_new(&run->cluster, setting->seed);
     faults_init(&run->faults, &run->cluster, &run->plan, &net, run->node_count);
     if (setting->seed % 8 == 5 && !setting->optimistic)
-        passing_load_init(&run->passing, &run->faults, setting->seed);
+        keyspace_churn_init(&run->churn, &run->faults, setting->seed);
 }
 
 // --- its course
@@ -383,8 +383,8 @@ static void recover_all(struct run *run)
         faults_change_surely(&run->faults, &run->rng, &change);
     }
     cluster_map_release(&map);
-    if (has_passing(run))
-        passing_load_delete_if_lost(&run->passing);
+    if (has_churn(run))
+        keyspace_churn_delete_if_lost(&run->churn);
 }
 
 // Whether what counts may be at a node that an operator has failed: all others wait for it.
@@ -440,9 +440,9 @@ static void run_round(struct run *run, unsigned round)
     uint64_t end_us = now_us(run) + run->plan.round_us[round];
     while ((now_us(run) < end_us || faults_go_on(&run->faults)) && is_well(run)) {
         run_for(run, LOOK_US);
-        if (has_passing(run) && rng_below(&run->passing.rng, run->plan.round_us[round]) <
-                                    (uint64_t)PASSING_ACTS * LOOK_US)
-            passing_load_act(&run->passing);
+        if (has_churn(run) &&
+            rng_below(&run->churn.rng, run->plan.round_us[round]) < (uint64_t)CHURN_ACTS * LOOK_US)
+            keyspace_churn_act(&run->churn);
     }
     if (run->scene.operations_times > 1)
         workload_stop(&run->workload);
@@ -564,8 +564,8 @@ static void run_strong_phases(struct run *run)
         heal(run);
     if (run->transactions != NULL && is_well(run))
         transaction_load_check(run->transactions, run->cluster.tracing ? stdout : NULL);
-    if (has_passing(run) && is_well(run))
-        passing_load_check(&run->passing);
+    if (has_churn(run) && is_well(run))
+        keyspace_churn_check(&run->churn);
     end_checks(&run->workload);
     workload_check(&run->workload, run->cluster.tracing ? stdout : NULL);
 }

@@ -1,4 +1,4 @@
-"""Clusters with an optimistic keyspace and roaming peers over many seeds, and a rule that must be seen broken."""
+"""Runs many seeds of clusters with an optimistic keyspace, and checks that they detect disabled rules."""
 
 import re
 import unittest
@@ -15,19 +15,19 @@ class Optimistic(seeds.SeedsTest):
 
 
 class Seeds(Optimistic):
-    def test_many_seeds_meet_every_fault(self) -> None:
+    def test_many_seeds_cover_every_fault(self) -> None:
         printed = self.run_all(seeds.FAST, 1, SEEDS)
         never = re.findall(r"[ ,]0 ([a-z -]+)", printed.splitlines()[1])
-        self.assertEqual(never, [], "faults that were never met")
+        self.assertEqual(never, [], "these faults never occurred")
 
-    def test_more_members_than_vote(self) -> None:
+    def test_more_members_than_voters(self) -> None:
         self.run_all(seeds.FAST, 1, 4, "--nodes", "9")
 
 
 class Repeatability(Optimistic, seeds.RepeatabilityTest):
     trace_lines_least = 1000
 
-    def test_unusable_arguments_are_refused(self) -> None:
+    def test_invalid_arguments_are_refused(self) -> None:
         refused: list[list[str]] = [["--seeds", "2..1"], ["--seeds", "1", "--nodes", "13"],
                                     ["--seeds", "1", "--coverage"], []]
         for arguments in refused:
@@ -36,16 +36,16 @@ class Repeatability(Optimistic, seeds.RepeatabilityTest):
 
 @seeds.needs_mutants
 class BrokenRules(Optimistic):
-    def test_knowledge_that_is_taken_over_before_a_session_ends(self) -> None:
+    def test_version_vector_merged_before_a_session_ends(self) -> None:
         self.caught("close-last")
 
-    def test_origins_that_a_restored_disk_uses_again(self) -> None:
+    def test_origin_reused_after_a_disk_restore(self) -> None:
         self.caught("fresh-origin")
 
-    def test_peers_that_missed_what_was_dropped_and_compare_nothing(self) -> None:
+    def test_no_full_repair_after_missed_garbage_collection(self) -> None:
         self.caught("behind")
 
-    def test_what_is_dead_elsewhere_and_is_not_dropped(self) -> None:
+    def test_versions_collected_elsewhere_are_kept(self) -> None:
         self.caught("drop-under-horizon")
 
 

@@ -1,4 +1,4 @@
-"""Some seeds of all simulators under the sanitizers; tests/long has the many, in an optimized build."""
+"""Runs a few seeds of each simulator under the sanitizers. tests/long runs many more in an optimized build."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-// A member and a roaming peer whose users write, and what must be found when something is amiss.
+// The checks of the optimistic workload, on one member and one non-member peer.
 
 #include "sim/runs/optimistic_load.h"
 #include "testing.h"
@@ -31,7 +31,7 @@ static bool settle(void)
     return settled;
 }
 
-// They have exchanged what was written, and rest.
+// Writes some keys and waits until both nodes have converged.
 static int set_up(void **state)
 {
     static const struct net_sim_faults calm = {.delay = {.us_min = 50, .us_max = 300}};
@@ -67,7 +67,7 @@ static void assert_violation(const char *what)
     assert_non_null(strstr(cluster.violation, what));
 }
 
-TEST_WITH(test_optimistic_load__finds_nothing_where_nothing_is_wrong, set_up, tear_down)
+TEST_WITH(test_optimistic_load__accepts_a_correct_run, set_up, tear_down)
 {
     optimistic_load_put_everywhere(&load);
     assert_true(settle());
@@ -76,7 +76,7 @@ TEST_WITH(test_optimistic_load__finds_nothing_where_nothing_is_wrong, set_up, te
     assert_true(load.oracle.count > 2);
 }
 
-TEST_WITH(test_optimistic_load__finds_a_peer_that_hears_nothing, set_up, tear_down)
+TEST_WITH(test_optimistic_load__finds_a_peer_that_does_not_converge, set_up, tear_down)
 {
     net_sim_block(cluster.net, cluster.nodes[0].store_id, cluster.nodes[1].store_id, true);
     optimistic_load_put_everywhere(&load);
@@ -85,7 +85,7 @@ TEST_WITH(test_optimistic_load__finds_a_peer_that_hears_nothing, set_up, tear_do
     assert_violation("did not converge");
 }
 
-// The second node acknowledged it, and nobody has it.
+// Adds a write that the second node acknowledged but that no node has.
 static void add_lost_write(void)
 {
     struct operation operation = {
@@ -100,7 +100,7 @@ TEST_WITH(test_optimistic_load__finds_a_write_that_is_lost, set_up, tear_down)
     assert_violation("acknowledged but is lost");
 }
 
-TEST_WITH(test_optimistic_load__forgives_what_only_a_lost_disk_had, set_up, tear_down)
+TEST_WITH(test_optimistic_load__allows_the_loss_of_a_write_with_its_only_disk, set_up, tear_down)
 {
     add_lost_write();
     cluster.on_loss(cluster.watch_context, &cluster.nodes[1], false);
@@ -108,7 +108,7 @@ TEST_WITH(test_optimistic_load__forgives_what_only_a_lost_disk_had, set_up, tear
     assert_null(cluster.violation);
 }
 
-TEST_WITH(test_optimistic_load__finds_what_a_removed_node_took_with_it, set_up, tear_down)
+TEST_WITH(test_optimistic_load__finds_a_write_lost_with_a_removed_node, set_up, tear_down)
 {
     add_lost_write();
     cluster.on_loss(cluster.watch_context, &cluster.nodes[1], true);
@@ -116,7 +116,7 @@ TEST_WITH(test_optimistic_load__finds_what_a_removed_node_took_with_it, set_up, 
     assert_violation("acknowledged but is lost");
 }
 
-TEST_WITH(test_optimistic_load__finds_what_a_restart_forgot, set_up, tear_down)
+TEST_WITH(test_optimistic_load__finds_durable_state_lost_in_a_restart, set_up, tear_down)
 {
     struct epidemic_witness *witness = &load.witnesses[1];
     assert_int_equal(knowledge_add(&witness->known_durable, (struct dot){99, 1}), ERR_OK);

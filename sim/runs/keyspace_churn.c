@@ -1,4 +1,4 @@
-#include "sim/runs/passing_load.h"
+#include "sim/runs/keyspace_churn.h"
 
 #include "base/check.h"
 
@@ -6,40 +6,40 @@
 
 enum { KEYS = 24, WRITES_AT_ONCE = 8, DELETES_IN = 5, LOOK_US = 20000, LOOKS_MAX = 1500 };
 
-static const char passing_name[] = "passing";
+static const char keyspace_name[] = "temporary";
 
-void passing_load_init(struct passing_load *load, struct faults *faults, uint64_t seed)
+void keyspace_churn_init(struct keyspace_churn *load, struct faults *faults, uint64_t seed)
 {
-    *load = (struct passing_load){.faults = faults};
+    *load = (struct keyspace_churn){.faults = faults};
     rng_init(&load->rng, seed);
 }
 
-static const struct keyspace *find(const struct passing_load *load)
+static const struct keyspace *find(const struct keyspace_churn *load)
 {
     const struct cluster_map *map = cluster_sim_map(load->faults->cluster);
     const struct map_keyspace *keyspace =
-        map == NULL ? NULL : cluster_map_keyspace_named(map, slice_of_text(passing_name));
+        map == NULL ? NULL : cluster_map_keyspace_named(map, slice_of_text(keyspace_name));
     return keyspace == NULL ? NULL : &keyspace->keyspace;
 }
 
-static struct change making(struct passing_load *load)
+static struct change draw_creation(struct keyspace_churn *load)
 {
     struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
                             .strategy = (enum strategy)rng_below(&load->rng, STRATEGY_COUNT),
                             .replication_factor = 2,
                             .min_in_sync = 1};
-    memcpy(change.name, passing_name, sizeof passing_name);
+    memcpy(change.name, keyspace_name, sizeof keyspace_name);
     return change;
 }
 
 static void on_written(void *context, const struct reply *reply)
 {
-    struct passing_load *load = context;
+    struct keyspace_churn *load = context;
     (void)reply;
     load->waiting--;
 }
 
-static void ask(struct passing_load *load, struct sim_node *node, enum request_kind kind,
+static void ask(struct keyspace_churn *load, struct sim_node *node, enum request_kind kind,
                 uint32_t keyspace, unsigned key, host_reply *reply)
 {
     char name[16];
@@ -52,12 +52,12 @@ static void ask(struct passing_load *load, struct sim_node *node, enum request_k
     cluster_sim_request(node, &request, reply, load);
 }
 
-void passing_load_act(struct passing_load *load)
+void keyspace_churn_act(struct keyspace_churn *load)
 {
     struct cluster_sim *cluster = load->faults->cluster;
     const struct keyspace *keyspace = find(load);
     if (keyspace == NULL) {
-        struct change change = making(load);
+        struct change change = draw_creation(load);
         faults_change(load->faults, &load->rng, &change);
     } else if (rng_one_in(&load->rng, DELETES_IN)) {
         faults_change(load->faults, &load->rng,
@@ -80,11 +80,11 @@ static node_set members_with_stores(const struct cluster_sim *cluster)
     return members;
 }
 
-void passing_load_delete_if_lost(struct passing_load *load)
+void keyspace_churn_delete_if_lost(struct keyspace_churn *load)
 {
     const struct cluster_sim *cluster = load->faults->cluster;
     const struct map_keyspace *keyspace =
-        cluster_map_keyspace_named(cluster_sim_map(cluster), slice_of_text(passing_name));
+        cluster_map_keyspace_named(cluster_sim_map(cluster), slice_of_text(keyspace_name));
     node_set survivors = members_with_stores(cluster);
     for (unsigned i = 0; keyspace != NULL && i < keyspace->set_count; i++) {
         if ((keyspace->sets[i].in_sync & survivors) != 0)
@@ -96,28 +96,29 @@ void passing_load_delete_if_lost(struct passing_load *load)
     }
 }
 
-// --- in the end
+// --- final checks
 
-static void look_on(const struct passing_load *load)
+static void run_briefly(const struct keyspace_churn *load)
 {
     struct timeline *timeline = load->faults->cluster->timeline;
     timeline_run_until(timeline, timeline_now_us(timeline) + LOOK_US);
 }
 
-// Until the newest map has the keyspace, or has none.
-static const struct keyspace *await(struct passing_load *load, const struct change *change,
+// Requests the change, and waits until the keyspace's existence in the latest map equals
+// `is_there`.
+static const struct keyspace *await(struct keyspace_churn *load, const struct change *change,
                                     bool is_there)
 {
     faults_change_surely(load->faults, &load->rng, change);
     for (unsigned looks = 0; looks < LOOKS_MAX && (find(load) != NULL) != is_there; looks++)
-        look_on(load);
+        run_briefly(load);
     if ((find(load) != NULL) != is_there)
-        cluster_sim_violation(load->faults->cluster, "the keyspace \"%s\" %s", passing_name,
+        cluster_sim_violation(load->faults->cluster, "the keyspace \"%s\" %s", keyspace_name,
                               is_there ? "was not created" : "was not deleted");
     return find(load);
 }
 
-static void delete_it(struct passing_load *load)
+static void delete_keyspace(struct keyspace_churn *load)
 {
     const struct keyspace *keyspace = find(load);
     if (keyspace != NULL)
@@ -127,24 +128,25 @@ static void delete_it(struct passing_load *load)
 
 static void on_read(void *context, const struct reply *reply)
 {
-    struct passing_load *load = context;
+    struct keyspace_churn *load = context;
     load->waiting--;
     load->found |= reply->error == ERR_OK;
 }
 
-void passing_load_check(struct passing_load *load)
+void keyspace_churn_check(struct keyspace_churn *load)
 {
     struct cluster_sim *cluster = load->faults->cluster;
-    delete_it(load);
-    struct change change = making(load);
+    delete_keyspace(load);
+    struct change change = draw_creation(load);
     const struct keyspace *made = cluster->violation == NULL ? await(load, &change, true) : NULL;
     for (unsigned i = 0; made != NULL && i < cluster->node_count; i++)
         for (unsigned key = 0; key < KEYS; key++)
             ask(load, &cluster->nodes[i], REQUEST_READ, made->id, key, on_read);
     for (unsigned looks = 0; looks < LOOKS_MAX && load->waiting > 0; looks++)
-        look_on(load);
+        run_briefly(load);
     if (load->found)
-        cluster_sim_violation(cluster, "the re-created keyspace \"%s\" is not empty", passing_name);
+        cluster_sim_violation(cluster, "the re-created keyspace \"%s\" is not empty",
+                              keyspace_name);
     if (made != NULL)
-        delete_it(load);
+        delete_keyspace(load);
 }

@@ -1,5 +1,5 @@
-// Values of the largest size in a cluster whose lines carry 100 Mbit/s, in virtual time: what
-// crosses them, what it costs those beside it, and that nobody is taken down for it.
+// Writes values of the maximum size over simulated 100 Mbit/s links. Checks the traffic, the
+// latency of concurrent small writes, and that no node is marked down.
 
 #include "base/check.h"
 #include "sim/cluster/cluster_sim.h"
@@ -20,11 +20,11 @@ enum {
 };
 
 struct load {
-    const char *key_format; // with the writer's number
+    const char *key_format; // takes the writer's number
     unsigned writers;
-    uint64_t bytes_per_s; // of each line
+    uint64_t bytes_per_s; // per link
     uint32_t lease_ms;
-    uint64_t small_us_max; // for a small write beside the large ones
+    uint64_t small_us_max; // latency limit of a concurrent small write
 };
 
 struct answer {
@@ -89,7 +89,7 @@ static void put(struct cluster_sim *cluster, unsigned node, const char *key, str
     cluster_sim_request(&cluster->nodes[node], &request, on_reply, answer);
 }
 
-// The longest that a small write took while one of `writers` large ones had no answer yet.
+// Sends small writes until all large writes have completed. Returns their highest latency.
 static uint64_t write_small_meanwhile(struct cluster_sim *cluster, const struct answer *large,
                                       unsigned writers)
 {
@@ -115,15 +115,15 @@ static uint64_t write_small_meanwhile(struct cluster_sim *cluster, const struct 
     return longest_us;
 }
 
-// Writes values of the largest size all at once: each crosses the lines once, nobody is refused,
-// waits long with a small write, or is taken down.
+// Writes several values of the maximum size concurrently. Each value must cross each link once. No
+// write may be refused, small writes must stay fast, and no node may be marked down.
 static void write_large(const struct load *load)
 {
     struct cluster_sim cluster;
     struct answer large[WRITERS_MAX];
     uint8_t *bytes = memory_zeroed(1, VALUE_BYTES_MAX);
     form(&cluster, load);
-    // What a node learnt of its lines by a value before does not keep it from more.
+    // The congestion window that an earlier value left must not hold back later values.
     put(&cluster, 0, "{one-slot}", slice_of(bytes, VALUE_BYTES_MAX), &large[0]);
     write_small_meanwhile(&cluster, large, 1);
     uint64_t epoch = cluster_sim_map(&cluster)->epoch;
@@ -136,7 +136,7 @@ static void write_large(const struct load *load)
     uint64_t longest_us = write_small_meanwhile(&cluster, large, load->writers);
     for (unsigned i = 0; i < load->writers; i++)
         assert_int_equal(large[i].error, ERR_OK);
-    // From the gateway to the primary, and to two replicas.
+    // Each value travels from the gateway to the primary, and on to two replicas.
     uint64_t most = load->writers * UINT64_C(3) * VALUE_BYTES_MAX * 21 / 20;
     assert_in_range(net_sim_bytes_sent(cluster.net) - before, 1, most);
     assert_int_equal(cluster_sim_map(&cluster)->epoch, epoch);
@@ -146,7 +146,7 @@ static void write_large(const struct load *load)
     free(bytes);
 }
 
-TEST(test_thin_lines__carry_large_values_once)
+TEST(test_slow_links__carry_large_values_once)
 {
     write_large(&(struct load){.key_format = "large-%u",
                                .writers = WRITERS,
@@ -155,8 +155,9 @@ TEST(test_thin_lines__carry_large_values_once)
                                .small_us_max = SMALL_US_MAX});
 }
 
-// One node sends them all to two others; who waits for it asks in time, however long leases are.
-TEST(test_thin_lines__carry_many_values_of_one_primary)
+// One primary sends all values to two replicas. Gateways must ask for the status of their requests
+// before they time out, however long the lease is.
+TEST(test_slow_links__carry_many_values_of_one_primary)
 {
     write_large(&(struct load){.key_format = "{one-slot}-%u",
                                .writers = WRITERS_MAX,
