@@ -134,7 +134,7 @@ static const char *fault_text(unsigned kind)
 // What is of optimistic keyspaces only is not missed by runs over strong ones.
 static bool message_is_spared(unsigned kind)
 {
-    // These are for large values, which test_thin_lines.c writes.
+    // These are for large values, which test_slow_links.c writes.
     if (kind >= MESSAGE_INV_AGAIN && kind <= MESSAGE_FORWARD_STATE)
         return true;
     return message_is_optimistic((enum message_kind)kind);

@@ -1,6 +1,6 @@
 """Values of the largest size between nodes whose lines have little room: each is written, and crosses the lines once,
 while small writes go on beside it and nobody is taken for dead. Leases are long, so that this holds on a crowded
-machine too; how long things take, tests/sim/cluster/test_thin_lines.c says, which has a clock of its own.
+machine too; how long things take, tests/sim/cluster/test_slow_links.c says, which has a clock of its own.
 """
 
 import json
