@@ -149,6 +149,9 @@ static void revise_flight(struct strong *strong, struct effects *effects, struct
         return;
     }
     if (!node_set_has(holders, strong->self) || (joining && flight->epoch < set->join_epoch)) {
+        // The record stays in the store. A later sync leaves it there if the primary has it too.
+        if (set != NULL && flight->record.dead)
+            sweep_add_tombstone(strong, effects, flight->keyspace, flight->slot);
         abandon_flight(strong, effects, flight);
         return;
     }

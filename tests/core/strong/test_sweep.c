@@ -140,3 +140,25 @@ TEST(test_sweep__removes_tombstones_that_were_kept_before_a_restart)
     }
     bench_free(bench);
 }
+
+// The learner misses the commit and starts its join again. Its tombstone equals the primary's, so
+// the sync does not send it.
+TEST(test_sweep__removes_a_tombstone_that_an_abandoned_join_left)
+{
+    struct strong_bench *bench = with_value(node_bit(A));
+    bench_live(bench, SWEEPS, SWEEP_US); // finishes the sweep that follows a start
+    map(bench, node_bit(A), node_bit(B));
+    bench_run(bench);
+    bench_delete(bench, A, KEY);
+    bench_run_until(bench, A, B, MESSAGE_VAL);
+    assert_int_equal(bench_lose(bench, A, B, MESSAGE_VAL), 1);
+    map(bench, node_bit(A), node_bit(B));
+    bench_live(bench, SWEEPS, SWEEP_US);
+    assert_true(bench_wants_promotion(bench, B));
+    assert_false(is_gone(bench, B));
+    map(bench, BOTH, 0);
+    bench_live(bench, SWEEPS, SWEEP_US);
+    assert_true(is_gone(bench, A));
+    assert_true(is_gone(bench, B));
+    bench_free(bench);
+}
