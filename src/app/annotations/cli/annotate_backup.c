@@ -6,7 +6,7 @@
 #include "app/annotations/annotation_proof.h"
 #include "app/annotations/author_name.h"
 #include "app/annotations/cli/annotate_backup_state.h"
-#include "app/annotations/cli/channel_pieces.h"
+#include "app/annotations/cli/channel_transfer.h"
 #include "base/base64.h"
 #include "json/members.h"
 

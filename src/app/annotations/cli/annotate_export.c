@@ -1,8 +1,8 @@
 // `brusio annotate export`: writes a channel to a file, one annotation at a time.
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/cli/annotate_commands.h"
-#include "app/annotations/cli/channel_pieces.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/cli/channel_transfer.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/check.h"
 #include "cli/util/part_file.h"
@@ -12,8 +12,8 @@
 #include <strings.h>
 
 struct exporter {
-    const struct found_format *format; // NULL for a Web Annotation document
-    struct found_output output;
+    const struct note_format *format; // NULL for a Web Annotation document
+    struct export_output output;
     FILE *stream;
     size_t total; // annotations received
 };
@@ -21,7 +21,7 @@ struct exporter {
 // --- Web Annotation documents
 
 // The channel name needs no escaping, because the server has accepted it.
-static void write_document_head(struct found_output *output)
+static void write_document_head(struct export_output *output)
 {
     int length = (int)output->channel.length;
     const char *channel = (const char *)output->channel.bytes;
@@ -38,7 +38,7 @@ static void write_document_head(struct found_output *output)
                       length, channel, length, channel);
 }
 
-static void write_document_item(struct found_output *output, const json_t *item)
+static void write_document_item(struct export_output *output, const json_t *item)
 {
     char *text = json_dumps(item, JSON_INDENT(2));
     CHECK(text != NULL);
@@ -51,7 +51,7 @@ static void write_document_item(struct found_output *output, const json_t *item)
     free(text);
 }
 
-static void write_document_tail(struct found_output *output)
+static void write_document_tail(struct export_output *output)
 {
     buf_append_format(&output->bytes, "\n    ]\n  },\n  \"total\": %zu\n}\n", output->written);
 }
@@ -89,7 +89,7 @@ static enum err write_item(void *context, json_t *item, struct errmsg *detail)
 static enum err write_channel(struct session *session, struct exporter *exporter,
                               struct errmsg *detail)
 {
-    const struct found_format *format = exporter->format;
+    const struct note_format *format = exporter->format;
     if (format == NULL)
         write_document_head(&exporter->output);
     else if (format->write_head != NULL)
@@ -113,17 +113,17 @@ static bool has_extension(const char *path, const char *extension)
            strcasecmp(path + length - strlen(extension), extension) == 0;
 }
 
-static const struct found_format *format_of(const struct session *session)
+static const struct note_format *format_of(const struct session *session)
 {
     static const struct {
         const char *name;
         const char *extension;
-        const struct found_format *format;
-    } formats[] = {{"bookmarks", ".html", &found_bookmarks},
-                   {"bookmarks", ".htm", &found_bookmarks},
-                   {"csv", ".csv", &found_table},
-                   {"tsv", ".tsv", &found_tab_table},
-                   {"emulecollection", ".emulecollection", &found_collection}};
+        const struct note_format *format;
+    } formats[] = {{"bookmarks", ".html", &format_bookmarks},
+                   {"bookmarks", ".htm", &format_bookmarks},
+                   {"csv", ".csv", &format_table},
+                   {"tsv", ".tsv", &format_tab_table},
+                   {"emulecollection", ".emulecollection", &format_collection}};
     const char *name = session->options.text[OPTION_FORMAT];
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
         if (name != NULL ? strcmp(name, formats[i].name) == 0
@@ -166,12 +166,12 @@ enum exit_code annotate_export_command(struct session *session)
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     exporter.stream = file.stream;
-    found_output_init(&exporter.output, slice_of_text(session->words[0]));
+    export_output_init(&exporter.output, slice_of_text(session->words[0]));
     e = part_file_end(&file, write_channel(session, &exporter, &detail), &detail);
     if (e == ERR_OK && !part_file_is_stdout(path))
         print_summary(session, &exporter);
     if (e == ERR_OK && (!session->output.json || part_file_is_stdout(path)))
         print_losses(&exporter);
-    found_output_release(&exporter.output);
+    export_output_release(&exporter.output);
     return e != ERR_OK ? session_fail(session, e, &detail) : session_finish(session);
 }

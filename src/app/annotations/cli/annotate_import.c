@@ -19,7 +19,7 @@ struct import {
     struct session *session;
     const char *channel; // NULL if a Brusio export goes to the channel that it names
     struct import_source source;
-    struct adoption adoption;
+    struct import_plan plan;
     long long sums[CHANNEL_SUMS];
 };
 
@@ -59,7 +59,7 @@ static const json_t *first_item(const json_t *document)
 
 static bool is_brusio_export(const json_t *document)
 {
-    return text_begins(members_slice(first_item(document), "id"), FOUND_ANNOTATION_URN) ||
+    return text_begins(members_slice(first_item(document), "id"), ANNOTATION_URN) ||
            (text_begins(members_slice(document, "id"), CHANNEL_URN) && items_of(document) != NULL);
 }
 
@@ -73,7 +73,7 @@ static const char *channel_of(const json_t *document)
 
 static void report_skipped(void *context, size_t index, const char *reason)
 {
-    const struct adoption_report *report = context;
+    const struct import_report *report = context;
     if (strcmp(reason, "not_newer") == 0)
         members_append(report->warnings,
                        json_sprintf("item %zu differs from the version in the channel, which is "
@@ -91,7 +91,7 @@ static void report_skipped(void *context, size_t index, const char *reason)
 static enum err import_document(struct import *import, struct errmsg *detail)
 {
     json_t *document = import->source.file.json;
-    struct adoption_report *report = &import->adoption.report;
+    struct import_report *report = &import->plan.report;
     json_t *items =
         items_of(document) != NULL ? json_incref(items_of(document)) : json_pack("[O]", document);
     struct channel_upload request = {.item_at = channel_array_item,
@@ -100,7 +100,7 @@ static enum err import_document(struct import *import, struct errmsg *detail)
                                      .on_skipped = report_skipped,
                                      .context = report};
     enum err e = upload(import, &request, detail);
-    found_append(&report->elsewhere, members_slice(document, "next"));
+    importer_append(&report->elsewhere, members_slice(document, "next"));
     json_decref(items);
     return e;
 }
@@ -119,21 +119,21 @@ static enum err fetch_author(struct session *session, uint8_t out[ANNOTATION_AUT
     return e;
 }
 
-static enum err add_stored(void *adoption, json_t *item, struct errmsg *detail)
+static enum err add_stored(void *plan, json_t *item, struct errmsg *detail)
 {
     struct annotation stored;
     enum err e = annotation_from_jsonld(item, &stored, detail);
-    return e == ERR_OK ? adoption_add_stored(adoption, &stored, detail) : e;
+    return e == ERR_OK ? import_plan_add_stored(plan, &stored, detail) : e;
 }
 
-static json_t *adopted_item(const void *adoption, size_t index)
+static json_t *planned_item(const void *plan, size_t index)
 {
     struct annotation annotation;
-    adoption_get(adoption, index, &annotation);
+    import_plan_get(plan, index, &annotation);
     return annotation_to_jsonld(&annotation, false);
 }
 
-static enum err fail_empty(const struct adoption_report *report, const struct found_format *format,
+static enum err fail_empty(const struct import_report *report, const struct note_format *format,
                            struct errmsg *detail)
 {
     struct slice elsewhere = buf_slice(&report->elsewhere);
@@ -153,41 +153,41 @@ static enum err fail_empty(const struct adoption_report *report, const struct fo
                       format->name, reason != NULL ? ": " : "", reason != NULL ? reason : "");
 }
 
-static enum err import_notes(struct import *import, const struct found_format *format,
+static enum err import_notes(struct import *import, const struct note_format *format,
                              struct errmsg *detail)
 {
-    struct adoption *adoption = &import->adoption;
-    enum err e = fetch_author(import->session, adoption->author, detail);
+    struct import_plan *plan = &import->plan;
+    enum err e = fetch_author(import->session, plan->author, detail);
     if (e != ERR_OK)
         return e;
-    e = channel_for_each(&import->session->client, import->channel, add_stored, adoption, detail);
+    e = channel_for_each(&import->session->client, import->channel, add_stored, plan, detail);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
-    e = adoption_take(adoption, format, &import->source.file, detail);
-    if (e == ERR_OK && adoption->count == 0)
-        e = fail_empty(&adoption->report, format, detail);
+    e = import_plan_take(plan, format, &import->source.file, detail);
+    if (e == ERR_OK && plan->count == 0)
+        e = fail_empty(&plan->report, format, detail);
     if (e != ERR_OK)
         return name_source(import, e, detail);
     struct channel_upload request = {
-        .item_at = adopted_item, .items = adoption, .item_count = adoption->count};
+        .item_at = planned_item, .items = plan, .item_count = plan->count};
     return upload(import, &request, detail);
 }
 
 // --- the command
 
-static void init_adoption(struct import *import)
+static void init_plan(struct import *import)
 {
     static const uint8_t unknown_author[ANNOTATION_AUTHOR_BYTES];
     const struct options *options = &import->session->options;
     const char *dates = options->text[OPTION_DATES];
     struct timespec now;
     CHECK(clock_gettime(CLOCK_REALTIME, &now) == 0);
-    adoption_init(&import->adoption, unknown_author,
-                  slice_of_text(import->channel != NULL ? import->channel : ""),
-                  (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
-    import->adoption.with_private = options_have(options, OPTION_WITH_PRIVATE);
+    import_plan_init(&import->plan, unknown_author,
+                     slice_of_text(import->channel != NULL ? import->channel : ""),
+                     (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
+    import->plan.with_private = options_have(options, OPTION_WITH_PRIVATE);
     if (dates != NULL)
-        import->adoption.date_order =
+        import->plan.date_order =
             strcmp(dates, "day-first") == 0 ? DATE_DAY_FIRST : DATE_MONTH_FIRST;
 }
 
@@ -195,8 +195,8 @@ static enum exit_code import_file(struct import *import)
 {
     struct session *session = import->session;
     struct errmsg detail = {0};
-    const struct found_file *file = &import->source.file;
-    const struct found_format *format = found_format_of(file);
+    const struct source_file *file = &import->source.file;
+    const struct note_format *format = note_format_of(file);
     bool as_own = options_have(&session->options, OPTION_AS_OWN);
     bool is_document = is_brusio_export(file->json) && !as_own;
     if (import->channel == NULL && as_own)
@@ -210,12 +210,12 @@ static enum exit_code import_file(struct import *import)
     }
     if (!is_document && import->channel == NULL)
         return session_usage(session, "this file does not name a channel: pass --channel NAME");
-    init_adoption(import);
+    init_plan(import);
     enum err e =
         is_document ? import_document(import, &detail) : import_notes(import, format, &detail);
     if (e == ERR_OK)
-        import_report_print(session, import->sums, &import->adoption.report);
-    adoption_release(&import->adoption);
+        import_report_print(session, import->sums, &import->plan.report);
+    import_plan_release(&import->plan);
     return e != ERR_OK ? session_fail(session, e, &detail) : session_finish(session);
 }
 

@@ -5,7 +5,7 @@
 
 enum { LINES_SHOWN_MAX = 10 };
 
-static void print_json(const long long sums[CHANNEL_SUMS], const struct adoption_report *report,
+static void print_json(const long long sums[CHANNEL_SUMS], const struct import_report *report,
                        bool is_dry_run)
 {
     struct slice next = buf_slice(&report->elsewhere);
@@ -61,7 +61,7 @@ static void print_unused_fields(json_t *fields)
 }
 
 void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
-                         const struct adoption_report *report)
+                         const struct import_report *report)
 {
     bool is_dry_run = options_have(&session->options, OPTION_DRY_RUN);
     size_t count =

@@ -2,12 +2,12 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_REPORT_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_REPORT_H
 
-#include "app/annotations/cli/channel_pieces.h"
-#include "app/annotations/files/adoption.h"
+#include "app/annotations/cli/channel_transfer.h"
+#include "app/annotations/files/import_plan.h"
 #include "cli/session/command.h"
 
 // The text shows the first lines of each list in `report`. The JSON has all of them.
 void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
-                         const struct adoption_report *report);
+                         const struct import_report *report);
 
 #endif

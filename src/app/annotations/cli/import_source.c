@@ -18,7 +18,7 @@ static enum err read_more(struct buf *out, FILE *stream, size_t count, struct er
             problem, ERR_TOO_LARGE,
             "the file is larger than the limit of 1 GiB: split it into smaller files");
     // A buffer grows to the next power of two.
-    enum err e = length > out->capacity ? found_check_memory(2 * length, problem) : ERR_OK;
+    enum err e = length > out->capacity ? source_check_memory(2 * length, problem) : ERR_OK;
     if (e != ERR_OK)
         return e;
     size_t missing = count - fread(buf_extend(out, count), 1, count, stream);
@@ -60,14 +60,14 @@ enum err import_source_open(struct import_source *source, const char *name, long
                      ? download(&source->bytes, name, ANNOTATION_PAGES_ACCEPT, timeout_ms, detail)
                      : read_path(&source->bytes, name, detail);
     if (e == ERR_OK)
-        e = found_file_open(&source->file, buf_slice(&source->bytes), name, detail);
-    if (e == ERR_OK && is_url && found_web_annotations.knows(&source->file))
+        e = source_file_open(&source->file, buf_slice(&source->bytes), name, detail);
+    if (e == ERR_OK && is_url && format_web_annotations.recognizes(&source->file))
         e = annotation_pages_fetch(&source->file.json, name, timeout_ms, detail);
     return e;
 }
 
 void import_source_close(struct import_source *source)
 {
-    found_file_close(&source->file);
+    source_file_close(&source->file);
     buf_release(&source->bytes);
 }

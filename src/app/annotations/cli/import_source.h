@@ -2,13 +2,13 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_SOURCE_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_IMPORT_SOURCE_H
 
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/note_format.h"
 
 #define IMPORT_SOURCE_BYTES_MAX ((size_t)1 << 30)
 
 struct import_source {
     struct buf bytes;
-    struct found_file file; // borrows from `bytes`
+    struct source_file file; // borrows from `bytes`
 };
 
 // `name` is a path, "-" or a URL. For a Web Annotation collection at a URL, all pages are fetched.

@@ -3,8 +3,8 @@
 //
 // A bookmark is any object with a link. The objects around it are folders. Their names become tags,
 // except for a browser's built-in folders, and their privacy marks apply to everything inside.
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/text.h"
 #include "json/members.h"
@@ -14,7 +14,7 @@
 enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
 
 struct reader {
-    struct found *found;
+    struct importer *importer;
     const json_t *root;
     size_t count; // of items so far
     bool is_private;
@@ -28,7 +28,7 @@ static bool has_link(json_t *object)
     json_t *value;
     json_object_foreach(object, name, value)
     {
-        if (json_string_length(value) > 0 && found_role_of(slice_of_text(name)) == FOUND_LINK)
+        if (json_string_length(value) > 0 && field_role_of(slice_of_text(name)) == FIELD_LINK)
             return true;
     }
     return false;
@@ -59,63 +59,63 @@ static bool is_url(const json_t *json)
 // --- one bookmark
 
 // Reads a passage that was highlighted on the page, with the comment on it.
-static void read_highlight(struct found *found, json_t *highlight)
+static void read_highlight(struct importer *importer, json_t *highlight)
 {
     static const char *const handled[] = {"quote", "text", "note", NULL};
     struct slice quote = members_slice(highlight, "quote");
     struct slice text = members_slice(highlight, "text");
-    found_append_line(&found->note.quote, quote.length > 0 ? quote : text);
+    importer_append_line(&importer->note.quote, quote.length > 0 ? quote : text);
     if (quote.length > 0)
-        found_append_line(&found->note.text, text);
-    found_append_line(&found->note.text, members_slice(highlight, "note"));
-    found_other_members(found, highlight, handled, found_skip_member);
+        importer_append_line(&importer->note.text, text);
+    importer_append_line(&importer->note.text, members_slice(highlight, "note"));
+    importer_other_members(importer, highlight, handled, importer_skip_member);
 }
 
 // Firefox kept comments in "annos" until 2018.
-static void read_firefox_annos(struct found *found, const json_t *annos)
+static void read_firefox_annos(struct importer *importer, const json_t *annos)
 {
     for (size_t i = 0; i < json_array_size(annos); i++) {
         const json_t *anno = json_array_get(annos, i);
         if (slice_equal(members_slice(anno, "name"),
                         slice_of_text("bookmarkProperties/description")))
-            found_append_line(&found->note.text, members_slice(anno, "value"));
+            importer_append_line(&importer->note.text, members_slice(anno, "value"));
         else
-            found_skip_member(found, "annos", anno);
+            importer_skip_member(importer, "annos", anno);
     }
 }
 
-static void read_member(struct found *found, const char *name, const json_t *value)
+static void read_member(struct importer *importer, const char *name, const json_t *value)
 {
     static const char *const none[] = {NULL};
-    enum found_role role = found_role_of(slice_of_text(name));
+    enum field_role role = field_role_of(slice_of_text(name));
     if (strcmp(name, "annos") == 0 && json_is_array(value)) {
-        read_firefox_annos(found, value);
+        read_firefox_annos(importer, value);
     } else if (strcmp(name, "content") == 0 && json_is_object(value)) {
-        found_other_members(found, (json_t *)value, none, found_add_member);
-    } else if (role == FOUND_QUOTE && json_is_array(value)) {
+        importer_other_members(importer, (json_t *)value, none, importer_add_member);
+    } else if (role == FIELD_QUOTE && json_is_array(value)) {
         for (size_t i = 0; i < json_array_size(value); i++)
             if (json_is_object(json_array_get(value, i)))
-                read_highlight(found, json_array_get(value, i));
+                read_highlight(importer, json_array_get(value, i));
             else
-                found_add_member(found, name, json_array_get(value, i));
-    } else if (role == FOUND_AUTHOR) { // these services name the author of the page here
-        found_skip_member(found, name, value);
+                importer_add_member(importer, name, json_array_get(value, i));
+    } else if (role == FIELD_AUTHOR) { // these services name the author of the page here
+        importer_skip_member(importer, name, value);
     } else {
-        found_add_member(found, name, value);
+        importer_add_member(importer, name, value);
     }
 }
 
 static void read_bookmark(struct reader *reader, json_t *json)
 {
     static const char *const none[] = {NULL};
-    struct found *found = reader->found;
-    found_begin(found, ++reader->count);
-    found->note.is_private = reader->is_private;
-    found_append(&found->note.link, slice_of_json(json));
-    found_other_members(found, json, none, read_member);
+    struct importer *importer = reader->importer;
+    importer_begin(importer, ++reader->count);
+    importer->note.is_private = reader->is_private;
+    importer_append(&importer->note.link, slice_of_json(json));
+    importer_other_members(importer, json, none, read_member);
     for (size_t i = 0; i < reader->folder_count; i++)
-        found_add_tag(found, reader->folders[i]);
-    found_end(found);
+        importer_add_tag(importer, reader->folders[i]);
+    importer_end(importer);
 }
 
 // --- folders
@@ -134,15 +134,16 @@ static void read_folder(struct reader *reader, json_t *json, unsigned built_in_l
     if (built_in_levels == 0 && !members_have(json, "root") && title.length > 0 &&
         reader->folder_count < FOLDER_TAGS_MAX)
         reader->folders[reader->folder_count++] = title;
-    reader->is_private |= found_object_is_private(json);
+    reader->is_private |= importer_object_is_private(json);
     json_object_foreach(json, name, value)
     {
         size_t count = reader->count;
         read_any(reader, value,
                  strcmp(name, "roots") == 0 ? 2 : built_in_levels - (built_in_levels > 0));
-        if (count == reader->count && strcmp(name, label) != 0 && found_json_has_content(value) &&
-            !found_role_is_mark(found_role_of(slice_of_text(name))))
-            found_count_unused(reader->found, slice_of_text(name));
+        if (count == reader->count && strcmp(name, label) != 0 &&
+            importer_json_has_content(value) &&
+            !field_role_is_mark(field_role_of(slice_of_text(name))))
+            importer_count_unused(reader->importer, slice_of_text(name));
     }
     reader->folder_count = outer_folder_count;
     reader->is_private = was_private;
@@ -182,9 +183,9 @@ static void read_any(struct reader *reader, json_t *json, unsigned built_in_leve
         read_folder(reader, json, built_in_levels);
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.found = found, .root = file->json};
+    struct reader reader = {.importer = importer, .root = file->json};
     read_any(&reader, file->json, 0);
 }
 
@@ -203,10 +204,10 @@ static bool holds_bookmark(json_t *json)
     return is_bookmark(json);
 }
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     return is_url(json_array_get(file->json, 0)) || holds_bookmark(file->json);
 }
 
-const struct found_format found_bookmark_tree = {
-    .name = "JSON bookmarks", .unit = "item", .knows = knows, .read = read};
+const struct note_format format_bookmark_tree = {
+    .name = "JSON bookmarks", .unit = "item", .recognizes = recognizes, .read = read};

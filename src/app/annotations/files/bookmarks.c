@@ -12,8 +12,8 @@
 //
 // Most elements are never closed, so a comment ends where the next entry or list starts. The
 // enclosing folders become tags, except for the browser's built-in folders.
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 #include "app/annotations/files/markup.h"
 
 #include "base/charset.h"
@@ -32,10 +32,10 @@ struct folder {
 
 struct reader {
     struct slice html;
-    struct found *found;
+    struct importer *importer;
     size_t line; // the line number at offset `counted`
     size_t counted;
-    bool has_note;        // found_begin was called, and found_end was not
+    bool has_note;        // importer_begin was called, and importer_end was not
     size_t depth;         // the number of open lists
     size_t private_depth; // the depth of the outermost open private folder, or 0
     size_t folder_count;
@@ -55,23 +55,23 @@ static size_t line_at(struct reader *reader, size_t at)
 static void end_note(struct reader *reader)
 {
     if (reader->has_note)
-        found_end(reader->found);
+        importer_end(reader->importer);
     reader->has_note = false;
 }
 
 // In HTML the mere presence of an attribute means "yes".
 static struct slice mark_value(struct slice name, struct slice value)
 {
-    return value.length == 0 && found_role_of(name) == FOUND_PRIVATE ? slice_of_text("yes") : value;
+    return value.length == 0 && field_role_of(name) == FIELD_PRIVATE ? slice_of_text("yes") : value;
 }
 
 // --- text
 
 static void detect_entry(void *is_entry, struct slice name, struct slice value)
 {
-    enum found_role role = found_role_of(name);
-    *(bool *)is_entry |= role == FOUND_CREATED || role == FOUND_TAGS || found_role_is_mark(role) ||
-                         found_field_is_private(name, value);
+    enum field_role role = field_role_of(name);
+    *(bool *)is_entry |= role == FIELD_CREATED || role == FIELD_TAGS || field_role_is_mark(role) ||
+                         field_is_private(name, value);
 }
 
 // Distinguishes a bookmark or folder that lacks its <DT> from a link or heading inside a comment.
@@ -98,10 +98,10 @@ static struct slice text_until(struct slice html, size_t from, const char *ends)
 static void add_text(struct reader *reader, const char *name, struct slice html)
 {
     struct buf text;
-    buf_init(&text, FOUND_TEXT_BYTES_MAX);
+    buf_init(&text, IMPORTER_TEXT_BYTES_MAX);
     markup_append_text(&text, html);
     if (charset_trim(buf_slice(&text)).length > 0)
-        found_add_field(reader->found, slice_of_text(name), buf_slice(&text));
+        importer_add_field(reader->importer, slice_of_text(name), buf_slice(&text));
     buf_release(&text);
 }
 
@@ -111,27 +111,27 @@ static void add_attribute(void *context, struct slice name, struct slice value)
 {
     struct reader *reader = context;
     if (slice_equal(name, slice_of_text("tags")))
-        found_split_tags(reader->found, value, ',');
+        importer_split_tags(reader->importer, value, ',');
     else
-        found_add_field(reader->found, name, mark_value(name, value));
+        importer_add_field(reader->importer, name, mark_value(name, value));
 }
 
 static size_t read_link(struct reader *reader, const struct markup_tag *tag)
 {
-    struct found *found = reader->found;
+    struct importer *importer = reader->importer;
     end_note(reader);
-    found_begin(found, line_at(reader, tag->begin));
+    importer_begin(importer, line_at(reader, tag->begin));
     reader->has_note = true;
-    found->note.is_private = reader->private_depth > 0;
+    importer->note.is_private = reader->private_depth > 0;
     if (tag->is_damaged) {
-        found->note.fault = "has a malformed <A> tag; check its quotes";
+        importer->note.fault = "has a malformed <A> tag; check its quotes";
         return tag->end;
     }
     struct slice title = text_until(reader->html, tag->end, " a /a li /li ");
     add_text(reader, "title", title);
     markup_visit_attributes(reader->html, tag, add_attribute, reader);
     for (size_t i = 0; i < reader->folder_count; i++)
-        found_add_tag(found, buf_slice(&reader->folders[i].name));
+        importer_add_tag(importer, buf_slice(&reader->folders[i].name));
     // Hand-written lists have the comment right after the link.
     size_t title_end = tag->end + title.length;
     struct slice rest = text_until(reader->html, title_end, " a li /li /ul /ol /p h1 h2 h3 /body ");
@@ -146,7 +146,7 @@ static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
     if (reader->has_note)
         add_text(reader, "comment", comment);
     else if (charset_trim(comment).length > 0)
-        found_count_unused(reader->found, slice_of_text("folder description"));
+        importer_count_unused(reader->importer, slice_of_text("folder description"));
     return tag->end + comment.length;
 }
 
@@ -156,10 +156,10 @@ static size_t read_term(struct reader *reader, const struct markup_tag *tag)
     struct slice text = text_until(reader->html, tag->end, " a h3 hr /dt ");
     struct buf plain;
     end_note(reader);
-    buf_init(&plain, FOUND_TEXT_BYTES_MAX);
+    buf_init(&plain, IMPORTER_TEXT_BYTES_MAX);
     markup_append_text(&plain, text);
     if (charset_trim(buf_slice(&plain)).length > 0)
-        found_reject(reader->found, line_at(reader, tag->begin), "has text without a link");
+        importer_reject(reader->importer, line_at(reader, tag->begin), "has text without a link");
     buf_release(&plain);
     return tag->end + text.length;
 }
@@ -167,7 +167,7 @@ static size_t read_term(struct reader *reader, const struct markup_tag *tag)
 static void add_folder_attribute(void *context, struct slice name, struct slice value)
 {
     struct folder *folder = context;
-    folder->is_private |= found_field_is_private(name, mark_value(name, value));
+    folder->is_private |= field_is_private(name, mark_value(name, value));
     folder->is_built_in |= slice_equal(name, slice_of_text("personal_toolbar_folder")) ||
                            slice_equal(name, slice_of_text("unfiled_bookmarks_folder")) ||
                            text_begins(value, "com.apple."); // Safari's reading list
@@ -232,14 +232,14 @@ static size_t read_tag(struct reader *reader, const struct markup_tag *tag)
     return tag->end;
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.html = file->text, .found = found, .line = 1};
+    struct reader reader = {.html = file->text, .importer = importer, .line = 1};
     struct markup_tag tag;
     buf_init(&reader.next.name, FOLDER_NAME_BYTES_MAX);
     for (size_t i = 0; i < FOLDER_TAGS_MAX; i++)
         buf_init(&reader.folders[i].name, FOLDER_NAME_BYTES_MAX);
-    for (size_t at = 0; found->error == ERR_OK && markup_next_tag(file->text, at, &tag);)
+    for (size_t at = 0; importer->error == ERR_OK && markup_next_tag(file->text, at, &tag);)
         at = read_tag(&reader, &tag);
     end_note(&reader);
     buf_release(&reader.next.name);
@@ -247,7 +247,7 @@ static void read(const struct found_file *file, struct found *found)
         buf_release(&reader.folders[i].name);
 }
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     struct slice text = charset_trim(file->text);
     struct markup_tag tag;
@@ -261,7 +261,7 @@ static bool knows(const struct found_file *file)
 
 // --- writing
 
-static void write_head(struct found_output *output)
+static void write_head(struct export_output *output)
 {
     struct slice channel = output->channel;
     buf_append_format(&output->bytes,
@@ -283,7 +283,7 @@ static void split(struct slice text, struct slice *title, struct slice *comment)
                                  : slice_of(NULL, 0);
 }
 
-static void write_note(struct found_output *output, const struct annotation *annotation)
+static void write_note(struct export_output *output, const struct annotation *annotation)
 {
     struct buf *out = &output->bytes;
     struct link link;
@@ -322,14 +322,14 @@ static void write_note(struct found_output *output, const struct annotation *ann
     output->incomplete += is_incomplete;
 }
 
-static void write_tail(struct found_output *output)
+static void write_tail(struct export_output *output)
 {
     buf_append_slice(&output->bytes, slice_of_text("</DL><p>\n"));
 }
 
-const struct found_format found_bookmarks = {.name = "HTML bookmarks",
+const struct note_format format_bookmarks = {.name = "HTML bookmarks",
                                              .unit = "line",
-                                             .knows = knows,
+                                             .recognizes = recognizes,
                                              .read = read,
                                              .write_head = write_head,
                                              .write_note = write_note,

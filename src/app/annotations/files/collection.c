@@ -5,7 +5,7 @@
 // has a type (1), a name length (2), the name and the value. If the type's high bit is set, the
 // name is a single byte without a length. A signature may follow the last file; it is ignored.
 #include "app/annotations/annotation_jsonld.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/check.h"
 #include "base/text.h"
@@ -115,27 +115,27 @@ static uint64_t read_head(struct cursor *in)
     return in->failed || files > FILES_MAX ? 0 : files;
 }
 
-static bool knows_binary(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     struct cursor in = cursor_of(file->bytes);
     return read_head(&in) > 0;
 }
 
-static void count_unused_tag(struct found *found, uint8_t name)
+static void count_unused_tag(struct importer *importer, uint8_t name)
 {
     char text[sizeof "tag 0xff"];
     snprintf(text, sizeof text, "tag 0x%02x", (unsigned)name);
-    found_count_unused(found, slice_of_text(text));
+    importer_count_unused(importer, slice_of_text(text));
 }
 
-static void read_file(struct cursor *in, size_t place, struct found *found)
+static void read_file(struct cursor *in, size_t place, struct importer *importer)
 {
     struct slice name = slice_of(NULL, 0);
     struct slice hash = slice_of(NULL, 0);
     struct tag tag;
     uint64_t size = 0;
     uint64_t tags = number_le(in, 4);
-    found_begin(found, place);
+    importer_begin(importer, place);
     for (uint64_t i = 0; i < tags && read_tag(in, &tag); i++) {
         if (tag.name == TAG_NAME)
             name = tag.bytes;
@@ -144,28 +144,29 @@ static void read_file(struct cursor *in, size_t place, struct found *found)
         else if (tag.name == TAG_SIZE)
             size = tag.number;
         else if (tag.name == TAG_COMMENT)
-            found_append_line(&found->note.text, tag.bytes);
+            importer_append_line(&importer->note.text, tag.bytes);
         else if (tag.name == TAG_RATING && tag.number == FAKE)
-            found_add_tag(found, slice_of_text(FAKE_TAG));
+            importer_add_tag(importer, slice_of_text(FAKE_TAG));
         else if (tag.name == TAG_RATING && tag.number > 0)
-            found_set_rating(found, (double)tag.number, ANNOTATION_RATING_MAX);
+            importer_set_rating(importer, (double)tag.number, ANNOTATION_RATING_MAX);
         else if (tag.name != TAG_RATING)
-            count_unused_tag(found, tag.name);
+            count_unused_tag(importer, tag.name);
     }
     if (hash.length == HASH_BYTES && name.length > 0)
-        ed2k_append_link(&found->note.link, name, size, hash.bytes);
+        ed2k_append_link(&importer->note.link, name, size, hash.bytes);
     if (in->failed)
-        found_reject(found, place, "is truncated or corrupt, so it and all later files are lost");
+        importer_reject(importer, place,
+                        "is truncated or corrupt, so it and all later files are lost");
     else
-        found_end(found);
+        importer_end(importer);
 }
 
-static void read_binary(const struct found_file *file, struct found *found)
+static void read_binary(const struct source_file *file, struct importer *importer)
 {
     struct cursor in = cursor_of(file->bytes);
     uint64_t files = read_head(&in);
     for (uint64_t i = 0; i < files && !in.failed; i++)
-        read_file(&in, (size_t)i + 1, found);
+        read_file(&in, (size_t)i + 1, importer);
 }
 
 // --- writing
@@ -251,7 +252,7 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
 }
 
 // Holds back the most recently modified annotation on each file.
-static void write_note(struct found_output *output, const struct annotation *annotation)
+static void write_note(struct export_output *output, const struct annotation *annotation)
 {
     struct link link;
     struct link_fault fault;
@@ -269,7 +270,7 @@ static void write_note(struct found_output *output, const struct annotation *ann
 }
 
 // The header depends on the files, so the whole collection is written here.
-static void write_tail(struct found_output *output)
+static void write_tail(struct export_output *output)
 {
     struct buf *out = &output->bytes;
     struct slice channel = output->channel;
@@ -302,10 +303,10 @@ static void write_tail(struct found_output *output)
     buf_release(&files);
 }
 
-const struct found_format found_collection = {
+const struct note_format format_collection = {
     .name = "an eMule collection",
     .unit = "file",
-    .knows = knows_binary,
+    .recognizes = recognizes,
     .read = read_binary,
     .write_note = write_note,
     .write_tail = write_tail,

@@ -14,9 +14,9 @@ enum { COMPOSED_BYTES_MAX = 8 << 20 }; // a title, a comment, and a quotation wi
 void draft_init(struct draft *draft, struct slice channel)
 {
     draft->annotation = (struct annotation){.channel = channel};
-    buf_init(&draft->warnings, FOUND_TEXT_BYTES_MAX);
+    buf_init(&draft->warnings, IMPORTER_TEXT_BYTES_MAX);
     buf_init(&draft->text, COMPOSED_BYTES_MAX);
-    buf_init(&draft->via, FOUND_TEXT_BYTES_MAX);
+    buf_init(&draft->via, IMPORTER_TEXT_BYTES_MAX);
 }
 
 void draft_release(struct draft *draft)
@@ -90,7 +90,7 @@ static bool starts_with_password(struct slice link)
            !text_begins(link, "magnet:") && has_userinfo(after(link, (size_t)(colon - link.bytes)));
 }
 
-const char *draft_privacy_of(const struct found_note *note)
+const char *draft_privacy_of(const struct source_note *note)
 {
     struct link parsed;
     struct link_fault fault;
@@ -141,9 +141,9 @@ static void append_clean(struct buf *out, struct slice text, bool keeps_lines)
 }
 
 // Brusio's own exports are valid already, and must come back byte for byte.
-static bool is_verbatim(const struct found_note *note, struct slice text, const char *allowed)
+static bool is_verbatim(const struct source_note *note, struct slice text, const char *allowed)
 {
-    return text_begins(buf_slice(&note->name), FOUND_ANNOTATION_URN) &&
+    return text_begins(buf_slice(&note->name), ANNOTATION_URN) &&
            text_is_clean(text, allowed, NULL, NULL);
 }
 
@@ -190,7 +190,7 @@ static bool repeats_title(struct slice comment, struct slice title)
                                                text_is_digit(comment.bytes[title.length]));
 }
 
-static void compose_text(struct buf *out, const struct found_note *note)
+static void compose_text(struct buf *out, const struct source_note *note)
 {
     struct buf title;
     struct buf comment;
@@ -221,7 +221,7 @@ static void append_link_name(struct buf *out, const struct annotation *annotatio
         buf_append_slice(out, annotation->link);
 }
 
-static void set_text(struct draft *draft, const struct found_note *note)
+static void set_text(struct draft *draft, const struct source_note *note)
 {
     struct annotation *annotation = &draft->annotation;
     compose_text(&draft->text, note);
@@ -248,13 +248,13 @@ bool draft_add_tag(struct annotation *annotation, struct slice tag)
     return true;
 }
 
-static void set_tags(struct draft *draft, const struct found_note *note)
+static void set_tags(struct draft *draft, const struct source_note *note)
 {
     struct annotation *annotation = &draft->annotation;
     struct buf tag;
     bool has_long_tag = false;
     bool has_room = true;
-    buf_init(&tag, FOUND_TEXT_BYTES_MAX);
+    buf_init(&tag, IMPORTER_TEXT_BYTES_MAX);
     for (struct cursor in = cursor_of(buf_slice(&note->tags)); cursor_left(&in) > 0 && has_room;) {
         struct slice original = cursor_counted(&in);
         unsigned index = annotation->tag_count;
@@ -299,12 +299,12 @@ static bool set_link(struct annotation *annotation, struct slice link, struct er
 static bool is_author(struct slice via, const uint8_t author[ANNOTATION_AUTHOR_BYTES])
 {
     uint8_t named[ANNOTATION_AUTHOR_BYTES];
-    return text_begins(via, FOUND_AUTHOR_URN) &&
-           annotation_author_parse(after(via, strlen(FOUND_AUTHOR_URN)), named) == ERR_OK &&
+    return text_begins(via, AUTHOR_URN) &&
+           annotation_author_parse(after(via, strlen(AUTHOR_URN)), named) == ERR_OK &&
            memcmp(named, author, sizeof named) == 0;
 }
 
-static void set_via(struct draft *draft, const struct found_note *note,
+static void set_via(struct draft *draft, const struct source_note *note,
                     const uint8_t importer[ANNOTATION_AUTHOR_BYTES])
 {
     append_clean(&draft->via, buf_slice(&note->via), false);
@@ -319,7 +319,7 @@ static void set_via(struct draft *draft, const struct found_note *note,
                            slice_of_text("has a link so long that its author's name is omitted"));
 }
 
-bool draft_compose(struct draft *draft, const struct found_note *note,
+bool draft_compose(struct draft *draft, const struct source_note *note,
                    const uint8_t importer[ANNOTATION_AUTHOR_BYTES], uint64_t undated_ms,
                    struct errmsg *reason)
 {

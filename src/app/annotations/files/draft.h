@@ -1,10 +1,10 @@
 // Composes the content of an annotation from one imported note: its link, text, tags, rating,
-// original author and times. adoption.h assigns the id.
+// original author and times. import_plan.h assigns the id.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_DRAFT_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_DRAFT_H
 
 #include "app/annotations/annotation.h"
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/importer.h"
 
 struct draft {
     struct annotation annotation; // borrows from the members below and from the note
@@ -18,11 +18,11 @@ void draft_init(struct draft *draft, struct slice channel);
 void draft_release(struct draft *draft);
 
 // Returns why the note must not be published, such as "is marked private", or NULL.
-const char *draft_privacy_of(const struct found_note *note);
+const char *draft_privacy_of(const struct source_note *note);
 
 // `importer` is not recorded as the original author, and a note without a time gets `undated_ms`.
 // Returns false with a `reason` such as "has no link" if the note cannot become an annotation.
-bool draft_compose(struct draft *draft, const struct found_note *note,
+bool draft_compose(struct draft *draft, const struct source_note *note,
                    const uint8_t importer[ANNOTATION_AUTHOR_BYTES], uint64_t undated_ms,
                    struct errmsg *reason);
 

@@ -1,7 +1,7 @@
 // Hypothesis annotations in JSON: a client export ("annotations"), an API reply ("rows"), or a bare
 // array. A note is private unless everybody may read it.
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 
 #include "json/members.h"
 
@@ -21,7 +21,7 @@ static bool is_annotation(const json_t *item, bool is_bare)
             (!is_bare || members_have(item, "permissions") || members_have(item, "group")));
 }
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     const json_t *items = items_of(file->json);
     for (size_t i = 0; i < json_array_size(items); i++)
@@ -30,46 +30,46 @@ static bool knows(const struct found_file *file)
     return false;
 }
 
-static void read_quotes(struct found *found, const json_t *targets)
+static void read_quotes(struct importer *importer, const json_t *targets)
 {
     for (size_t i = 0; i < json_array_size(targets); i++) {
         const json_t *selectors = json_object_get(json_array_get(targets, i), "selector");
         struct slice quote = slice_of(NULL, 0);
         for (size_t j = 0; j < json_array_size(selectors) && quote.length == 0; j++)
             quote = members_slice(json_array_get(selectors, j), "exact");
-        found_append_line(&found->note.quote, quote);
+        importer_append_line(&importer->note.quote, quote);
         if (quote.length == 0)
-            found_skip_member(found, "selector", selectors);
+            importer_skip_member(importer, "selector", selectors);
     }
 }
 
-static void read_item(struct found *found, json_t *item, size_t place)
+static void read_item(struct importer *importer, json_t *item, size_t place)
 {
     static const char *const handled[] = {"id", "references", "target", "group", NULL};
     const json_t *references = json_object_get(item, "references");
     const json_t *targets = json_object_get(item, "target");
     const json_t *group = json_object_get(item, "group");
-    struct found_note *note = &found->note;
-    found_begin(found, place);
-    note->is_private = found_json_has_content(group) &&
+    struct source_note *note = &importer->note;
+    importer_begin(importer, place);
+    note->is_private = importer_json_has_content(group) &&
                        !slice_equal(slice_of_json(group), slice_of_text("__world__"));
-    found_append(&note->name, members_slice(item, "id"));
+    importer_append(&note->name, members_slice(item, "id"));
     // The references run from the root of the thread to the direct parent.
-    found_append(&note->parent,
-                 slice_of_json(json_array_get(references, json_array_size(references) - 1)));
-    read_quotes(found, targets);
-    found_other_members(found, item, handled, found_add_member);
+    importer_append(&note->parent,
+                    slice_of_json(json_array_get(references, json_array_size(references) - 1)));
+    read_quotes(importer, targets);
+    importer_other_members(importer, item, handled, importer_add_member);
     if (members_slice(item, "uri").length == 0)
-        found_add_member(found, "uri", json_object_get(json_array_get(targets, 0), "source"));
-    found_end(found);
+        importer_add_member(importer, "uri", json_object_get(json_array_get(targets, 0), "source"));
+    importer_end(importer);
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
     const json_t *items = items_of(file->json);
     for (size_t i = 0; i < json_array_size(items); i++)
-        read_item(found, json_array_get(items, i), i + 1);
+        read_item(importer, json_array_get(items, i), i + 1);
 }
 
-const struct found_format found_hypothesis = {
-    .name = "Hypothesis annotations", .unit = "item", .knows = knows, .read = read};
+const struct note_format format_hypothesis = {
+    .name = "Hypothesis annotations", .unit = "item", .recognizes = recognizes, .read = read};

@@ -2,7 +2,7 @@
 // text form. A title may follow a web URL, and lines that start with # are comments:
 //
 //     https://example.org | Title
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/charset.h"
 #include "base/text.h"
@@ -58,7 +58,7 @@ static bool looks_like_row(struct slice line)
 }
 
 // A table without a known header is refused, because any of its columns could be a privacy mark.
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     struct slice line;
     size_t entries = 0;
@@ -75,7 +75,7 @@ static bool knows(const struct found_file *file)
     return links > 0 && 2 * links >= entries;
 }
 
-static void read_url_and_title(struct found_note *note, struct slice line)
+static void read_url_and_title(struct source_note *note, struct slice line)
 {
     size_t end = 0;
     while (end < line.length && line.bytes[end] != ' ' && line.bytes[end] != '\t')
@@ -84,31 +84,31 @@ static void read_url_and_title(struct found_note *note, struct slice line)
     if (title.length > 0 && (title.bytes[0] == '|' || title.bytes[0] == '-') &&
         (title.length == 1 || title.bytes[1] == ' '))
         title = charset_trim(slice_of(title.bytes + 1, title.length - 1));
-    found_append(&note->link, slice_of(line.bytes, end));
-    found_append(&note->title, title);
+    importer_append(&note->link, slice_of(line.bytes, end));
+    importer_append(&note->title, title);
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
     struct slice line;
     size_t number = 0;
-    for (size_t at = 0; found->error == ERR_OK && next_line(file->text, &at, &line);) {
+    for (size_t at = 0; importer->error == ERR_OK && next_line(file->text, &at, &line);) {
         number++;
         if (!is_entry(line)) {
             if (line.length > 0)
-                found_count_unused(found, slice_of_text("# comment"));
+                importer_count_unused(importer, slice_of_text("# comment"));
             continue;
         }
         line = unquoted(line);
-        found_begin(found, number);
+        importer_begin(importer, number);
         if (is_file_link(line) ||
             !(starts_with_web_url(line) || memchr(line.bytes, '|', line.length)))
-            found_append(&found->note.link, line);
+            importer_append(&importer->note.link, line);
         else
-            read_url_and_title(&found->note, line);
-        found_end(found);
+            read_url_and_title(&importer->note, line);
+        importer_end(importer);
     }
 }
 
-const struct found_format found_link_list = {
-    .name = "a list of links", .unit = "line", .knows = knows, .read = read};
+const struct note_format format_link_list = {
+    .name = "a list of links", .unit = "line", .recognizes = recognizes, .read = read};

@@ -1,6 +1,6 @@
 #include "app/annotations/files/markup.h"
 
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/importer.h"
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
@@ -308,9 +308,9 @@ static void append_url(struct buf *out, const GumboElement *element, size_t text
     if (value.length == 0 || text_begins(value, "data:") ||
         (has_text && slice_equal(value, between(buf_slice(out), text_begin, out->length))))
         return;
-    found_append(out, slice_of_text(has_text ? " (" : "("));
-    found_append(out, value);
-    found_append(out, slice_of_text(")"));
+    importer_append(out, slice_of_text(has_text ? " (" : "("));
+    importer_append(out, value);
+    importer_append(out, slice_of_text(")"));
 }
 
 static void append_element(struct buf *out, const GumboElement *element)
@@ -318,12 +318,12 @@ static void append_element(struct buf *out, const GumboElement *element)
     const char *name = gumbo_normalized_tagname(element->tag);
     bool is_block = is_listed(name, block_elements);
     if (is_block)
-        found_append(out, slice_of_text("\n"));
+        importer_append(out, slice_of_text("\n"));
     size_t text_begin = out->length;
     append_nodes(out, &element->children);
     append_url(out, element, text_begin);
     if (is_block && !is_listed(name, " br hr li "))
-        found_append(out, slice_of_text("\n"));
+        importer_append(out, slice_of_text("\n"));
 }
 
 static void append_nodes(struct buf *out, const GumboVector *nodes)
@@ -333,7 +333,7 @@ static void append_nodes(struct buf *out, const GumboVector *nodes)
         if (node->type == GUMBO_NODE_ELEMENT)
             append_element(out, &node->v.element);
         else if (node->type == GUMBO_NODE_TEXT || node->type == GUMBO_NODE_WHITESPACE)
-            found_append(out, slice_of_text(node->v.text.text));
+            importer_append(out, slice_of_text(node->v.text.text));
     }
 }
 
@@ -345,7 +345,7 @@ void markup_append_text(struct buf *out, struct slice html)
     for (size_t i = 0; i < html.length && is_plain; i++)
         is_plain = html.bytes[i] != '<' && html.bytes[i] != '&' && html.bytes[i] != '\r';
     if (is_plain) {
-        found_append(out, html);
+        importer_append(out, html);
         return;
     }
     fragment_init(&fragment, "<body>", html.length);

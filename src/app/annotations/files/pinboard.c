@@ -1,19 +1,19 @@
 // Pinboard bookmarks in JSON: an array of objects with "href", "description" (the title),
 // "extended" (the comment), "tags" (separated by spaces), "time" and "shared".
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/text.h"
 #include "json/members.h"
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     const json_t *first = json_array_get(file->json, 0);
     return members_have(first, "href") && !members_have(first, "title");
 }
 
 // Pinboard shows a tag that starts with a dot only to its owner.
-static bool has_private_tag(const struct found_note *note)
+static bool has_private_tag(const struct source_note *note)
 {
     for (struct cursor in = cursor_of(buf_slice(&note->tags)); cursor_left(&in) > 0;)
         if (text_begins(cursor_counted(&in), "."))
@@ -21,26 +21,26 @@ static bool has_private_tag(const struct found_note *note)
     return false;
 }
 
-static void read_member(struct found *found, const char *name, const json_t *value)
+static void read_member(struct importer *importer, const char *name, const json_t *value)
 {
     if (strcmp(name, "description") == 0 && json_is_string(value))
-        found_add_member(found, "title", value);
+        importer_add_member(importer, "title", value);
     else if (strcmp(name, "tags") == 0 && json_is_string(value))
-        found_split_tags(found, slice_of_json(value), ' ');
+        importer_split_tags(importer, slice_of_json(value), ' ');
     else
-        found_add_member(found, name, value);
+        importer_add_member(importer, name, value);
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
     static const char *const none[] = {NULL};
     for (size_t i = 0; i < json_array_size(file->json); i++) {
-        found_begin(found, i + 1);
-        found_other_members(found, json_array_get(file->json, i), none, read_member);
-        found->note.is_private |= has_private_tag(&found->note);
-        found_end(found);
+        importer_begin(importer, i + 1);
+        importer_other_members(importer, json_array_get(file->json, i), none, read_member);
+        importer->note.is_private |= has_private_tag(&importer->note);
+        importer_end(importer);
     }
 }
 
-const struct found_format found_pinboard = {
-    .name = "Pinboard bookmarks", .unit = "item", .knows = knows, .read = read};
+const struct note_format format_pinboard = {
+    .name = "Pinboard bookmarks", .unit = "item", .recognizes = recognizes, .read = read};

@@ -1,8 +1,8 @@
 // CSV and TSV tables: the exports of Brusio, Hypothesis, Pocket, Instapaper and others, including
 // files that a spreadsheet has saved again with another separator or a title above the header.
-// Columns are recognized by name (found_field.h). One of them must hold the links.
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+// Columns are recognized by name (importer_field.h). One of them must hold the links.
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 
 #include "base/charset.h"
 #include "base/csv.h"
@@ -15,26 +15,26 @@ struct table {
     struct buf header; // the column names as counted strings
     size_t column_count;
     struct slice names[CSV_CELLS_MAX]; // borrow from `header`
-    enum found_role roles[CSV_CELLS_MAX];
+    enum field_role roles[CSV_CELLS_MAX];
     bool is_own_export;
     bool has_quotes;
 };
 
 // --- the header
 
-static size_t count_role(const struct csv *csv, enum found_role role)
+static size_t count_role(const struct csv *csv, enum field_role role)
 {
     size_t count = 0;
     for (size_t i = 0; i < csv->cell_count; i++)
-        count += found_role_of(csv->cells[i]) == role;
+        count += field_role_of(csv->cells[i]) == role;
     return count;
 }
 
 // Accepts a row with a link column and at least `known_min[0]` known columns.
 static bool is_header(const struct csv *csv, size_t known_min[])
 {
-    return count_role(csv, FOUND_LINK) > 0 &&
-           csv->cell_count - count_role(csv, FOUND_UNKNOWN) >= known_min[0];
+    return count_role(csv, FIELD_LINK) > 0 &&
+           csv->cell_count - count_role(csv, FIELD_UNKNOWN) >= known_min[0];
 }
 
 static bool has_column(const struct table *table, const char *name)
@@ -60,9 +60,9 @@ static bool open_table(struct table *table, struct slice text)
     struct cursor in = cursor_of(buf_slice(&table->header));
     for (size_t i = 0; i < csv->cell_count; i++) {
         table->names[i] = cursor_counted(&in);
-        table->roles[i] = found_role_of(table->names[i]);
+        table->roles[i] = field_role_of(table->names[i]);
     }
-    table->has_quotes = count_role(csv, FOUND_QUOTE) > 0;
+    table->has_quotes = count_role(csv, FIELD_QUOTE) > 0;
     table->is_own_export =
         has_column(table, "link") && has_column(table, "text") && has_column(table, "id");
     csv->keeps_guards = !table->is_own_export;
@@ -77,7 +77,7 @@ static void close_table(struct table *table)
     buf_release(&table->header);
 }
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     struct table table;
     bool is_table = open_table(&table, file->text);
@@ -96,83 +96,83 @@ static bool is_empty_from(const struct csv *csv, size_t first)
     return true;
 }
 
-static void read_cell(const struct table *table, size_t column, struct found *found)
+static void read_cell(const struct table *table, size_t column, struct importer *importer)
 {
     struct slice name = table->names[column];
     struct slice cell = table->csv.cells[column];
-    if (!table->is_own_export || table->roles[column] != FOUND_TEXT)
+    if (!table->is_own_export || table->roles[column] != FIELD_TEXT)
         cell = charset_trim(cell);
     // In a Hypothesis export the group decides who may read the note. Elsewhere it is a category.
     if (table->has_quotes && csv_is_named(name, "group"))
-        found->note.is_private |= cell.length > 0 && !csv_is_named(cell, "public");
+        importer->note.is_private |= cell.length > 0 && !csv_is_named(cell, "public");
     else
-        found_add_field(found, name, cell);
+        importer_add_field(importer, name, cell);
 }
 
-static void read_row(const struct table *table, struct found *found)
+static void read_row(const struct table *table, struct importer *importer)
 {
     const struct csv *csv = &table->csv;
     // An unquoted separator has shifted the cells, so a privacy mark may be in the wrong column.
     if (!is_empty_from(csv, table->column_count)) {
-        found_reject(found, csv->row_line,
-                     "has more cells than the header; quote cells that contain the separator");
+        importer_reject(importer, csv->row_line,
+                        "has more cells than the header; quote cells that contain the separator");
         return;
     }
-    found_begin(found, csv->row_line);
+    importer_begin(importer, csv->row_line);
     for (size_t i = 0; i < table->column_count; i++)
         if (i < csv->cell_count)
-            read_cell(table, i, found);
+            read_cell(table, i, importer);
         else
-            found->note.is_private |= found_role_is_mark(table->roles[i]);
-    found_end(found);
+            importer->note.is_private |= field_role_is_mark(table->roles[i]);
+    importer_end(importer);
 }
 
 // One program or person wrote all dates of a table, so a day above 12 reveals their order. Returns
-// DATE_ORDER_OPEN if there is no such date, or if two dates contradict each other.
+// DATE_ORDER_UNKNOWN if there is no such date, or if two dates contradict each other.
 static enum date_order detect_date_order(struct slice text)
 {
     struct table table;
     bool seen[DATE_MONTH_FIRST + 1] = {false};
     if (!open_table(&table, text))
-        return DATE_ORDER_OPEN;
+        return DATE_ORDER_UNKNOWN;
     while (csv_next(&table.csv))
         for (size_t i = 0; i < table.column_count && i < table.csv.cell_count; i++) {
-            struct found_date date;
-            if ((table.roles[i] == FOUND_CREATED || table.roles[i] == FOUND_MODIFIED) &&
-                found_date_read(charset_trim(table.csv.cells[i]), DATE_ORDER_OPEN, &date) > 0)
+            struct loose_date date;
+            if ((table.roles[i] == FIELD_CREATED || table.roles[i] == FIELD_MODIFIED) &&
+                loose_date_read(charset_trim(table.csv.cells[i]), DATE_ORDER_UNKNOWN, &date) > 0)
                 seen[date.shown] = true;
         }
     close_table(&table);
     if (seen[DATE_DAY_FIRST] == seen[DATE_MONTH_FIRST])
-        return DATE_ORDER_OPEN;
+        return DATE_ORDER_UNKNOWN;
     return seen[DATE_DAY_FIRST] ? DATE_DAY_FIRST : DATE_MONTH_FIRST;
 }
 
 static void report_rows_above_header(const struct table *table, struct slice text,
-                                     struct found *found)
+                                     struct importer *importer)
 {
     struct csv csv;
     csv_init(&csv, text, (char)table->csv.separator);
     while (csv_next(&csv) && csv.row_line < table->csv.row_line)
         if (!is_empty_from(&csv, 0))
-            found_count_unused(found, slice_of_text("(rows above the header)"));
+            importer_count_unused(importer, slice_of_text("(rows above the header)"));
     csv_release(&csv);
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
     struct table table;
-    if (found->date_order == DATE_ORDER_OPEN)
-        found->date_order = detect_date_order(file->text);
+    if (importer->date_order == DATE_ORDER_UNKNOWN)
+        importer->date_order = detect_date_order(file->text);
     if (!open_table(&table, file->text))
         return;
-    report_rows_above_header(&table, file->text, found);
-    while (found->error == ERR_OK && csv_next(&table.csv))
+    report_rows_above_header(&table, file->text, importer);
+    while (importer->error == ERR_OK && csv_next(&table.csv))
         if (!is_empty_from(&table.csv, 0))
-            read_row(&table, found);
+            read_row(&table, importer);
     if (table.csv.error != ERR_OK)
-        found->error = errmsg_set(&found->problem, table.csv.error, "line %zu: %.400s",
-                                  table.csv.row_line, table.csv.problem.text);
+        importer->error = errmsg_set(&importer->problem, table.csv.error, "line %zu: %.400s",
+                                     table.csv.row_line, table.csv.problem.text);
     close_table(&table);
 }
 
@@ -192,7 +192,7 @@ static void append_tags(struct buf *out, const struct annotation *annotation)
     struct buf cell;
     json_t *array = json_array();
     bool are_plain = true;
-    buf_init(&cell, FOUND_TEXT_BYTES_MAX);
+    buf_init(&cell, IMPORTER_TEXT_BYTES_MAX);
     for (unsigned i = 0; i < annotation->tag_count; i++) {
         buf_append_slice(&cell, slice_of_text(i > 0 ? ", " : ""));
         buf_append_slice(&cell, annotation->tags[i]);
@@ -210,11 +210,11 @@ static void append_tags(struct buf *out, const struct annotation *annotation)
 
 static void append_id(struct buf *out, const struct annotation_id *id)
 {
-    buf_append_slice(out, slice_of_text(FOUND_ANNOTATION_URN));
+    buf_append_slice(out, slice_of_text(ANNOTATION_URN));
     annotation_id_append(out, id);
 }
 
-static void write_row(struct found_output *output, const struct annotation *annotation,
+static void write_row(struct export_output *output, const struct annotation *annotation,
                       uint8_t separator)
 {
     struct buf *out = &output->bytes;
@@ -230,7 +230,7 @@ static void write_row(struct found_output *output, const struct annotation *anno
     if (annotation->via.length > 0) {
         csv_append(out, annotation->via);
     } else {
-        buf_append_slice(out, slice_of_text(FOUND_AUTHOR_URN));
+        buf_append_slice(out, slice_of_text(AUTHOR_URN));
         text_append_hex(out, slice_of(annotation->id.author, sizeof annotation->id.author));
     }
     buf_append_u8(out, separator);
@@ -247,7 +247,7 @@ static void write_row(struct found_output *output, const struct annotation *anno
 }
 
 // Without the byte-order mark, spreadsheets assume a legacy code page.
-static void write_header(struct found_output *output, uint8_t separator)
+static void write_header(struct export_output *output, uint8_t separator)
 {
     const char *header =
         "\xef\xbb\xbfLink,Text,Tags,Rating,Author,Created,Modified,Id,Reply to\r\n";
@@ -255,36 +255,36 @@ static void write_header(struct found_output *output, uint8_t separator)
         buf_append_u8(&output->bytes, *header == ',' ? separator : (uint8_t)*header);
 }
 
-static void write_csv_head(struct found_output *output)
+static void write_csv_head(struct export_output *output)
 {
     write_header(output, ',');
 }
 
-static void write_csv_note(struct found_output *output, const struct annotation *annotation)
+static void write_csv_note(struct export_output *output, const struct annotation *annotation)
 {
     write_row(output, annotation, ',');
 }
 
-static void write_tsv_head(struct found_output *output)
+static void write_tsv_head(struct export_output *output)
 {
     write_header(output, '\t');
 }
 
-static void write_tsv_note(struct found_output *output, const struct annotation *annotation)
+static void write_tsv_note(struct export_output *output, const struct annotation *annotation)
 {
     write_row(output, annotation, '\t');
 }
 
-const struct found_format found_table = {.name = "a table",
+const struct note_format format_table = {.name = "a table",
                                          .unit = "line",
-                                         .knows = knows,
+                                         .recognizes = recognizes,
                                          .read = read,
                                          .write_head = write_csv_head,
                                          .write_note = write_csv_note};
 
-const struct found_format found_tab_table = {.name = "a table",
+const struct note_format format_tab_table = {.name = "a table",
                                              .unit = "line",
-                                             .knows = knows,
+                                             .recognizes = recognizes,
                                              .read = read,
                                              .write_head = write_tsv_head,
                                              .write_note = write_tsv_note};

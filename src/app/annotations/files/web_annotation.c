@@ -4,8 +4,8 @@
 // A textual body contributes its text, any other body its URL, and a Choice its first item. An
 // annotation with several targets becomes one note per target. The property names of the drafts, of
 // Open Annotation and of IIIF 2 are accepted too.
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/note_format.h"
 #include "app/annotations/files/markup.h"
 
 #include "base/check.h"
@@ -16,7 +16,7 @@
 enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
 struct reader {
-    struct found *found;
+    struct importer *importer;
     json_t *pages;      // the set of ids of the pages that the file contains
     size_t count;       // of annotations so far
     bool is_private;    // an enclosing collection or page is marked private
@@ -49,7 +49,7 @@ static json_t *member(const json_t *object, const char *name)
 }
 
 // Reports the properties of `object` other than `handled`, and applies its privacy marks.
-static void skip_others(struct found *found, json_t *object, const char *const *handled)
+static void skip_others(struct importer *importer, json_t *object, const char *const *handled)
 {
     static const char *const structural[] = {"@context", "id", "@id", "type", "@type"};
     const char *name;
@@ -64,7 +64,7 @@ static void skip_others(struct found *found, json_t *object, const char *const *
                 strcmp(name, handled[i]) == 0 || (!json_is_boolean(value) && !json_is_null(value) &&
                                                   member(object, handled[i]) == value);
         if (!is_handled)
-            found_skip_member(found, name, value);
+            importer_skip_member(importer, name, value);
     }
 }
 
@@ -93,10 +93,10 @@ static struct slice id_of(const json_t *resource)
     static const char *const names[] = {"id", "@id", "related", "name", "nickname", "nick"};
     if (json_is_string(resource))
         return slice_of_json(resource);
-    struct slice found = slice_of(NULL, 0);
-    for (size_t i = 0; i < sizeof names / sizeof *names && found.length == 0; i++)
-        found = members_slice(resource, names[i]);
-    return found;
+    struct slice id = slice_of(NULL, 0);
+    for (size_t i = 0; i < sizeof names / sizeof *names && id.length == 0; i++)
+        id = members_slice(resource, names[i]);
+    return id;
 }
 
 // --- bodies
@@ -107,59 +107,60 @@ static bool is_html(const json_t *body)
     return text_begins(format, "text/html") || text_begins(format, "application/xhtml");
 }
 
-static void read_rating(struct found *found, const json_t *body)
+static void read_rating(struct importer *importer, const json_t *body)
 {
     const json_t *value = json_object_get(body, "schema:ratingValue");
     double best = json_number_value(json_object_get(body, "schema:bestRating"));
     if (json_is_number(value))
-        found_set_rating(found, json_number_value(value), best > 0 ? best : ANNOTATION_RATING_MAX);
+        importer_set_rating(importer, json_number_value(value),
+                            best > 0 ? best : ANNOTATION_RATING_MAX);
     else if (best > 0 && best != ANNOTATION_RATING_MAX)
-        found_skip_member(found, "schema:ratingValue", value);
+        importer_skip_member(importer, "schema:ratingValue", value);
     else
-        found_parse_rating(found, slice_of_json(value));
+        importer_parse_rating(importer, slice_of_json(value));
 }
 
-static void add_text_or_tag(struct found *found, struct slice text, bool is_tag)
+static void add_text_or_tag(struct importer *importer, struct slice text, bool is_tag)
 {
     if (is_tag)
-        found_add_tag(found, text);
+        importer_add_tag(importer, text);
     else
-        found_append_line(&found->note.text, text);
+        importer_append_line(&importer->note.text, text);
 }
 
-static void read_creator(struct found *found, const json_t *object)
+static void read_creator(struct importer *importer, const json_t *object)
 {
     const json_t *creator = member(object, "creator");
-    if (found->note.via.length == 0)
-        found_append(&found->note.via,
-                     id_of(json_is_array(creator) ? json_array_get(creator, 0) : creator));
+    if (importer->note.via.length == 0)
+        importer_append(&importer->note.via,
+                        id_of(json_is_array(creator) ? json_array_get(creator, 0) : creator));
     if (json_array_size(creator) > 1)
-        found_count_unused(found, slice_of_text("creator (after the first)"));
-    if (found->note.created_ms == 0)
-        found_add_member(found, "created", member(object, "created"));
+        importer_count_unused(importer, slice_of_text("creator (after the first)"));
+    if (importer->note.created_ms == 0)
+        importer_add_member(importer, "created", member(object, "created"));
 }
 
-static void read_textual_body(struct found *found, const json_t *body, bool is_tag)
+static void read_textual_body(struct importer *importer, const json_t *body, bool is_tag)
 {
     struct slice value = slice_of_json(member(body, "value"));
     struct buf text;
-    buf_init(&text, FOUND_TEXT_BYTES_MAX);
+    buf_init(&text, IMPORTER_TEXT_BYTES_MAX);
     if (is_html(body))
         markup_append_text(&text, value);
     else
-        found_append(&text, value);
-    add_text_or_tag(found, buf_slice(&text), is_tag);
+        importer_append(&text, value);
+    add_text_or_tag(importer, buf_slice(&text), is_tag);
     buf_release(&text);
-    read_creator(found, body);
+    read_creator(importer, body);
 }
 
 // Reads an external resource. As a tag, its label is preferred. A URL that is too long for a tag
 // goes into the text, because truncating would break it.
-static void read_resource(struct found *found, const json_t *body, bool is_tag)
+static void read_resource(struct importer *importer, const json_t *body, bool is_tag)
 {
     struct slice label = members_slice(body, "label");
     struct slice id = is_tag && label.length > 0 ? label : id_of(body);
-    add_text_or_tag(found, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
+    add_text_or_tag(importer, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
 }
 
 // A body with several purposes is treated as text.
@@ -168,7 +169,8 @@ static bool is_tagging(const json_t *purpose)
     return has_word(purpose, "tagging") && json_array_size(purpose) < 2;
 }
 
-static void read_body(struct found *found, json_t *body, const json_t *purpose, unsigned depth)
+static void read_body(struct importer *importer, json_t *body, const json_t *purpose,
+                      unsigned depth)
 {
     static const char *const handled[] = {"value",
                                           "purpose",
@@ -184,44 +186,44 @@ static void read_body(struct found *found, json_t *body, const json_t *purpose, 
                                           NULL};
     if (json_is_array(body) && depth < DEPTH_MAX) {
         for (size_t i = 0; i < json_array_size(body); i++)
-            read_body(found, json_array_get(body, i), purpose, depth + 1);
+            read_body(importer, json_array_get(body, i), purpose, depth + 1);
         return;
     }
     const json_t *own = member(body, "purpose");
     json_t *items = member(body, "items");
-    skip_others(found, body, handled);
+    skip_others(importer, body, handled);
     if (json_is_array(body) || (has_type(body, "Choice") && json_array_size(items) > 1))
-        found_count_unused(found, slice_of_text("body (alternatives)"));
+        importer_count_unused(importer, slice_of_text("body (alternatives)"));
     purpose = own != NULL ? own : purpose;
     bool is_tag = is_tagging(purpose) || has_type(body, "Tag") || has_type(body, "SemanticTag");
     if (json_object_get(body, "schema:ratingValue") != NULL)
-        read_rating(found, body);
+        read_rating(importer, body);
     else if (member(body, "value") != NULL)
-        read_textual_body(found, body, is_tag);
+        read_textual_body(importer, body, is_tag);
     else if (items != NULL && depth < DEPTH_MAX)
-        read_body(found, has_type(body, "Choice") ? json_array_get(items, 0) : items, purpose,
+        read_body(importer, has_type(body, "Choice") ? json_array_get(items, 0) : items, purpose,
                   depth + 1);
     else if (member(body, "source") != NULL && depth < DEPTH_MAX)
-        read_body(found, member(body, "source"), purpose, depth + 1);
+        read_body(importer, member(body, "source"), purpose, depth + 1);
     else
-        read_resource(found, body, is_tag);
+        read_resource(importer, body, is_tag);
 }
 
 // --- targets
 
-static void read_quote(struct found *found, const json_t *selector, unsigned depth)
+static void read_quote(struct importer *importer, const json_t *selector, unsigned depth)
 {
     struct slice exact = members_slice(selector, "exact");
     if (depth > DEPTH_MAX || selector == NULL)
         return;
     for (size_t i = 0; i < json_array_size(selector); i++)
-        read_quote(found, json_array_get(selector, i), depth + 1);
+        read_quote(importer, json_array_get(selector, i), depth + 1);
     if (exact.length > 0)
-        found_add_field(found, slice_of_text("quote"), exact);
+        importer_add_field(importer, slice_of_text("quote"), exact);
     else if (!json_is_array(selector) && member(selector, "items") == NULL)
-        found_skip_member(found, "selector", selector);
-    read_quote(found, member(selector, "items"), depth + 1);
-    read_quote(found, json_object_get(selector, "refinedBy"), depth + 1);
+        importer_skip_member(importer, "selector", selector);
+    read_quote(importer, member(selector, "items"), depth + 1);
+    read_quote(importer, json_object_get(selector, "refinedBy"), depth + 1);
 }
 
 static void read_note(struct reader *reader, json_t *target)
@@ -234,26 +236,28 @@ static void read_note(struct reader *reader, json_t *target)
     json_t *annotation = reader->annotation;
     const json_t *motivation = member(annotation, "motivation");
     const json_t *source = member(target, "source");
-    struct found *found = reader->found;
-    struct found_note *note = &found->note;
-    found_begin(found, reader->count);
+    struct importer *importer = reader->importer;
+    struct source_note *note = &importer->note;
+    importer_begin(importer, reader->count);
     note->is_private = reader->is_private;
-    found_append(&note->name, id_of(annotation));
+    importer_append(&note->name, id_of(annotation));
     if (reader->targets > 1 && note->name.length > 0)
         buf_append_format(&note->name, " %zu", reader->targets);
     struct slice pasted = members_slice(annotation, "dcterms:references");
-    found_append(&note->link, pasted.length > 0 ? pasted : id_of(source != NULL ? source : target));
-    read_quote(found, json_object_get(target, "selector"), 0);
-    found_append(&note->parent, id_of(json_object_get(annotation, "as:inReplyTo")));
-    found_append(&note->via, members_slice(annotation, "dcterms:source"));
-    read_creator(found, annotation);
-    add_text_or_tag(found, slice_of_json(member(annotation, "bodyValue")), is_tagging(motivation));
+    importer_append(&note->link,
+                    pasted.length > 0 ? pasted : id_of(source != NULL ? source : target));
+    read_quote(importer, json_object_get(target, "selector"), 0);
+    importer_append(&note->parent, id_of(json_object_get(annotation, "as:inReplyTo")));
+    importer_append(&note->via, members_slice(annotation, "dcterms:source"));
+    read_creator(importer, annotation);
+    add_text_or_tag(importer, slice_of_json(member(annotation, "bodyValue")),
+                    is_tagging(motivation));
     if (member(annotation, "body") != NULL)
-        read_body(found, member(annotation, "body"), motivation, 0);
-    found_add_member(found, "modified", json_object_get(annotation, "modified"));
-    skip_others(found, annotation, handled);
-    skip_others(found, target, handled_of_target);
-    found_end(found);
+        read_body(importer, member(annotation, "body"), motivation, 0);
+    importer_add_member(importer, "modified", json_object_get(annotation, "modified"));
+    skip_others(importer, annotation, handled);
+    skip_others(importer, target, handled_of_target);
+    importer_end(importer);
 }
 
 static void read_target(struct reader *reader, json_t *target, unsigned depth)
@@ -265,7 +269,7 @@ static void read_target(struct reader *reader, json_t *target, unsigned depth)
     } else if (++reader->targets <= TARGETS_MAX) {
         read_note(reader, target);
     } else if (reader->targets == TARGETS_MAX + 1) {
-        found_reject(reader->found, reader->count, "has more than the limit of 64 targets");
+        importer_reject(reader->importer, reader->count, "has more than the limit of 64 targets");
     }
 }
 
@@ -288,7 +292,7 @@ static void collect_pages(struct reader *reader, const json_t *json, unsigned de
 // Records the first URL of a page or an annotation that the file refers to but does not contain.
 static void note_elsewhere(struct reader *reader, const json_t *resource)
 {
-    struct buf *elsewhere = &reader->found->elsewhere;
+    struct buf *elsewhere = &reader->importer->elsewhere;
     struct slice id = id_of(resource);
     if (elsewhere->length == 0 && !json_is_array(member(resource, "items")) && id.length > 0 &&
         id.length <= LINK_BYTES_MAX &&
@@ -330,15 +334,15 @@ static void read_document(struct reader *reader, json_t *json, unsigned depth)
         read_target(reader, member(json, "target"), 0);
         return;
     }
-    reader->is_private |= found_object_is_private(json);
+    reader->is_private |= importer_object_is_private(json);
     if (depth == DEPTH_MAX)
-        found_reject(reader->found, ++reader->count, "is nested too deeply");
+        importer_reject(reader->importer, ++reader->count, "is nested too deeply");
     else if (!read_container(reader, json, depth) && !json_is_string(json))
-        found_reject(reader->found, ++reader->count, "does not have the type \"Annotation\"");
+        importer_reject(reader->importer, ++reader->count, "does not have the type \"Annotation\"");
     reader->is_private = was_private;
 }
 
-static bool knows(const struct found_file *file)
+static bool recognizes(const struct source_file *file)
 {
     static const char *const types[] = {"Annotation", "AnnotationPage", "AnnotationCollection",
                                         "AnnotationList"};
@@ -349,13 +353,13 @@ static bool knows(const struct found_file *file)
     return json_object_get(json, "@graph") != NULL;
 }
 
-static void read(const struct found_file *file, struct found *found)
+static void read(const struct source_file *file, struct importer *importer)
 {
-    struct reader reader = {.found = found, .pages = json_object()};
+    struct reader reader = {.importer = importer, .pages = json_object()};
     collect_pages(&reader, file->json, 0);
     read_document(&reader, file->json, 0);
     json_decref(reader.pages);
 }
 
-const struct found_format found_web_annotations = {
-    .name = "Web Annotations", .unit = "item", .knows = knows, .read = read};
+const struct note_format format_web_annotations = {
+    .name = "Web Annotations", .unit = "item", .recognizes = recognizes, .read = read};

@@ -6,47 +6,47 @@
 
 const uint8_t imported_author[ANNOTATION_AUTHOR_BYTES] = {7};
 
-void imported_init(struct adoption *adoption)
+void imported_init(struct import_plan *plan)
 {
     setenv("TZ", "UTC", 1);
-    adoption_init(adoption, imported_author, slice_of_text("films"), IMPORTED_NOW_MS);
+    import_plan_init(plan, imported_author, slice_of_text("films"), IMPORTED_NOW_MS);
 }
 
-enum err imported_try(struct adoption *adoption, struct slice file, struct errmsg *problem)
+enum err imported_try(struct import_plan *plan, struct slice file, struct errmsg *problem)
 {
-    struct found_file opened;
-    enum err e = found_file_open(&opened, file, "input", problem);
-    if (e == ERR_OK && found_format_of(&opened) == NULL)
+    struct source_file opened;
+    enum err e = source_file_open(&opened, file, "input", problem);
+    if (e == ERR_OK && note_format_of(&opened) == NULL)
         e = errmsg_set(problem, ERR_INVALID, "unknown format");
     if (e == ERR_OK)
-        e = adoption_take(adoption, found_format_of(&opened), &opened, problem);
-    found_file_close(&opened);
+        e = import_plan_take(plan, note_format_of(&opened), &opened, problem);
+    source_file_close(&opened);
     return e;
 }
 
-void imported_from(struct adoption *adoption, const char *file, const struct adoption *stored)
+void imported_from(struct import_plan *plan, const char *file, const struct import_plan *stored)
 {
     struct errmsg problem = {""};
-    imported_init(adoption);
+    imported_init(plan);
     for (size_t i = 0; stored != NULL && i < stored->count; i++)
-        assert_int_equal(adoption_add_stored(adoption, imported_at(stored, i), &problem), ERR_OK);
-    if (imported_try(adoption, slice_of_text(file), &problem) != ERR_OK)
+        assert_int_equal(import_plan_add_stored(plan, imported_at(stored, i), &problem), ERR_OK);
+    if (imported_try(plan, slice_of_text(file), &problem) != ERR_OK)
         fail_msg("%s: %s", file, problem.text);
 }
 
-const struct annotation *imported_at(const struct adoption *adoption, size_t index)
+const struct annotation *imported_at(const struct import_plan *plan, size_t index)
 {
     static struct annotation annotation;
-    adoption_get(adoption, index, &annotation);
+    import_plan_get(plan, index, &annotation);
     return &annotation;
 }
 
-void imported_expect_texts(const struct adoption *adoption, const char *expected)
+void imported_expect_texts(const struct import_plan *plan, const char *expected)
 {
     struct buf texts;
     buf_init(&texts, 1 << 20);
-    for (size_t i = 0; i < adoption->count; i++) {
-        buf_append_slice(&texts, imported_at(adoption, i)->text);
+    for (size_t i = 0; i < plan->count; i++) {
+        buf_append_slice(&texts, imported_at(plan, i)->text);
         buf_append_u8(&texts, '|');
     }
     buf_append_u8(&texts, 0);

@@ -1,6 +1,6 @@
-// Bookmarks, as each program that writes them has its own habits.
+// HTML bookmark files, with the quirks of the programs that write them.
 
-#include "told.h"
+#include "described.h"
 #include "testing.h"
 
 #define HEAD                                                                                       \
@@ -10,8 +10,8 @@
 
 TEST(test_bookmarks__of_browsers_have_folders)
 {
-    expect_text_told(
-        &found_bookmarks,
+    expect_notes(
+        &format_bookmarks,
         HEAD "<DL><p>\n"
              "    <DT><H3 ADD_DATE=\"1700000000\" PERSONAL_TOOLBAR_FOLDER=\"true\">Toolbar</H3>\n"
              "    <DL><p>\n"
@@ -30,82 +30,82 @@ TEST(test_bookmarks__of_browsers_have_folders)
         "berall>\n"
         "14 link=<https://c.example/> title=<C>\n");
     // Safari's.
-    expect_text_told(&found_bookmarks,
-                     HEAD "<DT><H3 FOLDED id=\"com.apple.ReadingList\">Reading List</H3>\n"
-                          "<DL><p>\n<DT><A HREF=\"http://a\">A</A>\n</DL><p>\n",
-                     "8 link=<http://a> title=<A>\n");
+    expect_notes(&format_bookmarks,
+                 HEAD "<DT><H3 FOLDED id=\"com.apple.ReadingList\">Reading List</H3>\n"
+                      "<DL><p>\n<DT><A HREF=\"http://a\">A</A>\n</DL><p>\n",
+                 "8 link=<http://a> title=<A>\n");
 }
 
 TEST(test_bookmarks__have_tags_and_comments)
 {
-    // A comment may hold links, code and what only looks like a tag.
-    expect_text_told(&found_bookmarks,
-                     HEAD "<DL><p>\n"
-                          "<DT><A HREF=\"http://a\" PRIVATE=\"1\" TAGS=\"dev , php 7.x,\">A</A>\n"
-                          "<DD>one\n  * two <a href=\"http://no\"><img src=\"x\"></a>\n"
-                          "a ---> b, 1 < 2 &lt;br&gt;<br>three\n"
-                          "<DT><A HREF=\"http://b\">B</A>\n"
-                          "</DL><p>\n",
-                     "7 link=<http://a> title=<A> text=<one\n  * two (x) (http://no)\na ---> b, "
-                     "1 < 2 <br>\nthree\n"
-                     "> tags=<dev,php 7.x> private\n11 link=<http://b> title=<B>\n");
+    // A comment may contain links, code and text that resembles a tag.
+    expect_notes(&format_bookmarks,
+                 HEAD "<DL><p>\n"
+                      "<DT><A HREF=\"http://a\" PRIVATE=\"1\" TAGS=\"dev , php 7.x,\">A</A>\n"
+                      "<DD>one\n  * two <a href=\"http://no\"><img src=\"x\"></a>\n"
+                      "a ---> b, 1 < 2 &lt;br&gt;<br>three\n"
+                      "<DT><A HREF=\"http://b\">B</A>\n"
+                      "</DL><p>\n",
+                 "7 link=<http://a> title=<A> text=<one\n  * two (x) (http://no)\na ---> b, "
+                 "1 < 2 <br>\nthree\n"
+                 "> tags=<dev,php 7.x> private\n11 link=<http://b> title=<B>\n");
 }
 
-TEST(test_bookmarks__are_private_in_several_words)
+TEST(test_bookmarks__have_several_privacy_marks)
 {
-    expect_text_told(
-        &found_bookmarks,
+    expect_notes(
+        &format_bookmarks,
         "<A HREF=\"http://a\" PRIVATE=\"0\">A</A>\n<A HREF=\"http://b\" PRIVATE=yes>B</A>\n"
         "<A HREF=\"http://c\" SHARED=\"0\">C</A>\n<A HREF=\"http://d\" PUBLIC=\"1\">D</A>\n",
         "1 link=<http://a> title=<A>\n2 link=<http://b> title=<B> private\n"
         "3 link=<http://c> title=<C> private\n4 link=<http://d> title=<D>\n");
 }
 
-TEST(test_bookmarks__are_read_without_order)
+TEST(test_bookmarks__may_be_sloppy)
 {
-    // Attributes without quotes, nothing closed, times in millionths, comments in an attribute.
-    expect_text_told(&found_bookmarks,
-                     "<dl><dt><a add_date=1515515697780642 href=http://a>A"
-                     "<dt><a href=\"http://b\" description=\"said\nso\" tags=\"x\">B</a>",
-                     "1 link=<http://a> title=<A> created=<2018-01-09T16:34:57.780Z>\n"
-                     "1 link=<http://b> title=<B> text=<said\nso> tags=<x>\n");
+    // Attributes without quotes, unclosed elements, times in microseconds, a comment in an
+    // attribute.
+    expect_notes(&format_bookmarks,
+                 "<dl><dt><a add_date=1515515697780642 href=http://a>A"
+                 "<dt><a href=\"http://b\" description=\"said\nso\" tags=\"x\">B</a>",
+                 "1 link=<http://a> title=<A> created=<2018-01-09T16:34:57.780Z>\n"
+                 "1 link=<http://b> title=<B> text=<said\nso> tags=<x>\n");
     // Pocket.
-    expect_text_told(&found_bookmarks,
-                     "<!DOCTYPE html>\n<html><body><h1>Unread</h1>\n<ul>\n"
-                     "<li><a href=\"http://a\" time_added=\"1700000000\" tags=\"x,y\">A</a></li>\n",
-                     "4 link=<http://a> title=<A> tags=<x,y> created=<2023-11-14T22:13:20.000Z>\n");
+    expect_notes(&format_bookmarks,
+                 "<!DOCTYPE html>\n<html><body><h1>Unread</h1>\n<ul>\n"
+                 "<li><a href=\"http://a\" time_added=\"1700000000\" tags=\"x,y\">A</a></li>\n",
+                 "4 link=<http://a> title=<A> tags=<x,y> created=<2023-11-14T22:13:20.000Z>\n");
 }
 
 TEST(test_bookmarks__keep_text_that_resembles_markup)
 {
-    expect_text_told(
-        &found_bookmarks,
-        "<DT><A HREF=\"http://a/?x&copy_id=1&amp;reg=2\">Vec<T> in AT&T</A>\n"
-        "<DD>a<b and c>d, <script>, <A> &check; &#150; &amp;amp; &#55357;&#56832;",
-        "1 link=<http://a/?x&copy_id=1&reg=2> title=<Vec<T> in AT&T> text=<a<b and c>d, "
-        "<script>, <A> \xe2\x9c\x93 \xe2\x80\x93 &amp; \xf0\x9f\x98\x80>\n");
-    expect_text_told(&found_bookmarks, "<ul><li><a href=http://a>A</a>: worth it</li></ul>",
-                     "1 link=<http://a> title=<A> text=<: worth it>\n");
+    expect_notes(&format_bookmarks,
+                 "<DT><A HREF=\"http://a/?x&copy_id=1&amp;reg=2\">Vec<T> in AT&T</A>\n"
+                 "<DD>a<b and c>d, <script>, <A> &check; &#150; &amp;amp; &#55357;&#56832;",
+                 "1 link=<http://a/?x&copy_id=1&reg=2> title=<Vec<T> in AT&T> text=<a<b and c>d, "
+                 "<script>, <A> \xe2\x9c\x93 \xe2\x80\x93 &amp; \xf0\x9f\x98\x80>\n");
+    expect_notes(&format_bookmarks, "<ul><li><a href=http://a>A</a>: worth it</li></ul>",
+                 "1 link=<http://a> title=<A> text=<: worth it>\n");
 }
 
 TEST(test_bookmarks__report_entries_that_cannot_be_read)
 {
-    expect_text_told(&found_bookmarks, "<DT><A HREF=\"http://a TAGS=\"x\">A</A>\r<DT>no link\r",
-                     "1 fault=<has a malformed <A> tag; check its quotes>\n"
-                     "2 fault=<has text without a link>\n");
+    expect_notes(&format_bookmarks, "<DT><A HREF=\"http://a TAGS=\"x\">A</A>\r<DT>no link\r",
+                 "1 fault=<has a malformed <A> tag; check its quotes>\n"
+                 "2 fault=<has text without a link>\n");
 }
 
 TEST(test_bookmarks__use_the_declared_charset)
 {
-    expect_text_told(
-        &found_bookmarks,
+    expect_notes(
+        &format_bookmarks,
         "<META CONTENT=\"text/html; charset=ISO-8859-1\"><A HREF=http://a>K\xf6ln \x80</A>",
         "1 link=<http://a> title=<K\xc3\xb6ln \xe2\x82\xac>\n");
-    expect_text_told(&found_bookmarks, "<meta charset=Shift_JIS><A HREF=http://a>\x93\xfa</A>",
-                     "1 link=<http://a> title=<\xe6\x97\xa5>\n");
+    expect_notes(&format_bookmarks, "<meta charset=Shift_JIS><A HREF=http://a>\x93\xfa</A>",
+                 "1 link=<http://a> title=<\xe6\x97\xa5>\n");
     // The file was saved again as UTF-8 and kept its declaration.
-    expect_text_told(&found_bookmarks, "<meta charset=latin1><A HREF=http://a>K\xc3\xb6ln</A>",
-                     "1 link=<http://a> title=<K\xc3\xb6ln>\n");
+    expect_notes(&format_bookmarks, "<meta charset=latin1><A HREF=http://a>K\xc3\xb6ln</A>",
+                 "1 link=<http://a> title=<K\xc3\xb6ln>\n");
 }
 
 // Parsed as one tree, this would overflow the stack or take minutes.
@@ -119,6 +119,7 @@ TEST(test_bookmarks__may_be_nested_deeply)
     for (int i = 0; i < 30000; i++)
         buf_append_format(&file, "<b x=%d>", i);
     buf_append_u8(&file, 'x');
-    expect_told(&found_bookmarks, buf_slice(&file), "1 link=<http://a> title=<A> text=<x>\n");
+    expect_notes_in_bytes(&format_bookmarks, buf_slice(&file),
+                          "1 link=<http://a> title=<A> text=<x>\n");
     buf_release(&file);
 }

@@ -1,19 +1,19 @@
-// Collections of eMule, in both forms.
+// Binary eMule collections.
 
-#include "told.h"
+#include "described.h"
 #include "testing.h"
 
 #define HASH "\x31\xd6\xcf\xe0\xd1\x6a\xe9\x31\xb7\x3c\x59\xd7\xe0\xc0\x89\xc0"
 #define LINK(name, size) "ed2k://|file|" name "|" size "|31d6cfe0d16ae931b73c59d7e0c089c0|/"
 
-// Of bytes with zeros among them.
-#define EXPECT_TOLD(file, expected)                                                                \
-    expect_told(&found_collection, slice_of(file, sizeof(file) - 1), expected)
+// For a string literal that contains NUL bytes.
+#define EXPECT_NOTES(file, expected)                                                               \
+    expect_notes_in_bytes(&format_collection, slice_of(file, sizeof(file) - 1), expected)
 
 TEST(test_collection__has_comments_and_ratings)
 {
-    // A name of the collection; a file with a long comment, one that is a fake, one without a name.
-    EXPECT_TOLD(
+    // The collection's name, then a file with a comment, a fake file, and a file without a name.
+    EXPECT_NOTES(
         "\1\0\0\0"
         "\1\0\0\0"
         "\2\1\0\1\4\0mine"
@@ -37,7 +37,7 @@ TEST(test_collection__has_comments_and_ratings)
 
 TEST(test_collection__may_be_cut_off)
 {
-    EXPECT_TOLD(
+    EXPECT_NOTES(
         "\1\0\0\0\0\0\0\0\2\0\0\0"
         "\3\0\0\0\x81\x28" HASH "\x89\2\7\x91\1c"
         "\3\0\0\0\x81",

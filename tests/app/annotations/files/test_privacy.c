@@ -8,13 +8,13 @@
 // The file has one public note with the text "Open". All other notes must be named in the report.
 static void expect_only_open(const char *file, size_t private_count)
 {
-    struct adoption adoption;
-    imported_from(&adoption, file, NULL);
-    if (adoption.count != 1 || json_array_size(adoption.report.private_notes) != private_count)
-        fail_msg("%zu imported, %zu private: %s", adoption.count,
-                 json_array_size(adoption.report.private_notes), file);
-    imported_expect_texts(&adoption, "Open|");
-    adoption_release(&adoption);
+    struct import_plan plan;
+    imported_from(&plan, file, NULL);
+    if (plan.count != 1 || json_array_size(plan.report.private_notes) != private_count)
+        fail_msg("%zu imported, %zu private: %s", plan.count,
+                 json_array_size(plan.report.private_notes), file);
+    imported_expect_texts(&plan, "Open|");
+    import_plan_release(&plan);
 }
 
 static void expect_mark_in_every_format(const char *name, const char *open, const char *closed)
@@ -107,17 +107,17 @@ TEST(test_privacy__survives_broken_html)
         "<DT><A HREF=\"http://b PRIVATE=\"1\">", "<A HREF=\"http://b PRIVATE=\"1\">"};
     for (size_t i = 0; i < sizeof comments / sizeof *comments; i++)
         for (size_t j = 0; j < sizeof entries / sizeof *entries; j++) {
-            struct adoption adoption;
+            struct import_plan plan;
             char file[256];
             snprintf(file, sizeof file,
                      "<DT><A HREF=\"http://a\">A</A>\n<DD>x %s\n%sSecret</A>\n<DD>Secret -->\n"
                      "<DT><A HREF=\"http://c\">C</A>\n",
                      comments[i], entries[j]);
-            imported_from(&adoption, file, NULL);
-            struct slice text = imported_at(&adoption, 0)->text;
-            if (adoption.count != 2 || memmem(text.bytes, text.length, "Secret", 6) != NULL)
-                fail_msg("%zu imported: %s", adoption.count, file);
-            assert_true(slice_equal(imported_at(&adoption, 1)->text, slice_of_text("C")));
-            adoption_release(&adoption);
+            imported_from(&plan, file, NULL);
+            struct slice text = imported_at(&plan, 0)->text;
+            if (plan.count != 2 || memmem(text.bytes, text.length, "Secret", 6) != NULL)
+                fail_msg("%zu imported: %s", plan.count, file);
+            assert_true(slice_equal(imported_at(&plan, 1)->text, slice_of_text("C")));
+            import_plan_release(&plan);
         }
 }

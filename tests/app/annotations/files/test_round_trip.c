@@ -104,7 +104,7 @@ static void make_sample(struct sample *sample, uint8_t number, struct rng *rng,
     }
 }
 
-static void write_file(struct found_output *output, const struct found_format *format,
+static void write_file(struct export_output *output, const struct note_format *format,
                        const struct sample samples[NOTES])
 {
     json_t *items = json_array();
@@ -130,39 +130,39 @@ static bool is_same(const struct annotation *a, const struct annotation *b, stru
             (a->created_ms == b->created_ms && a->modified_ms == b->modified_ms));
 }
 
-static void round_trip(const struct found_format *format, struct abilities can, uint64_t seed)
+static void round_trip(const struct note_format *format, struct abilities can, uint64_t seed)
 {
     static struct sample samples[NOTES];
     struct rng rng;
-    struct found_output output;
-    struct adoption adoption;
+    struct export_output output;
+    struct import_plan plan;
     struct errmsg problem = {""};
     rng_init(&rng, seed);
     for (uint8_t i = 0; i < NOTES; i++)
         make_sample(&samples[i], i + 1, &rng, can);
-    found_output_init(&output, slice_of_text("films"));
+    export_output_init(&output, slice_of_text("films"));
     write_file(&output, format, samples);
     assert_int_equal(output.incomplete, 0);
-    imported_init(&adoption);
-    assert_int_equal(imported_try(&adoption, buf_slice(&output.bytes), &problem), ERR_OK);
-    assert_int_equal(adoption.count, NOTES);
-    imported_expect_json(adoption.report.warnings, "[]");
-    imported_expect_json(adoption.report.unused_fields, "{}");
+    imported_init(&plan);
+    assert_int_equal(imported_try(&plan, buf_slice(&output.bytes), &problem), ERR_OK);
+    assert_int_equal(plan.count, NOTES);
+    imported_expect_json(plan.report.warnings, "[]");
+    imported_expect_json(plan.report.unused_fields, "{}");
     for (size_t i = 0; i < NOTES; i++) {
-        if (!is_same(&samples[i].annotation, imported_at(&adoption, i), can))
+        if (!is_same(&samples[i].annotation, imported_at(&plan, i), can))
             fail_msg("seed %llu: %s came back as %s", (unsigned long long)seed,
                      json_dumps(annotation_to_jsonld(&samples[i].annotation, false), 0),
-                     json_dumps(annotation_to_jsonld(imported_at(&adoption, i), false), 0));
+                     json_dumps(annotation_to_jsonld(imported_at(&plan, i), false), 0));
         buf_release(&samples[i].link);
         buf_release(&samples[i].text);
         for (size_t j = 0; j < TAGS_MAX; j++)
             buf_release(&samples[i].tags[j]);
     }
-    adoption_release(&adoption);
-    found_output_release(&output);
+    import_plan_release(&plan);
+    export_output_release(&output);
 }
 
-static void round_trips(const struct found_format *format, struct abilities can)
+static void round_trips(const struct note_format *format, struct abilities can)
 {
     for (uint64_t seed = 1; seed <= SEEDS; seed++)
         round_trip(format, can, seed);
@@ -170,25 +170,25 @@ static void round_trips(const struct found_format *format, struct abilities can)
 
 TEST(test_round_trip__csv)
 {
-    round_trips(&found_table, (struct abilities){.is_exact = true, .has_details = true});
+    round_trips(&format_table, (struct abilities){.is_exact = true, .has_details = true});
 }
 
 TEST(test_round_trip__tsv)
 {
-    round_trips(&found_tab_table, (struct abilities){.is_exact = true, .has_details = true});
+    round_trips(&format_tab_table, (struct abilities){.is_exact = true, .has_details = true});
 }
 
 TEST(test_round_trip__web_annotations)
 {
-    round_trips(&found_web_annotations, (struct abilities){.is_exact = true, .has_details = true});
+    round_trips(&format_web_annotations, (struct abilities){.is_exact = true, .has_details = true});
 }
 
 TEST(test_round_trip__bookmarks)
 {
-    round_trips(&found_bookmarks, (struct abilities){.has_details = true});
+    round_trips(&format_bookmarks, (struct abilities){.has_details = true});
 }
 
 TEST(test_round_trip__emule_collection)
 {
-    round_trips(&found_collection, (struct abilities){.has_details = false});
+    round_trips(&format_collection, (struct abilities){.has_details = false});
 }

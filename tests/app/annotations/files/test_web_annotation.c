@@ -1,6 +1,6 @@
-// Annotations of others in the W3C model, in the forms that its specification shows.
+// Other programs' W3C Web Annotations, in the forms that the specification shows.
 
-#include "told.h"
+#include "described.h"
 #include "testing.h"
 
 #include <stdio.h>
@@ -10,17 +10,17 @@
 static void expect(const char *rest, const char *expected)
 {
     char file[4096];
-    char told[4096];
+    char description[4096];
     snprintf(file, sizeof file, HEAD "%s}", rest);
-    snprintf(told, sizeof told, "1 %s\n", expected);
-    expect_text_told(&found_web_annotations, file, told);
+    snprintf(description, sizeof description, "1 %s\n", expected);
+    expect_notes(&format_web_annotations, file, description);
 }
 
 TEST(test_web_annotation__takes_any_body)
 {
     static const struct {
         const char *body;
-        const char *told;
+        const char *description;
     } cases[] = {
         {"\"body\":\"http://b\",", " text=<http://b>"},
         {"\"bodyValue\":\"Yes\",", " text=<Yes>"},
@@ -43,10 +43,10 @@ TEST(test_web_annotation__takes_any_body)
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char rest[1024];
-        char told[1024];
+        char description[1024];
         snprintf(rest, sizeof rest, "%s\"target\":\"http://a\"", cases[i].body);
-        snprintf(told, sizeof told, "link=<http://a>%s", cases[i].told);
-        expect(rest, told);
+        snprintf(description, sizeof description, "link=<http://a>%s", cases[i].description);
+        expect(rest, description);
     }
 }
 
@@ -56,7 +56,7 @@ TEST(test_web_annotation__takes_any_target)
     expect("\"target\":{\"source\":\"http://a\",\"selector\":{\"type\":\"FragmentSelector\","
            "\"value\":\"x\",\"refinedBy\":{\"type\":\"TextQuoteSelector\",\"exact\":\"so\"}}}",
            "link=<http://a> quote=<so>");
-    // One note on each of several.
+    // Each target gets its own note.
     expect("\"id\":\"http://n\",\"target\":{\"type\":\"Composite\",\"items\":[\"http://a\","
            "{\"source\":{\"id\":\"http://b\"}}]}",
            "link=<http://a> name=<http://n>\n1 link=<http://b> name=<http://n 2>");
@@ -67,7 +67,7 @@ TEST(test_web_annotation__takes_tags_in_any_form)
 {
     static const struct {
         const char *rest;
-        const char *told;
+        const char *description;
     } cases[] = {
         {"\"body\":{\"purpose\":\"tagging\",\"source\":\"http://b/town\"}",
          " tags=<http://b/town>"},
@@ -75,20 +75,20 @@ TEST(test_web_annotation__takes_tags_in_any_form)
          " tags=<town>"},
         {"\"motivation\":[\"tagging\"],\"bodyValue\":\"town\"", " tags=<town>"},
         {"\"body\":{\"@type\":\"oa:SemanticTag\",\"related\":\"http://b\"}", " tags=<http://b>"},
-        // What is said beside a tag is none.
+        // A body with a second motivation is text, not a tag.
         {"\"motivation\":[\"tagging\",\"commenting\"],\"body\":{\"value\":\"Go there\"}",
          " text=<Go there>"},
-        // Cut, it would lead nowhere.
+        // Truncating this URL to the length of a tag would break it.
         {"\"motivation\":\"tagging\",\"body\":"
          "\"http://b/a-long-way-to-a-town-that-hardly-anybody-has-ever-heard-of\"",
          " text=<http://b/a-long-way-to-a-town-that-hardly-anybody-has-ever-heard-of>"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char rest[1024];
-        char told[1024];
+        char description[1024];
         snprintf(rest, sizeof rest, "%s,\"target\":\"http://a\"", cases[i].rest);
-        snprintf(told, sizeof told, "link=<http://a>%s", cases[i].told);
-        expect(rest, told);
+        snprintf(description, sizeof description, "link=<http://a>%s", cases[i].description);
+        expect(rest, description);
     }
 }
 
@@ -104,18 +104,18 @@ TEST(test_web_annotation__knows_former_names)
            "\"hasBody\":{\"@type\":\"cnt:ContentAsText\",\"chars\":\"Yes\"},"
            "\"hasTarget\":{\"@id\":\"http://a\"}",
            "link=<http://a> text=<Yes> via=<ann> created=<2013-02-08T12:00:00.000Z>");
-    expect_text_told(&found_web_annotations,
-                     "{\"@type\":\"sc:AnnotationList\",\"resources\":["
-                     "{\"@type\":\"oa:Annotation\","
-                     "\"motivation\":\"oa:commenting\",\"resource\":[{\"@type\":\"dctypes:Text\","
-                     "\"chars\":\"A <b>seal</b>\",\"format\":\"text/html\"},"
-                     "{\"@type\":\"oa:Tag\",\"chars\":\"wax\"}],\"on\":{\"full\":\"http://a\"}}]}",
-                     "1 link=<http://a> text=<A seal> tags=<wax>\n");
+    expect_notes(&format_web_annotations,
+                 "{\"@type\":\"sc:AnnotationList\",\"resources\":["
+                 "{\"@type\":\"oa:Annotation\","
+                 "\"motivation\":\"oa:commenting\",\"resource\":[{\"@type\":\"dctypes:Text\","
+                 "\"chars\":\"A <b>seal</b>\",\"format\":\"text/html\"},"
+                 "{\"@type\":\"oa:Tag\",\"chars\":\"wax\"}],\"on\":{\"full\":\"http://a\"}}]}",
+                 "1 link=<http://a> text=<A seal> tags=<wax>\n");
 }
 
-TEST(test_web_annotation__keeps_who_said_it_and_when)
+TEST(test_web_annotation__keeps_creator_and_times)
 {
-    // The body's, if the annotation does not say it.
+    // The body's creator and time apply if the annotation has none.
     expect("\"body\":{\"value\":\"Yes\",\"creator\":\"http://u\","
            "\"created\":\"2015-10-13T13:00:00Z\"},"
            "\"target\":\"http://a\"",
@@ -138,7 +138,7 @@ TEST(test_web_annotation__come_many_at_once)
         char file[1024];
         snprintf(file, sizeof file, documents[i], HEAD "\"target\":\"http://a\"}",
                  "{\"@type\":\"oa:Annotation\",\"target\":\"http://b\"}");
-        expect_text_told(&found_web_annotations, file, "1 link=<http://a>\n2 link=<http://b>\n");
+        expect_notes(&format_web_annotations, file, "1 link=<http://a>\n2 link=<http://b>\n");
     }
 }
 
@@ -152,10 +152,10 @@ TEST(test_web_annotation__name_pages_that_are_elsewhere)
         {"{\"type\":\"AnnotationPage\",\"items\":[\"http://p/a1\",\"http://p/a2\"]}",
          "more: http://p/a1\n"},
         {"{\"next\":\"http://p/2\"," PAGE "}", "1 link=<http://a>\nmore: http://p/2\n"},
-        // One that comes along is there.
+        // A page that is in the file is not reported as missing.
         {"[{\"type\":\"AnnotationCollection\",\"first\":\"http://p/1\"},"
          "{\"id\":\"http://p/1\"," PAGE "}]",
          "1 link=<http://a>\n"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        expect_text_told(&found_web_annotations, cases[i][0], cases[i][1]);
+        expect_notes(&format_web_annotations, cases[i][0], cases[i][1]);
 }

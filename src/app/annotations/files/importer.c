@@ -1,8 +1,8 @@
-#include "app/annotations/files/found.h"
+#include "app/annotations/files/importer.h"
 
 #include "app/annotations/annotation.h"
-#include "app/annotations/files/found_field.h"
-#include "app/annotations/files/found_time.h"
+#include "app/annotations/files/importer_field.h"
+#include "app/annotations/files/loose_time.h"
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/text.h"
@@ -22,44 +22,44 @@ enum {
     SHOWN_BYTES_MAX = 64,     // of a name or a value in the report
 };
 
-static void for_each_buf(struct found *found, void (*apply)(struct buf *buf))
+static void for_each_buf(struct importer *importer, void (*apply)(struct buf *buf))
 {
-    struct found_note *note = &found->note;
+    struct source_note *note = &importer->note;
     struct buf *const bufs[] = {&note->name,     &note->parent,  &note->link, &note->title,
                                 &note->quote,    &note->text,    &note->via,  &note->tags,
                                 &note->warnings, &note->bad_time};
     for (size_t i = 0; i < sizeof bufs / sizeof(struct buf *); i++)
         apply(bufs[i]);
-    for (size_t i = 0; i < FOUND_CHOICES; i++) {
-        apply(&found->choices[i].name);
-        apply(&found->choices[i].value);
+    for (size_t i = 0; i < IMPORTER_CHOICES; i++) {
+        apply(&importer->choices[i].name);
+        apply(&importer->choices[i].value);
     }
 }
 
 static void init_buf(struct buf *buf)
 {
-    buf_init(buf, FOUND_TEXT_BYTES_MAX);
+    buf_init(buf, IMPORTER_TEXT_BYTES_MAX);
 }
 
-void found_init(struct found *found, found_take *take, void *context)
+void importer_init(struct importer *importer, importer_take *take, void *context)
 {
-    *found = (struct found){.take = take, .context = context, .unused_fields = json_object()};
-    CHECK(found->unused_fields != NULL);
-    for_each_buf(found, init_buf);
-    buf_init(&found->elsewhere, LINK_BYTES_MAX);
+    *importer = (struct importer){.take = take, .context = context, .unused_fields = json_object()};
+    CHECK(importer->unused_fields != NULL);
+    for_each_buf(importer, init_buf);
+    buf_init(&importer->elsewhere, LINK_BYTES_MAX);
 }
 
-void found_release(struct found *found)
+void importer_release(struct importer *importer)
 {
-    for_each_buf(found, buf_release);
-    buf_release(&found->elsewhere);
-    json_decref(found->unused_fields);
+    for_each_buf(importer, buf_release);
+    buf_release(&importer->elsewhere);
+    json_decref(importer->unused_fields);
 }
 
-void found_begin(struct found *found, size_t place)
+void importer_begin(struct importer *importer, size_t place)
 {
-    struct found_note *note = &found->note;
-    for_each_buf(found, buf_clear);
+    struct source_note *note = &importer->note;
+    for_each_buf(importer, buf_clear);
     note->place = place;
     note->fault = NULL;
     note->is_private = false;
@@ -67,36 +67,36 @@ void found_begin(struct found *found, size_t place)
     note->rating = 0;
     note->created_ms = 0;
     note->modified_ms = 0;
-    note->is_open_date = false;
+    note->has_ambiguous_date = false;
 }
 
-void found_end(struct found *found)
+void importer_end(struct importer *importer)
 {
-    found_store_choices(found);
-    if (found->error == ERR_OK)
-        found->error = found->take(found->context, &found->note, &found->problem);
+    importer_store_choices(importer);
+    if (importer->error == ERR_OK)
+        importer->error = importer->take(importer->context, &importer->note, &importer->problem);
 }
 
-void found_reject(struct found *found, size_t place, const char *fault)
+void importer_reject(struct importer *importer, size_t place, const char *fault)
 {
-    found_begin(found, place);
-    found->note.fault = fault;
-    found_end(found);
+    importer_begin(importer, place);
+    importer->note.fault = fault;
+    importer_end(importer);
 }
 
 // --- the report
 
-void found_warn(struct found *found, const char *format, ...)
+void importer_warn(struct importer *importer, const char *format, ...)
 {
     char text[256];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    buf_append_counted(&found->note.warnings, slice_of_text(text));
+    buf_append_counted(&importer->note.warnings, slice_of_text(text));
 }
 
-void found_count_unused(struct found *found, struct slice name)
+void importer_count_unused(struct importer *importer, struct slice name)
 {
     char text[SHOWN_BYTES_MAX + 1] = "(unnamed)";
     const char *key = text;
@@ -104,33 +104,34 @@ void found_count_unused(struct found *found, struct slice name)
         snprintf(text, sizeof text, "%.*s", (int)utf8_prefix(name, SHOWN_BYTES_MAX),
                  (const char *)name.bytes);
     utf8_mend(text);
-    if (!members_have(found->unused_fields, key) &&
-        json_object_size(found->unused_fields) >= UNUSED_FIELDS_MAX)
+    if (!members_have(importer->unused_fields, key) &&
+        json_object_size(importer->unused_fields) >= UNUSED_FIELDS_MAX)
         key = "(other fields)";
-    members_put_number(found->unused_fields, key, members_number(found->unused_fields, key) + 1);
+    members_put_number(importer->unused_fields, key,
+                       members_number(importer->unused_fields, key) + 1);
 }
 
 // --- texts and tags
 
-void found_append(struct buf *out, struct slice text)
+void importer_append(struct buf *out, struct slice text)
 {
     buf_append(out, text.bytes, utf8_prefix(text, out->max - out->length));
 }
 
-void found_append_line(struct buf *out, struct slice text)
+void importer_append_line(struct buf *out, struct slice text)
 {
     if (text.length > 0 && out->length > 0)
-        found_append(out, slice_of_text("\n"));
-    found_append(out, text);
+        importer_append(out, slice_of_text("\n"));
+    importer_append(out, text);
 }
 
-void found_add_tag(struct found *found, struct slice tag)
+void importer_add_tag(struct importer *importer, struct slice tag)
 {
     tag = charset_trim(tag);
     // The consumer still sees that such a tag is too long.
     tag.length = utf8_prefix(tag, 4 * (size_t)ANNOTATION_TAG_BYTES_MAX);
     if (tag.length > 0)
-        buf_append_counted(&found->note.tags, tag);
+        buf_append_counted(&importer->note.tags, tag);
 }
 
 static bool is_between(struct slice text, uint8_t first, uint8_t last)
@@ -144,82 +145,84 @@ static struct slice without_ends(struct slice text)
 }
 
 // Returns false unless `list` is a JSON array of strings.
-static bool add_json_tags(struct found *found, struct slice list)
+static bool add_json_tags(struct importer *importer, struct slice list)
 {
-    json_t *tags = list.length <= FOUND_TEXT_BYTES_MAX
+    json_t *tags = list.length <= IMPORTER_TEXT_BYTES_MAX
                        ? json_loadb((const char *)list.bytes, list.length, 0, NULL)
                        : NULL;
     bool are_strings = json_is_array(tags);
     for (size_t i = 0; i < json_array_size(tags); i++)
         are_strings &= json_is_string(json_array_get(tags, i));
     for (size_t i = 0; i < json_array_size(tags) && are_strings; i++)
-        found_add_tag(found, slice_of_json(json_array_get(tags, i)));
+        importer_add_tag(importer, slice_of_json(json_array_get(tags, i)));
     json_decref(tags);
     return are_strings;
 }
 
-static void split_tags(struct found *found, struct slice list, uint8_t separator, bool unquotes)
+static void split_tags(struct importer *importer, struct slice list, uint8_t separator,
+                       bool unquotes)
 {
     for (size_t from = 0, end = 0; list.length > 0 && end <= list.length; end++) {
         if (end < list.length && list.bytes[end] != separator)
             continue;
         struct slice tag = charset_trim(slice_of(list.bytes + from, end - from));
         bool is_quoted = is_between(tag, '"', '"') || is_between(tag, '\'', '\'');
-        found_add_tag(found, unquotes && is_quoted ? without_ends(tag) : tag);
+        importer_add_tag(importer, unquotes && is_quoted ? without_ends(tag) : tag);
         from = end + 1;
     }
 }
 
-void found_split_tags(struct found *found, struct slice list, uint8_t separator)
+void importer_split_tags(struct importer *importer, struct slice list, uint8_t separator)
 {
-    split_tags(found, list, separator, false);
+    split_tags(importer, list, separator, false);
 }
 
-void found_add_tags(struct found *found, struct slice list)
+void importer_add_tags(struct importer *importer, struct slice list)
 {
     const char *separator = ",|;";
     list = charset_trim(list);
-    if (list.length == 0 || (is_between(list, '[', ']') && add_json_tags(found, list)))
+    if (list.length == 0 || (is_between(list, '[', ']') && add_json_tags(importer, list)))
         return;
     if (is_between(list, '[', ']') && memchr(list.bytes, ']', list.length - 1) == NULL)
         list = without_ends(list);
     while (separator[1] != '\0' && memchr(list.bytes, *separator, list.length) == NULL)
         separator++;
-    split_tags(found, list, (uint8_t)*separator, true);
+    split_tags(importer, list, (uint8_t)*separator, true);
 }
 
 // --- times and ratings
 
-void found_set_time(struct found *found, uint64_t *time_ms, struct slice text)
+void importer_set_time(struct importer *importer, uint64_t *time_ms, struct slice text)
 {
     struct slice trimmed = charset_trim(text);
-    struct found_date date = {0};
-    if (trimmed.length == 0 || found_time_read(trimmed, found->date_order, time_ms))
+    struct loose_date date = {0};
+    if (trimmed.length == 0 || loose_time_read(trimmed, importer->date_order, time_ms))
         return;
-    bool is_open = found_date_read(trimmed, found->date_order, &date) > 0 && date.is_open;
-    if (!is_open)
-        found_warn(found, "has the invalid date \"%.*s\", which is ignored",
-                   (int)utf8_prefix(trimmed, SHOWN_BYTES_MAX), (const char *)trimmed.bytes);
-    if (found->note.bad_time.length > 0 && !is_open)
+    bool is_ambiguous =
+        loose_date_read(trimmed, importer->date_order, &date) > 0 && date.is_ambiguous;
+    if (!is_ambiguous)
+        importer_warn(importer, "has the invalid date \"%.*s\", which is ignored",
+                      (int)utf8_prefix(trimmed, SHOWN_BYTES_MAX), (const char *)trimmed.bytes);
+    if (importer->note.bad_time.length > 0 && !is_ambiguous)
         return;
-    buf_clear(&found->note.bad_time);
-    found_append(&found->note.bad_time, trimmed);
-    found->note.is_open_date = is_open;
+    buf_clear(&importer->note.bad_time);
+    importer_append(&importer->note.bad_time, trimmed);
+    importer->note.has_ambiguous_date = is_ambiguous;
 }
 
-void found_set_rating(struct found *found, double value, double best)
+void importer_set_rating(struct importer *importer, double value, double best)
 {
     if (!(best > 0 && value >= 0 && value <= best)) {
-        found_warn(found, "has the rating %g, which is not between 0 and %g and is ignored", value,
-                   best);
+        importer_warn(importer, "has the rating %g, which is not between 0 and %g and is ignored",
+                      value, best);
         return;
     }
     double stars = value / best * ANNOTATION_RATING_MAX;
-    found->note.has_rating = true;
-    found->note.rating = (uint8_t)(stars + 0.5);
-    if (stars - found->note.rating > 0.001 || found->note.rating - stars > 0.001)
-        found_warn(found, "has the rating %g of %g, which is rounded to %u of %d", value, best,
-                   (unsigned)found->note.rating, ANNOTATION_RATING_MAX);
+    importer->note.has_rating = true;
+    importer->note.rating = (uint8_t)(stars + 0.5);
+    if (stars - importer->note.rating > 0.001 || importer->note.rating - stars > 0.001)
+        importer_warn(importer, "has the rating %g of %g, which is rounded to %u of %d", value,
+                      best, (unsigned)importer->note.rating, ANNOTATION_RATING_MAX);
 }
 
 // Parses stars such as "***", or filled stars followed by empty ones.
@@ -290,14 +293,14 @@ static bool parse_fraction(struct slice text, double *value, double *best)
     return text.length == 0;
 }
 
-void found_parse_rating(struct found *found, struct slice text)
+void importer_parse_rating(struct importer *importer, struct slice text)
 {
     double value;
     double best;
     if (text.length <= SHOWN_BYTES_MAX &&
         (parse_stars(text, &value, &best) || parse_fraction(text, &value, &best)))
-        found_set_rating(found, value, best);
+        importer_set_rating(importer, value, best);
     else
-        found_warn(found, "has the invalid rating \"%.*s\", which is ignored",
-                   (int)utf8_prefix(text, SHOWN_BYTES_MAX), (const char *)text.bytes);
+        importer_warn(importer, "has the invalid rating \"%.*s\", which is ignored",
+                      (int)utf8_prefix(text, SHOWN_BYTES_MAX), (const char *)text.bytes);
 }

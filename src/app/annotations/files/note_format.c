@@ -1,4 +1,4 @@
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/note_format.h"
 
 #include "app/annotations/files/markup.h"
 #include "base/charset.h"
@@ -15,9 +15,10 @@
     "SELECT url, b.title, dateAdded FROM moz_bookmarks b JOIN moz_places p ON p.id = b.fk"
 
 enum {
-    UTF8_GROWTH_MAX = 3,         // bytes of UTF-8 per byte of another encoding
-    WORKING_BYTES = 32 << 20,    // for the current note, one request and its reply
-    OUTPUT_BYTES_MAX = 64 << 20, // between two flushes
+    UTF8_GROWTH_MAX = 3,            // bytes of UTF-8 per byte of another encoding
+    WORKING_BYTES = 32 << 20,       // for the current note, one request and its reply
+    UNCHECKED_BYTES_MAX = 64 << 10, // smaller needs are not worth a large trial allocation
+    OUTPUT_BYTES_MAX = 64 << 20,    // between two flushes
 };
 
 static enum err fail_memory(struct errmsg *problem)
@@ -26,8 +27,10 @@ static enum err fail_memory(struct errmsg *problem)
                       "there is not enough memory to import the file: split it into smaller files");
 }
 
-enum err found_check_memory(size_t bytes, struct errmsg *problem)
+enum err source_check_memory(size_t bytes, struct errmsg *problem)
 {
+    if (bytes < UNCHECKED_BYTES_MAX)
+        return ERR_OK;
     void *volatile probe = malloc(bytes + WORKING_BYTES);
     bool is_available = probe != NULL;
     free(probe);
@@ -54,7 +57,7 @@ static enum err fail_json(struct slice before, const json_error_t *error, struct
 }
 
 // Parses one JSON value, or a sequence of them.
-static enum err parse_json(struct found_file *file, struct errmsg *problem)
+static enum err parse_json(struct source_file *file, struct errmsg *problem)
 {
     struct slice text = file->text;
     json_t *values = json_array();
@@ -77,14 +80,14 @@ static enum err parse_json(struct found_file *file, struct errmsg *problem)
     if (e == ERR_OK)
         file->json = json_incref(json_array_size(values) == 1 ? json_array_get(values, 0) : values);
     json_decref(values);
-    return e == ERR_OK ? found_check_memory(0, problem) : e;
+    return e == ERR_OK ? source_check_memory(text.length, problem) : e;
 }
 
-static enum err decode_text(struct found_file *file, struct errmsg *problem)
+static enum err decode_text(struct source_file *file, struct errmsg *problem)
 {
     bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
     // A file that was saved again as UTF-8 often keeps its old charset declaration.
-    enum err e = is_utf8 ? ERR_OK : found_check_memory(2 * file->room.max, problem);
+    enum err e = is_utf8 ? ERR_OK : source_check_memory(2 * file->room.max, problem);
     if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
         e = markup_decode(file->bytes, &file->room, problem);
         file->text = buf_slice(&file->room);
@@ -93,14 +96,14 @@ static enum err decode_text(struct found_file *file, struct errmsg *problem)
     return e == ERR_OK ? charset_read(file->bytes, &file->room, &file->text, problem) : e;
 }
 
-enum err found_file_open(struct found_file *file, struct slice bytes, const char *path,
-                         struct errmsg *problem)
+enum err source_file_open(struct source_file *file, struct slice bytes, const char *path,
+                          struct errmsg *problem)
 {
-    *file = (struct found_file){.bytes = bytes};
+    *file = (struct source_file){.bytes = bytes};
     buf_init(&file->room, UTF8_GROWTH_MAX * bytes.length);
     if (charset_trim(bytes).length < 2)
         return errmsg_set(problem, ERR_INVALID, "the file is empty");
-    if (found_collection.knows(file))
+    if (format_collection.recognizes(file))
         return ERR_OK;
     enum err e = file_type_require_text(bytes, path, FIREFOX_QUERY, problem);
     if (e == ERR_OK)
@@ -108,32 +111,32 @@ enum err found_file_open(struct found_file *file, struct slice bytes, const char
     return e == ERR_OK && looks_like_json(charset_trim(file->text)) ? parse_json(file, problem) : e;
 }
 
-void found_file_close(struct found_file *file)
+void source_file_close(struct source_file *file)
 {
     json_decref(file->json);
     buf_release(&file->room);
 }
 
-const struct found_format *found_format_of(const struct found_file *file)
+const struct note_format *note_format_of(const struct source_file *file)
 {
-    static const struct found_format *const json_formats[] = {
-        &found_web_annotations, &found_hypothesis, &found_pinboard, &found_bookmark_tree, NULL};
-    static const struct found_format *const other_formats[] = {
-        &found_collection, &found_bookmarks, &found_table, &found_link_list, NULL};
-    const struct found_format *const *format = file->json != NULL ? json_formats : other_formats;
-    while (*format != NULL && !(*format)->knows(file))
+    static const struct note_format *const json_formats[] = {
+        &format_web_annotations, &format_hypothesis, &format_pinboard, &format_bookmark_tree, NULL};
+    static const struct note_format *const other_formats[] = {
+        &format_collection, &format_bookmarks, &format_table, &format_link_list, NULL};
+    const struct note_format *const *format = file->json != NULL ? json_formats : other_formats;
+    while (*format != NULL && !(*format)->recognizes(file))
         format++;
     return *format;
 }
 
-void found_output_init(struct found_output *output, struct slice channel)
+void export_output_init(struct export_output *output, struct slice channel)
 {
-    *output = (struct found_output){.channel = channel, .held = json_object()};
+    *output = (struct export_output){.channel = channel, .held = json_object()};
     CHECK(output->held != NULL);
     buf_init(&output->bytes, OUTPUT_BYTES_MAX);
 }
 
-void found_output_release(struct found_output *output)
+void export_output_release(struct export_output *output)
 {
     buf_release(&output->bytes);
     json_decref(output->held);

@@ -7,25 +7,25 @@
 
 static void expect_import(const char *file, const char *texts, const char *warnings)
 {
-    struct adoption adoption;
-    imported_from(&adoption, file, NULL);
-    imported_expect_texts(&adoption, texts);
-    imported_expect_json(adoption.report.warnings, warnings);
-    adoption_release(&adoption);
+    struct import_plan plan;
+    imported_from(&plan, file, NULL);
+    imported_expect_texts(&plan, texts);
+    imported_expect_json(plan.report.warnings, warnings);
+    import_plan_release(&plan);
 }
 
 static void expect_refusal(struct slice file, const char *part)
 {
-    struct adoption adoption;
+    struct import_plan plan;
     struct errmsg problem = {""};
-    imported_init(&adoption);
-    assert_int_not_equal(imported_try(&adoption, file, &problem), ERR_OK);
+    imported_init(&plan);
+    assert_int_not_equal(imported_try(&plan, file, &problem), ERR_OK);
     if (strstr(problem.text, part) == NULL)
         fail_msg("\"%s\" is not in \"%s\"", part, problem.text);
-    adoption_release(&adoption);
+    import_plan_release(&plan);
 }
 
-TEST(test_adoption__joins_title_quote_and_comment)
+TEST(test_import_plan__joins_title_quote_and_comment)
 {
     expect_import("url,title,quote,comment\n"
                   "http://a, A \x07 title ,\"so\nit is\",\" Yes.\r\nNo. \"\n"
@@ -38,22 +38,22 @@ TEST(test_adoption__joins_title_quote_and_comment)
                   "[]");
 }
 
-TEST(test_adoption__names_every_row_that_is_left_out)
+TEST(test_import_plan__names_every_row_that_is_left_out)
 {
-    struct adoption adoption;
-    imported_from(&adoption,
+    struct import_plan plan;
+    imported_from(&plan,
                   "url,title\n,A\njavascript:alert(1),B\nhttp://a,D\n,E\n,F\n,G\nhttp://b,x,y\n",
                   NULL);
-    imported_expect_texts(&adoption, "D|");
-    imported_expect_json(adoption.report.left_out,
+    imported_expect_texts(&plan, "D|");
+    imported_expect_json(plan.report.left_out,
                          "[\"line 2 has no link\",\"line 3 has a browser-internal link\","
                          "\"line 5 has no link\",\"line 6 has no link\",\"line 7 has no link\","
                          "\"line 8 has more cells than the header; quote cells that contain the "
                          "separator\"]");
-    adoption_release(&adoption);
+    import_plan_release(&plan);
 }
 
-TEST(test_adoption__names_every_field_that_is_not_stored)
+TEST(test_import_plan__names_every_field_that_is_not_stored)
 {
     static const char *const cases[][2] = {
         {"url,mood,empty,link\nhttp://a,happy,,http://b\nhttp://c,sad,,http://c\n",
@@ -65,14 +65,14 @@ TEST(test_adoption__names_every_field_that_is_not_stored)
         {"<DT><H3>F</H3><DD>about F<DL><DT><A HREF=\"http://a\" MOOD=\"happy\">A</A>",
          "{\"folder description\":1,\"mood\":1}"}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct adoption adoption;
-        imported_from(&adoption, cases[i][0], NULL);
-        imported_expect_json(adoption.report.unused_fields, cases[i][1]);
-        adoption_release(&adoption);
+        struct import_plan plan;
+        imported_from(&plan, cases[i][0], NULL);
+        imported_expect_json(plan.report.unused_fields, cases[i][1]);
+        import_plan_release(&plan);
     }
 }
 
-TEST(test_adoption__refuses_files_that_it_would_misread)
+TEST(test_import_plan__refuses_files_that_it_would_misread)
 {
     expect_refusal(slice_of_text("url,title,private\nhttp://a,\"A,0\nhttp://b,Secret,1\n"),
                    "line 2");
@@ -87,22 +87,21 @@ TEST(test_adoption__refuses_files_that_it_would_misread)
     expect_refusal(slice_of("SQLite format 3", 16), "moz_bookmarks");
 }
 
-TEST(test_adoption__merges_a_bookmark_that_is_in_two_folders)
+TEST(test_import_plan__merges_a_bookmark_that_is_in_two_folders)
 {
-    struct adoption adoption;
-    imported_from(&adoption, "url,title,folder\nhttp://a,A,Bread\nhttp://a,A,Travel\n", NULL);
-    assert_int_equal(adoption.count, 1);
-    assert_int_equal(imported_at(&adoption, 0)->tag_count, 2);
-    imported_expect_json(adoption.report.warnings,
-                         "[\"line 3 repeats line 2 and is merged into it\"]");
-    adoption_release(&adoption);
+    struct import_plan plan;
+    imported_from(&plan, "url,title,folder\nhttp://a,A,Bread\nhttp://a,A,Travel\n", NULL);
+    assert_int_equal(plan.count, 1);
+    assert_int_equal(imported_at(&plan, 0)->tag_count, 2);
+    imported_expect_json(plan.report.warnings, "[\"line 3 repeats line 2 and is merged into it\"]");
+    import_plan_release(&plan);
     expect_import("url,title\nhttp://a.example/#x,A\nhttp://a.example/#y,A\n", "A|A|", "[]");
 }
 
-TEST(test_adoption__assigns_the_same_ids_in_any_order)
+TEST(test_import_plan__assigns_the_same_ids_in_any_order)
 {
-    struct adoption first;
-    struct adoption second;
+    struct import_plan first;
+    struct import_plan second;
     imported_from(
         &first,
         "url,title,created\nhttp://a.example,A,1700000000\nhttp://a.example,B,1700000000\n"
@@ -117,13 +116,13 @@ TEST(test_adoption__assigns_the_same_ids_in_any_order)
         struct annotation_id id = imported_at(&first, i)->id;
         assert_true(annotation_id_equal(&id, &imported_at(&second, 3 - i)->id));
     }
-    adoption_release(&first);
-    adoption_release(&second);
+    import_plan_release(&first);
+    import_plan_release(&second);
 }
 
-TEST(test_adoption__applies_edits_unless_the_channel_has_a_later_one)
+TEST(test_import_plan__applies_edits_unless_the_channel_has_a_later_one)
 {
-    struct adoption versions[3];
+    struct import_plan versions[3];
     struct errmsg problem;
     char file[128];
     for (size_t i = 0; i < 3; i++) {
@@ -133,54 +132,54 @@ TEST(test_adoption__applies_edits_unless_the_channel_has_a_later_one)
     }
     struct annotation edited = *imported_at(&versions[0], 0);
     assert_true(annotation_id_equal(&edited.id, &imported_at(&versions[2], 0)->id));
-    struct adoption again;
+    struct import_plan again;
     edited.modified_ms = IMPORTED_NOW_MS;
     imported_init(&again);
-    assert_int_equal(adoption_add_stored(&again, &edited, &problem), ERR_OK);
+    assert_int_equal(import_plan_add_stored(&again, &edited, &problem), ERR_OK);
     assert_int_equal(imported_try(&again, slice_of_text(file), &problem), ERR_OK);
     assert_int_equal(imported_at(&again, 0)->modified_ms, 1700000000000);
     imported_expect_json(again.report.warnings,
                          "[\"line 2 differs from a newer version in the channel, which is kept\"]");
-    adoption_release(&again);
+    import_plan_release(&again);
     for (size_t i = 0; i < 3; i++)
-        adoption_release(&versions[i]);
+        import_plan_release(&versions[i]);
 }
 
-TEST(test_adoption__keeps_the_parents_of_replies)
+TEST(test_import_plan__keeps_the_parents_of_replies)
 {
-    struct adoption adoption;
-    imported_from(&adoption,
+    struct import_plan plan;
+    imported_from(&plan,
                   "{\"annotations\":[{\"id\":\"b\",\"uri\":\"http://a\",\"text\":\"No\","
                   "\"references\":[\"a\"],\"user\":\"jane\"},"
                   "{\"id\":\"a\",\"uri\":\"http://a\",\"text\":\"Yes?\"}]}",
                   NULL);
-    struct annotation_id parent = imported_at(&adoption, 1)->id;
-    assert_true(annotation_id_equal(&imported_at(&adoption, 0)->replies_to, &parent));
-    assert_true(slice_equal(imported_at(&adoption, 0)->via, slice_of_text("jane")));
+    struct annotation_id parent = imported_at(&plan, 1)->id;
+    assert_true(annotation_id_equal(&imported_at(&plan, 0)->replies_to, &parent));
+    assert_true(slice_equal(imported_at(&plan, 0)->via, slice_of_text("jane")));
     assert_memory_equal(parent.author, imported_author, sizeof parent.author);
-    adoption_release(&adoption);
+    import_plan_release(&plan);
 }
 
-TEST(test_adoption__truncates_long_fields_and_says_so)
+TEST(test_import_plan__truncates_long_fields_and_says_so)
 {
-    struct adoption adoption;
+    struct import_plan plan;
     struct buf file;
-    buf_init(&file, 2 * FOUND_TEXT_BYTES_MAX);
+    buf_init(&file, 2 * IMPORTER_TEXT_BYTES_MAX);
     buf_append_slice(&file, slice_of_text("url,comment,tags\nhttp://a,"));
-    while (file.length < FOUND_TEXT_BYTES_MAX + 100)
+    while (file.length < IMPORTER_TEXT_BYTES_MAX + 100)
         buf_append_slice(&file, slice_of_text("\xc3\xa4"));
     buf_append_slice(&file, slice_of_text(",\""));
     for (int i = 0; i < 20; i++)
         buf_append_format(&file, "%d%070d,", i, 0);
     buf_append(&file, "\"\n", 3);
-    imported_from(&adoption, (const char *)file.bytes, NULL);
-    assert_in_range(imported_at(&adoption, 0)->text.length, ANNOTATION_TEXT_BYTES_MAX - 3,
+    imported_from(&plan, (const char *)file.bytes, NULL);
+    assert_in_range(imported_at(&plan, 0)->text.length, ANNOTATION_TEXT_BYTES_MAX - 3,
                     ANNOTATION_TEXT_BYTES_MAX);
-    imported_expect_json(adoption.report.warnings,
+    imported_expect_json(plan.report.warnings,
                          "[\"line 2 has a long tag, truncated to the limit of 64 bytes\","
                          "\"line 2 has a long list of tags and folders, truncated to the limit of "
                          "16 tags\",\"line 2 has a long text, truncated to the limit of 4096 "
                          "bytes\"]");
-    adoption_release(&adoption);
+    import_plan_release(&plan);
     buf_release(&file);
 }

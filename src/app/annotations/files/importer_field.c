@@ -1,4 +1,4 @@
-#include "app/annotations/files/found_field.h"
+#include "app/annotations/files/importer_field.h"
 
 #include "base/charset.h"
 #include "base/text.h"
@@ -8,31 +8,31 @@
 
 enum { WORD_BYTES = 64, NUMBER_BYTES = 32 };
 
-_Static_assert(FOUND_MODIFIED + 1 == FOUND_CHOICES, "each single-valued role has a choice");
+_Static_assert(FIELD_MODIFIED + 1 == IMPORTER_CHOICES, "each single-valued role has a choice");
 
 // Normalized names, each between spaces. Earlier names are preferred.
-static const char *const names_of[FOUND_UNKNOWN] = {
-    [FOUND_LINK] = " url link uri href address adresse website webaddress pageurl ",
-    [FOUND_TITLE] = " title page pagetitle websitetitle name titel titre ",
-    [FOUND_AUTHOR] = " author user ",
-    [FOUND_RATING] = " rating stars bewertung ",
-    [FOUND_CREATED] = " dateadded adddate createdat creationdate savedat created addedat timeadded "
+static const char *const names_of[FIELD_UNKNOWN] = {
+    [FIELD_LINK] = " url link uri href address adresse website webaddress pageurl ",
+    [FIELD_TITLE] = " title page pagetitle websitetitle name titel titre ",
+    [FIELD_AUTHOR] = " author user ",
+    [FIELD_RATING] = " rating stars bewertung ",
+    [FIELD_CREATED] = " dateadded adddate createdat creationdate savedat created addedat timeadded "
                       "timestamp date saveddate datecreated added time datum ",
-    [FOUND_MODIFIED] = " lastmodified datemodified updatedat modified modifiedat updated ",
-    [FOUND_QUOTE] = " quote quotes quotedescription selection highlight highlights annotations "
+    [FIELD_MODIFIED] = " lastmodified datemodified updatedat modified modifiedat updated ",
+    [FIELD_QUOTE] = " quote quotes quotedescription selection highlight highlights annotations "
                     "excerpt zitat ",
-    [FOUND_TEXT] = " comment comments body text note notes description extended remark remarks "
+    [FIELD_TEXT] = " comment comments body text note notes description extended remark remarks "
                    "review kommentar notiz beschreibung ",
-    [FOUND_TAGS] = " tags tag labels documenttags keywords tagnames ",
-    [FOUND_FOLDER] = " folder folders category categories collection ordner kategorie ",
-    [FOUND_ID] = " id ",
-    [FOUND_PARENT] = " replyto ",
-    [FOUND_PUBLIC] = " share isshared visible isvisible \xc3\xb6"
+    [FIELD_TAGS] = " tags tag labels documenttags keywords tagnames ",
+    [FIELD_FOLDER] = " folder folders category categories collection ordner kategorie ",
+    [FIELD_ID] = " id ",
+    [FIELD_PARENT] = " replyto ",
+    [FIELD_PUBLIC] = " share isshared visible isvisible \xc3\xb6"
                      "ffentlich \xc3\x96"
                      "ffentlich geteilt ",
-    [FOUND_VISIBILITY] = " visibility privacy access audience sharing permission permissions "
+    [FIELD_VISIBILITY] = " visibility privacy access audience sharing permission permissions "
                          "sichtbarkeit ",
-    [FOUND_PUBLISHED] = " published ispublished publish ",
+    [FIELD_PUBLISHED] = " published ispublished publish ",
 };
 
 // A name that is not listed above is a privacy mark if it contains one of these.
@@ -81,12 +81,12 @@ static bool contains_any(const char *word, const char *const *stems, size_t coun
 
 #define CONTAINS_ANY(word, stems) contains_any(word, stems, sizeof(stems) / sizeof *(stems))
 
-static enum found_role look_up(struct slice name, size_t *rank)
+static enum field_role look_up(struct slice name, size_t *rank)
 {
     char word[WORD_BYTES];
     normalize(name, word);
     *rank = 0;
-    for (enum found_role role = 0; role < FOUND_UNKNOWN; role++) {
+    for (enum field_role role = 0; role < FIELD_UNKNOWN; role++) {
         const char *match = names_of[role] != NULL ? strstr(names_of[role], word) : NULL;
         if (match != NULL) {
             *rank = (size_t)(match - names_of[role]);
@@ -94,12 +94,12 @@ static enum found_role look_up(struct slice name, size_t *rank)
         }
     }
     if (CONTAINS_ANY(word, private_stems))
-        return FOUND_PRIVATE;
-    return CONTAINS_ANY(word, public_stems) && !CONTAINS_ANY(word, not_mark_stems) ? FOUND_PUBLIC
-                                                                                   : FOUND_UNKNOWN;
+        return FIELD_PRIVATE;
+    return CONTAINS_ANY(word, public_stems) && !CONTAINS_ANY(word, not_mark_stems) ? FIELD_PUBLIC
+                                                                                   : FIELD_UNKNOWN;
 }
 
-enum found_role found_role_of(struct slice name)
+enum field_role field_role_of(struct slice name)
 {
     size_t rank;
     return look_up(name, &rank);
@@ -107,9 +107,9 @@ enum found_role found_role_of(struct slice name)
 
 // --- privacy
 
-bool found_role_is_mark(enum found_role role)
+bool field_role_is_mark(enum field_role role)
 {
-    return role == FOUND_PRIVATE || role == FOUND_PUBLIC || role == FOUND_VISIBILITY;
+    return role == FIELD_PRIVATE || role == FIELD_PUBLIC || role == FIELD_VISIBILITY;
 }
 
 static bool looks_like_date(struct slice value)
@@ -120,31 +120,31 @@ static bool looks_like_date(struct slice value)
     return digits >= 4;
 }
 
-static bool is_private(enum found_role role, struct slice value)
+static bool is_private(enum field_role role, struct slice value)
 {
     value = charset_trim(value);
     switch (role) {
-    case FOUND_PRIVATE:
+    case FIELD_PRIVATE:
         return value.length > 0 && !is_one_of(value, no_words);
-    case FOUND_PUBLIC:
+    case FIELD_PUBLIC:
         return !is_one_of(value, yes_words);
-    case FOUND_VISIBILITY:
+    case FIELD_VISIBILITY:
         return !is_one_of(value, public_words);
-    case FOUND_PUBLISHED:
+    case FIELD_PUBLISHED:
         return value.length > 0 && !is_one_of(value, yes_words) && !looks_like_date(value);
-    case FOUND_UNKNOWN: // for example, a column "Status"
+    case FIELD_UNKNOWN: // for example, a column "Status"
         return is_one_of(value, private_words);
     default:
         return false;
     }
 }
 
-bool found_field_is_private(struct slice name, struct slice value)
+bool field_is_private(struct slice name, struct slice value)
 {
-    return is_private(found_role_of(name), value);
+    return is_private(field_role_of(name), value);
 }
 
-bool found_json_has_content(const json_t *value)
+bool importer_json_has_content(const json_t *value)
 {
     return json_is_number(value) || json_is_boolean(value) || json_string_length(value) > 0 ||
            json_array_size(value) > 0 || json_object_size(value) > 0;
@@ -162,7 +162,7 @@ static struct slice text_of(const json_t *value, char room[NUMBER_BYTES])
     else if (json_is_real(value))
         snprintf(room, NUMBER_BYTES, "%.16g", json_real_value(value));
     else
-        return slice_of_text(found_json_has_content(value) ? "..." : "");
+        return slice_of_text(importer_json_has_content(value) ? "..." : "");
     return slice_of_text(room);
 }
 
@@ -180,11 +180,10 @@ static bool is_world_readable(const json_t *permissions)
 static bool member_is_private(const char *name, const json_t *value)
 {
     char room[NUMBER_BYTES];
-    return !is_world_readable(value) &&
-           found_field_is_private(slice_of_text(name), text_of(value, room));
+    return !is_world_readable(value) && field_is_private(slice_of_text(name), text_of(value, room));
 }
 
-bool found_object_is_private(json_t *object)
+bool importer_object_is_private(json_t *object)
 {
     const char *name;
     json_t *value;
@@ -198,27 +197,27 @@ bool found_object_is_private(json_t *object)
 
 // --- fields
 
-void found_skip_field(struct found *found, struct slice name, struct slice value)
+void importer_skip_field(struct importer *importer, struct slice name, struct slice value)
 {
-    enum found_role role = found_role_of(name);
-    found->note.is_private |= is_private(role, value);
-    if (!found_role_is_mark(role) && charset_trim(value).length > 0)
-        found_count_unused(found, name);
+    enum field_role role = field_role_of(name);
+    importer->note.is_private |= is_private(role, value);
+    if (!field_role_is_mark(role) && charset_trim(value).length > 0)
+        importer_count_unused(importer, name);
 }
 
-static void choose(struct found *found, struct found_choice *choice, size_t rank, struct slice name,
-                   struct slice value)
+static void choose(struct importer *importer, struct importer_choice *choice, size_t rank,
+                   struct slice name, struct slice value)
 {
     bool is_better = choice->value.length == 0 || rank < choice->rank;
     if (choice->value.length > 0 && !slice_equal(buf_slice(&choice->value), value))
-        found_count_unused(found, is_better ? buf_slice(&choice->name) : name);
+        importer_count_unused(importer, is_better ? buf_slice(&choice->name) : name);
     if (!is_better)
         return;
     choice->rank = rank;
     buf_clear(&choice->name);
     buf_clear(&choice->value);
-    found_append(&choice->name, name);
-    found_append(&choice->value, value);
+    importer_append(&choice->name, name);
+    importer_append(&choice->value, value);
 }
 
 static bool is_page_number(struct slice name, struct slice value)
@@ -232,109 +231,110 @@ static bool is_page_number(struct slice name, struct slice value)
 }
 
 // Returns false if the value does not fit the role.
-static bool store(struct found *found, enum found_role role, struct slice value)
+static bool store(struct importer *importer, enum field_role role, struct slice value)
 {
-    struct found_note *note = &found->note;
-    struct buf *text = role == FOUND_QUOTE ? &note->quote : &note->text;
-    struct buf *id = role == FOUND_ID ? &note->name : &note->parent;
+    struct source_note *note = &importer->note;
+    struct buf *text = role == FIELD_QUOTE ? &note->quote : &note->text;
+    struct buf *id = role == FIELD_ID ? &note->name : &note->parent;
     switch (role) {
-    case FOUND_QUOTE:
-    case FOUND_TEXT:
+    case FIELD_QUOTE:
+    case FIELD_TEXT:
         if (!slice_equal(buf_slice(text), value))
-            found_append_line(text, value);
+            importer_append_line(text, value);
         return true;
-    case FOUND_TAGS:
+    case FIELD_TAGS:
         if (!slice_equal(value, slice_of_text("no_tag"))) // Diigo's placeholder
-            found_add_tags(found, value);
+            importer_add_tags(importer, value);
         return true;
-    case FOUND_FOLDER:
+    case FIELD_FOLDER:
         // Instapaper and Raindrop create these folders themselves.
         if (is_one_of(value, " unread archive starred unsorted "))
             return false;
-        found_add_tag(found, value);
+        importer_add_tag(importer, value);
         return true;
-    case FOUND_ID:
-    case FOUND_PARENT:
-        if (id->length > 0 || !text_begins(charset_trim(value), FOUND_ANNOTATION_URN))
+    case FIELD_ID:
+    case FIELD_PARENT:
+        if (id->length > 0 || !text_begins(charset_trim(value), ANNOTATION_URN))
             return false;
-        found_append(id, charset_trim(value));
+        importer_append(id, charset_trim(value));
         return true;
     default:
         return false;
     }
 }
 
-void found_add_field(struct found *found, struct slice name, struct slice value)
+void importer_add_field(struct importer *importer, struct slice name, struct slice value)
 {
     size_t rank;
-    enum found_role role = look_up(name, &rank);
+    enum field_role role = look_up(name, &rank);
     struct slice trimmed = charset_trim(value);
-    if (role <= FOUND_MODIFIED && trimmed.length > 0 && !is_page_number(name, trimmed))
-        choose(found, &found->choices[role], rank, name, trimmed);
-    else if (value.length == 0 || !store(found, role, value))
-        found_skip_field(found, name, value);
+    if (role <= FIELD_MODIFIED && trimmed.length > 0 && !is_page_number(name, trimmed))
+        choose(importer, &importer->choices[role], rank, name, trimmed);
+    else if (value.length == 0 || !store(importer, role, value))
+        importer_skip_field(importer, name, value);
 }
 
-void found_store_choices(struct found *found)
+void importer_store_choices(struct importer *importer)
 {
-    struct found_note *note = &found->note;
-    const struct found_choice *choices = found->choices;
-    found_append(&note->link, buf_slice(&choices[FOUND_LINK].value));
-    found_append(&note->title, buf_slice(&choices[FOUND_TITLE].value));
-    found_append(&note->via, buf_slice(&choices[FOUND_AUTHOR].value));
-    if (choices[FOUND_RATING].value.length > 0)
-        found_parse_rating(found, buf_slice(&choices[FOUND_RATING].value));
-    found_set_time(found, &note->created_ms, buf_slice(&choices[FOUND_CREATED].value));
-    found_set_time(found, &note->modified_ms, buf_slice(&choices[FOUND_MODIFIED].value));
+    struct source_note *note = &importer->note;
+    const struct importer_choice *choices = importer->choices;
+    importer_append(&note->link, buf_slice(&choices[FIELD_LINK].value));
+    importer_append(&note->title, buf_slice(&choices[FIELD_TITLE].value));
+    importer_append(&note->via, buf_slice(&choices[FIELD_AUTHOR].value));
+    if (choices[FIELD_RATING].value.length > 0)
+        importer_parse_rating(importer, buf_slice(&choices[FIELD_RATING].value));
+    importer_set_time(importer, &note->created_ms, buf_slice(&choices[FIELD_CREATED].value));
+    importer_set_time(importer, &note->modified_ms, buf_slice(&choices[FIELD_MODIFIED].value));
 }
 
 // --- JSON members
 
-void found_skip_member(struct found *found, const char *name, const json_t *value)
+void importer_skip_member(struct importer *importer, const char *name, const json_t *value)
 {
     char room[NUMBER_BYTES];
     if (!is_world_readable(value))
-        found_skip_field(found, slice_of_text(name), text_of(value, room));
+        importer_skip_field(importer, slice_of_text(name), text_of(value, room));
 }
 
 // Adds one element of a list of tags, folders, comments or highlights.
-static void add_element(struct found *found, const char *name, enum found_role role,
+static void add_element(struct importer *importer, const char *name, enum field_role role,
                         const json_t *element)
 {
     char room[NUMBER_BYTES];
-    if (json_is_object(element) && (role == FOUND_TAGS || role == FOUND_FOLDER)) {
+    if (json_is_object(element) && (role == FIELD_TAGS || role == FIELD_FOLDER)) {
         const char *label = members_have(element, "name")    ? "name"
                             : members_have(element, "title") ? "title"
                                                              : "label";
         element = members_have(element, label) ? json_object_get(element, label) : element;
     }
     if (json_is_object(element) || json_is_array(element))
-        found_skip_member(found, name, element);
-    else if (role == FOUND_TAGS)
-        found_add_tag(found, text_of(element, room));
+        importer_skip_member(importer, name, element);
+    else if (role == FIELD_TAGS)
+        importer_add_tag(importer, text_of(element, room));
     else
-        found_add_field(found, slice_of_text(name), text_of(element, room));
+        importer_add_field(importer, slice_of_text(name), text_of(element, room));
 }
 
-void found_add_member(struct found *found, const char *name, const json_t *value)
+void importer_add_member(struct importer *importer, const char *name, const json_t *value)
 {
     char room[NUMBER_BYTES];
-    enum found_role role = found_role_of(slice_of_text(name));
-    bool is_list = role >= FOUND_QUOTE && role <= FOUND_FOLDER;
+    enum field_role role = field_role_of(slice_of_text(name));
+    bool is_list = role >= FIELD_QUOTE && role <= FIELD_FOLDER;
     if (is_list && json_is_array(value)) {
         for (size_t i = 0; i < json_array_size(value); i++)
-            add_element(found, name, role, json_array_get(value, i));
+            add_element(importer, name, role, json_array_get(value, i));
     } else if (is_list && json_is_object(value)) {
-        add_element(found, name, role, value);
+        add_element(importer, name, role, value);
     } else if (json_is_string(value) || json_is_number(value)) {
-        found_add_field(found, slice_of_text(name), text_of(value, room));
+        importer_add_field(importer, slice_of_text(name), text_of(value, room));
     } else {
-        found_skip_member(found, name, value);
+        importer_skip_member(importer, name, value);
     }
 }
 
-void found_other_members(struct found *found, json_t *object, const char *const *handled,
-                         void (*apply)(struct found *found, const char *name, const json_t *value))
+void importer_other_members(struct importer *importer, json_t *object, const char *const *handled,
+                            void (*apply)(struct importer *importer, const char *name,
+                                          const json_t *value))
 {
     const char *name;
     json_t *value;
@@ -344,6 +344,6 @@ void found_other_members(struct found *found, json_t *object, const char *const 
         while (handled[i] != NULL && strcmp(handled[i], name) != 0)
             i++;
         if (handled[i] == NULL)
-            apply(found, name, value);
+            apply(importer, name, value);
     }
 }

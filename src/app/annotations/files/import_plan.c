@@ -1,4 +1,4 @@
-#include "app/annotations/files/adoption.h"
+#include "app/annotations/files/import_plan.h"
 
 #include "app/annotations/annotation_content.h"
 #include "app/annotations/files/draft.h"
@@ -38,85 +38,85 @@ struct entry {
     bool is_brusio_export;
 };
 
-void adoption_init(struct adoption *adoption, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
-                   struct slice channel, uint64_t now_ms)
+void import_plan_init(struct import_plan *plan, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
+                      struct slice channel, uint64_t now_ms)
 {
-    *adoption = (struct adoption){.channel = channel, .now_ms = now_ms, .indexes = json_object()};
-    struct adoption_report *report = &adoption->report;
+    *plan = (struct import_plan){.channel = channel, .now_ms = now_ms, .indexes = json_object()};
+    struct import_report *report = &plan->report;
     report->left_out = json_array();
     report->private_notes = json_array();
     report->warnings = json_array();
     report->unused_fields = json_object();
-    memcpy(adoption->author, author, ANNOTATION_AUTHOR_BYTES);
+    memcpy(plan->author, author, ANNOTATION_AUTHOR_BYTES);
     buf_init(&report->elsewhere, LINK_BYTES_MAX);
-    buf_init(&adoption->entries, SIZE_MAX / 2);
-    buf_init(&adoption->order, ADOPTION_ROWS_MAX * sizeof(size_t));
+    buf_init(&plan->entries, SIZE_MAX / 2);
+    buf_init(&plan->order, IMPORT_PLAN_ROWS_MAX * sizeof(size_t));
 }
 
-static size_t entry_count(const struct adoption *adoption)
+static size_t entry_count(const struct import_plan *plan)
 {
-    return adoption->entries.length / sizeof(struct entry);
+    return plan->entries.length / sizeof(struct entry);
 }
 
-static struct entry *entry_at(const struct adoption *adoption, size_t index)
+static struct entry *entry_at(const struct import_plan *plan, size_t index)
 {
-    return (struct entry *)(void *)adoption->entries.bytes + index;
+    return (struct entry *)(void *)plan->entries.bytes + index;
 }
 
-void adoption_release(struct adoption *adoption)
+void import_plan_release(struct import_plan *plan)
 {
-    for (size_t i = 0; i < entry_count(adoption); i++)
-        free(entry_at(adoption, i)->value);
-    json_decref(adoption->report.left_out);
-    json_decref(adoption->report.private_notes);
-    json_decref(adoption->report.warnings);
-    json_decref(adoption->report.unused_fields);
-    json_decref(adoption->indexes);
-    buf_release(&adoption->report.elsewhere);
-    buf_release(&adoption->entries);
-    buf_release(&adoption->order);
+    for (size_t i = 0; i < entry_count(plan); i++)
+        free(entry_at(plan, i)->value);
+    json_decref(plan->report.left_out);
+    json_decref(plan->report.private_notes);
+    json_decref(plan->report.warnings);
+    json_decref(plan->report.unused_fields);
+    json_decref(plan->indexes);
+    buf_release(&plan->report.elsewhere);
+    buf_release(&plan->entries);
+    buf_release(&plan->order);
 }
 
-static void report(const struct adoption *adoption, json_t *list, size_t place, struct slice text)
+static void report(const struct import_plan *plan, json_t *list, size_t place, struct slice text)
 {
     char line[512];
-    snprintf(line, sizeof line, "%s %zu %.*s", adoption->unit, place, (int)text.length,
+    snprintf(line, sizeof line, "%s %zu %.*s", plan->unit, place, (int)text.length,
              (const char *)text.bytes);
     utf8_mend(line);
     members_append(list, json_string(line));
 }
 
-static void warn(const struct adoption *adoption, size_t place, const char *text)
+static void warn(const struct import_plan *plan, size_t place, const char *text)
 {
-    report(adoption, adoption->report.warnings, place, slice_of_text(text));
+    report(plan, plan->report.warnings, place, slice_of_text(text));
 }
 
 // --- entries. A pointer to an entry is valid until the next one is added.
 
-static struct entry *find_entry(const struct adoption *adoption, const struct annotation_id *id)
+static struct entry *find_entry(const struct import_plan *plan, const struct annotation_id *id)
 {
-    const json_t *index = json_object_getn(adoption->indexes, (const char *)id, sizeof *id);
-    return index != NULL ? entry_at(adoption, (size_t)json_integer_value(index)) : NULL;
+    const json_t *index = json_object_getn(plan->indexes, (const char *)id, sizeof *id);
+    return index != NULL ? entry_at(plan, (size_t)json_integer_value(index)) : NULL;
 }
 
-static struct entry *find_or_add_entry(struct adoption *adoption, const struct annotation_id *id)
+static struct entry *find_or_add_entry(struct import_plan *plan, const struct annotation_id *id)
 {
-    struct entry *entry = find_entry(adoption, id);
+    struct entry *entry = find_entry(plan, id);
     if (entry != NULL)
         return entry;
-    size_t index = entry_count(adoption);
-    CHECK(json_object_setn_new_nocheck(adoption->indexes, (const char *)id, sizeof *id,
+    size_t index = entry_count(plan);
+    CHECK(json_object_setn_new_nocheck(plan->indexes, (const char *)id, sizeof *id,
                                        json_integer((json_int_t)index)) == 0);
-    buf_append(&adoption->entries, &(struct entry){.id = *id}, sizeof *entry);
-    return entry_at(adoption, index);
+    buf_append(&plan->entries, &(struct entry){.id = *id}, sizeof *entry);
+    return entry_at(plan, index);
 }
 
 // Checks that the arrays can double and the hash table can grow.
-static enum err check_memory(const struct adoption *adoption, size_t count, struct errmsg *problem)
+static enum err check_memory(const struct import_plan *plan, size_t count, struct errmsg *problem)
 {
     if (count % ENTRIES_PER_MEMORY_CHECK != 0)
         return ERR_OK;
-    return found_check_memory(3 * adoption->entries.length + 32 * count, problem);
+    return source_check_memory(3 * plan->entries.length + 32 * count, problem);
 }
 
 static void set_value(struct entry *entry, const struct annotation *annotation)
@@ -153,54 +153,54 @@ static uint64_t likeness_of(const struct annotation *annotation)
     return likeness;
 }
 
-enum err adoption_add_stored(struct adoption *adoption, const struct annotation *stored,
-                             struct errmsg *problem)
+enum err import_plan_add_stored(struct import_plan *plan, const struct annotation *stored,
+                                struct errmsg *problem)
 {
-    if (memcmp(stored->id.author, adoption->author, sizeof adoption->author) != 0)
+    if (memcmp(stored->id.author, plan->author, sizeof plan->author) != 0)
         return ERR_OK;
-    struct entry *entry = find_or_add_entry(adoption, &stored->id);
+    struct entry *entry = find_or_add_entry(plan, &stored->id);
     entry->is_stored = true;
     entry->stored_created_ms = stored->created_ms;
     entry->stored_modified_ms = stored->modified_ms;
     entry->stored_content = annotation_content_hash(stored);
     entry->stored_likeness = likeness_of(stored);
-    return check_memory(adoption, entry_count(adoption), problem);
+    return check_memory(plan, entry_count(plan), problem);
 }
 
 // --- ids
 
-static struct annotation_id hash_id(const struct adoption *adoption, const struct slice *pieces,
+static struct annotation_id hash_id(const struct import_plan *plan, const struct slice *pieces,
                                     size_t count)
 {
     struct annotation_id id;
     struct sha256 hash = sha256_of_pieces(pieces, count);
-    memcpy(id.author, adoption->author, sizeof id.author);
+    memcpy(id.author, plan->author, sizeof id.author);
     memcpy(id.number, hash.bytes, sizeof id.number);
     return id;
 }
 
 // Returns the id in a Brusio URN, or a hash of another program's id.
-static struct annotation_id id_of_name(const struct adoption *adoption, struct slice name)
+static struct annotation_id id_of_name(const struct import_plan *plan, struct slice name)
 {
-    const size_t skipped = strlen(FOUND_ANNOTATION_URN);
+    const size_t skipped = strlen(ANNOTATION_URN);
     struct annotation_id id;
-    if (text_begins(name, FOUND_ANNOTATION_URN) &&
+    if (text_begins(name, ANNOTATION_URN) &&
         annotation_id_parse(slice_of(name.bytes + skipped, name.length - skipped), &id) == ERR_OK)
         return id;
-    return hash_id(adoption, &name, 1);
+    return hash_id(plan, &name, 1);
 }
 
-static struct annotation_id as_own(const struct adoption *adoption, struct annotation_id id)
+static struct annotation_id as_own(const struct import_plan *plan, struct annotation_id id)
 {
-    bool is_own = memcmp(id.author, adoption->author, sizeof id.author) == 0;
-    return is_own ? id : annotation_id_adopted(adoption->author, &id);
+    bool is_own = memcmp(id.author, plan->author, sizeof id.author) == 0;
+    return is_own ? id : annotation_id_adopted(plan->author, &id);
 }
 
 // A note without an id is identified by its link, time and author. Where that is ambiguous, its
 // text and then the fragment of its link are added. An id that already has this text wins, so the
 // order of the rows does not matter.
-static struct annotation_id choose_id(const struct adoption *adoption,
-                                      const struct found_note *note,
+static struct annotation_id choose_id(const struct import_plan *plan,
+                                      const struct source_note *note,
                                       const struct annotation *annotation, uint64_t likeness)
 {
     enum { BY_TIME = 3, BY_TEXT = 4, BY_FRAGMENT = 5 }; // the number of pieces that are hashed
@@ -212,21 +212,21 @@ static struct annotation_id choose_id(const struct adoption *adoption,
                                    annotation->text, fragment_of(annotation->link)};
     size_t chosen = 0;
     for (size_t count = note->created_ms != 0 ? BY_TIME : BY_TEXT; count <= BY_FRAGMENT; count++) {
-        struct annotation_id id = hash_id(adoption, pieces, count);
-        const struct entry *entry = find_entry(adoption, &id);
+        struct annotation_id id = hash_id(plan, pieces, count);
+        const struct entry *entry = find_entry(plan, &id);
         bool is_taken = entry != NULL && entry->value != NULL;
         if (entry != NULL && (is_taken ? entry->likeness : entry->stored_likeness) == likeness)
             return id;
         if (chosen == 0 && !is_taken)
             chosen = count;
     }
-    return hash_id(adoption, pieces, chosen != 0 ? chosen : BY_FRAGMENT);
+    return hash_id(plan, pieces, chosen != 0 ? chosen : BY_FRAGMENT);
 }
 
 // --- reading the file
 
 // A bookmark that is in two folders becomes one note with the tags of both.
-static void merge(struct adoption *adoption, struct entry *entry, size_t place,
+static void merge(struct import_plan *plan, struct entry *entry, size_t place,
                   const struct annotation *duplicate)
 {
     struct annotation merged;
@@ -241,93 +241,90 @@ static void merge(struct adoption *adoption, struct entry *entry, size_t place,
     }
     is_complete &= !duplicate->has_rating || duplicate->rating == merged.rating;
     set_value(entry, &merged);
-    snprintf(text, sizeof text, "repeats %s %zu and is merged into it%s", adoption->unit,
-             entry->place, is_complete ? "" : ", without its other rating or excess tags");
-    warn(adoption, place, text);
+    snprintf(text, sizeof text, "repeats %s %zu and is merged into it%s", plan->unit, entry->place,
+             is_complete ? "" : ", without its other rating or excess tags");
+    warn(plan, place, text);
 }
 
 // Returns false with `reason` if the note is left out.
-static bool add(struct adoption *adoption, const struct found_note *note,
+static bool add(struct import_plan *plan, const struct source_note *note,
                 struct annotation *annotation, struct errmsg *reason)
 {
     struct errmsg problem = {""};
     uint64_t likeness = likeness_of(annotation);
-    annotation->id = note->name.length > 0
-                         ? as_own(adoption, id_of_name(adoption, buf_slice(&note->name)))
-                         : choose_id(adoption, note, annotation, likeness);
+    annotation->id = note->name.length > 0 ? as_own(plan, id_of_name(plan, buf_slice(&note->name)))
+                                           : choose_id(plan, note, annotation, likeness);
     if (note->parent.length > 0)
-        annotation->replies_to = id_of_name(adoption, buf_slice(&note->parent));
+        annotation->replies_to = id_of_name(plan, buf_slice(&note->parent));
     if (annotation_check(annotation, &problem) != ERR_OK) {
         errmsg_set(reason, ERR_INVALID, "is not a valid annotation: %.250s", problem.text);
         return false;
     }
-    struct entry *entry = find_or_add_entry(adoption, &annotation->id);
+    struct entry *entry = find_or_add_entry(plan, &annotation->id);
     if (entry->value != NULL && entry->likeness != likeness) {
         errmsg_set(reason, ERR_INVALID, "has the same id as %s %zu, but a different text",
-                   adoption->unit, entry->place);
+                   plan->unit, entry->place);
         return false;
     }
     if (entry->value != NULL) {
-        merge(adoption, entry, note->place, annotation);
+        merge(plan, entry, note->place, annotation);
         return true;
     }
-    size_t index = (size_t)(entry - entry_at(adoption, 0));
+    size_t index = (size_t)(entry - entry_at(plan, 0));
     set_value(entry, annotation);
     entry->place = note->place;
     entry->likeness = likeness;
     entry->has_time = note->created_ms != 0 || note->modified_ms != 0;
-    entry->is_brusio_export = text_begins(buf_slice(&note->name), FOUND_ANNOTATION_URN);
-    buf_append(&adoption->order, &index, sizeof index);
-    adoption->count++;
+    entry->is_brusio_export = text_begins(buf_slice(&note->name), ANNOTATION_URN);
+    buf_append(&plan->order, &index, sizeof index);
+    plan->count++;
     return true;
 }
 
-static void report_all(const struct adoption *adoption, size_t place, const struct buf *warnings)
+static void report_all(const struct import_plan *plan, size_t place, const struct buf *warnings)
 {
     for (struct cursor in = cursor_of(buf_slice(warnings)); cursor_left(&in) > 0;)
-        report(adoption, adoption->report.warnings, place, cursor_counted(&in));
+        report(plan, plan->report.warnings, place, cursor_counted(&in));
 }
 
 // Returns false if the note is left out.
-static bool import_note(struct adoption *adoption, const struct found_note *note)
+static bool import_note(struct import_plan *plan, const struct source_note *note)
 {
     struct draft draft;
     struct errmsg reason = {""};
     // An undated note is backdated, so that any edit in the channel falls outside the window.
-    uint64_t undated_ms = adoption->now_ms > REIMPORT_WINDOW_MS
-                              ? adoption->now_ms - REIMPORT_WINDOW_MS
-                              : adoption->now_ms;
-    draft_init(&draft, adoption->channel);
-    bool is_imported = draft_compose(&draft, note, adoption->author, undated_ms, &reason) &&
-                       add(adoption, note, &draft.annotation, &reason);
+    uint64_t undated_ms =
+        plan->now_ms > REIMPORT_WINDOW_MS ? plan->now_ms - REIMPORT_WINDOW_MS : plan->now_ms;
+    draft_init(&draft, plan->channel);
+    bool is_imported = draft_compose(&draft, note, plan->author, undated_ms, &reason) &&
+                       add(plan, note, &draft.annotation, &reason);
     if (is_imported) {
-        report_all(adoption, note->place, &note->warnings);
-        report_all(adoption, note->place, &draft.warnings);
+        report_all(plan, note->place, &note->warnings);
+        report_all(plan, note->place, &draft.warnings);
     } else {
-        report(adoption, adoption->report.left_out, note->place, slice_of_text(reason.text));
+        report(plan, plan->report.left_out, note->place, slice_of_text(reason.text));
     }
     draft_release(&draft);
     return is_imported;
 }
 
-static enum err take_note(void *context, const struct found_note *note, struct errmsg *problem)
+static enum err take_note(void *context, const struct source_note *note, struct errmsg *problem)
 {
-    struct adoption *adoption = context;
-    const char *privacy = adoption->with_private ? NULL : draft_privacy_of(note);
-    if (++adoption->rows > ADOPTION_ROWS_MAX)
+    struct import_plan *plan = context;
+    const char *privacy = plan->with_private ? NULL : draft_privacy_of(note);
+    if (++plan->rows > IMPORT_PLAN_ROWS_MAX)
         return errmsg_set(problem, ERR_TOO_LARGE,
                           "the file has more than the limit of %d notes: split it",
-                          ADOPTION_ROWS_MAX);
+                          IMPORT_PLAN_ROWS_MAX);
     if (privacy != NULL)
-        report(adoption, adoption->report.private_notes, note->place, slice_of_text(privacy));
-    else if (import_note(adoption, note) && note->is_open_date)
+        report(plan, plan->report.private_notes, note->place, slice_of_text(privacy));
+    else if (import_note(plan, note) && note->has_ambiguous_date)
         return errmsg_set(problem, ERR_INVALID,
                           "%s %zu has the ambiguous date \"%.*s\": pass --dates day-first or "
                           "--dates month-first",
-                          adoption->unit, note->place,
-                          (int)utf8_prefix(buf_slice(&note->bad_time), 64),
+                          plan->unit, note->place, (int)utf8_prefix(buf_slice(&note->bad_time), 64),
                           (const char *)note->bad_time.bytes);
-    return check_memory(adoption, adoption->rows, problem);
+    return check_memory(plan, plan->rows, problem);
 }
 
 // --- comparing with the channel
@@ -338,7 +335,7 @@ static uint64_t distance(uint64_t a, uint64_t b)
 }
 
 // The server replaces a stored version only with a newer one. Sets the times accordingly.
-static void compare_with_stored(const struct adoption *adoption, const struct entry *entry,
+static void compare_with_stored(const struct import_plan *plan, const struct entry *entry,
                                 struct annotation *annotation)
 {
     if (!entry->has_time)
@@ -350,60 +347,60 @@ static void compare_with_stored(const struct adoption *adoption, const struct en
     uint64_t window_ms = entry->is_brusio_export ? 1 : REIMPORT_WINDOW_MS;
     if (entry->stored_modified_ms >= annotation->modified_ms + window_ms ||
         entry->stored_modified_ms == ANNOTATION_TIME_MS_MAX) {
-        warn(adoption, entry->place, "differs from a newer version in the channel, which is kept");
+        warn(plan, entry->place, "differs from a newer version in the channel, which is kept");
         return;
     }
     if (annotation->modified_ms <= entry->stored_modified_ms)
         annotation->modified_ms = entry->stored_modified_ms + 1;
-    warn(adoption, entry->place, "has changed and replaces the version in the channel");
+    warn(plan, entry->place, "has changed and replaces the version in the channel");
 }
 
-static struct entry *entry_in_order(const struct adoption *adoption, size_t position)
+static struct entry *entry_in_order(const struct import_plan *plan, size_t position)
 {
     size_t index;
-    CHECK(position < adoption->count);
-    memcpy(&index, adoption->order.bytes + position * sizeof index, sizeof index);
-    return entry_at(adoption, index);
+    CHECK(position < plan->count);
+    memcpy(&index, plan->order.bytes + position * sizeof index, sizeof index);
+    return entry_at(plan, index);
 }
 
 // Runs after the whole file was read, because a parent or a duplicate may come later in the file.
-static void finish_entry(const struct adoption *adoption, struct entry *entry)
+static void finish_entry(const struct import_plan *plan, struct entry *entry)
 {
     struct annotation annotation;
     get_value(entry, &annotation);
     // Another author's parent has a new id if it is imported too. Otherwise it keeps its old one.
     if (annotation_is_reply(&annotation)) {
-        struct annotation_id parent = as_own(adoption, annotation.replies_to);
-        if (find_entry(adoption, &parent) != NULL && !annotation_id_equal(&parent, &entry->id))
+        struct annotation_id parent = as_own(plan, annotation.replies_to);
+        if (find_entry(plan, &parent) != NULL && !annotation_id_equal(&parent, &entry->id))
             annotation.replies_to = parent;
     }
     if (entry->is_stored)
-        compare_with_stored(adoption, entry, &annotation);
+        compare_with_stored(plan, entry, &annotation);
     set_value(entry, &annotation);
 }
 
-enum err adoption_take(struct adoption *adoption, const struct found_format *format,
-                       const struct found_file *file, struct errmsg *problem)
+enum err import_plan_take(struct import_plan *plan, const struct note_format *format,
+                          const struct source_file *file, struct errmsg *problem)
 {
-    struct found found;
-    adoption->unit = format->unit;
-    found_init(&found, take_note, adoption);
-    found.date_order = adoption->date_order;
-    format->read(file, &found);
-    enum err e = found.error;
+    struct importer importer;
+    plan->unit = format->unit;
+    importer_init(&importer, take_note, plan);
+    importer.date_order = plan->date_order;
+    format->read(file, &importer);
+    enum err e = importer.error;
     if (e != ERR_OK)
-        *problem = found.problem;
-    buf_append_slice(&adoption->report.elsewhere, buf_slice(&found.elsewhere));
-    CHECK(json_object_update(adoption->report.unused_fields, found.unused_fields) == 0);
-    found_release(&found);
-    for (size_t i = 0; i < adoption->count && e == ERR_OK; i++) {
-        finish_entry(adoption, entry_in_order(adoption, i));
-        e = check_memory(adoption, i + 1, problem);
+        *problem = importer.problem;
+    buf_append_slice(&plan->report.elsewhere, buf_slice(&importer.elsewhere));
+    CHECK(json_object_update(plan->report.unused_fields, importer.unused_fields) == 0);
+    importer_release(&importer);
+    for (size_t i = 0; i < plan->count && e == ERR_OK; i++) {
+        finish_entry(plan, entry_in_order(plan, i));
+        e = check_memory(plan, i + 1, problem);
     }
     return e;
 }
 
-void adoption_get(const struct adoption *adoption, size_t index, struct annotation *out)
+void import_plan_get(const struct import_plan *plan, size_t index, struct annotation *out)
 {
-    get_value(entry_in_order(adoption, index), out);
+    get_value(entry_in_order(plan, index), out);
 }

@@ -1,7 +1,7 @@
 // Downloads and uploads a channel one page at a time, so that memory use does not depend on the
 // size of the channel. An item is an annotation in JSON-LD (annotation_jsonld.h).
-#ifndef BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
-#define BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_PIECES_H
+#ifndef BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_TRANSFER_H
+#define BRUSIO_APP_ANNOTATIONS_CLI_CHANNEL_TRANSFER_H
 
 #include "cli/client/client.h"
 

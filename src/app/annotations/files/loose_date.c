@@ -1,4 +1,4 @@
-#include "app/annotations/files/found_date.h"
+#include "app/annotations/files/loose_date.h"
 
 #include "base/text.h"
 
@@ -111,7 +111,7 @@ static unsigned year_of(const struct part *part)
     return part->number + (part->number < SHORT_YEAR_FROM ? 2000 : 1900);
 }
 
-static bool is_day(const struct found_date *date)
+static bool is_day(const struct loose_date *date)
 {
     static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     bool is_leap = date->year % 4 == 0 && (date->year % 100 != 0 || date->year % 400 == 0);
@@ -120,7 +120,7 @@ static bool is_day(const struct found_date *date)
 }
 
 // Reads a date with a month name. The year is the four-digit number, or else the last one.
-static bool read_named(const struct part parts[PARTS], struct found_date *out)
+static bool read_named(const struct part parts[PARTS], struct loose_date *out)
 {
     size_t name = parts[0].is_name ? 0 : 1;
     const struct part *day = &parts[name == 0 ? 1 : 0];
@@ -132,12 +132,12 @@ static bool read_named(const struct part parts[PARTS], struct found_date *out)
         year = &parts[name == 0 ? 1 : 0];
     }
     *out =
-        (struct found_date){.year = year_of(year), .month = parts[name].number, .day = day->number};
+        (struct loose_date){.year = year_of(year), .month = parts[name].number, .day = day->number};
     return day->digits <= 2 && is_day(out);
 }
 
 static bool read_numbers(const struct part parts[PARTS], enum date_order order,
-                         struct found_date *out)
+                         struct loose_date *out)
 {
     unsigned a = parts[0].number;
     unsigned b = parts[1].number;
@@ -145,29 +145,29 @@ static bool read_numbers(const struct part parts[PARTS], enum date_order order,
     if (gap != parts[1].gap || strchr("-/.", gap) == NULL || gap == 0)
         return false;
     if (parts[0].digits == YEAR_DIGITS) {
-        *out = (struct found_date){.year = a, .month = b, .day = parts[2].number};
+        *out = (struct loose_date){.year = a, .month = b, .day = parts[2].number};
         return is_day(out);
     }
     // With dashes and a two-digit year, the year could be first (24-01-31) or last.
     if (parts[2].digits == SHORT_YEAR_DIGITS && gap == '-')
         return false;
-    struct found_date day_first = {
+    struct loose_date day_first = {
         .year = year_of(&parts[2]), .month = b, .day = a, .shown = DATE_DAY_FIRST};
-    struct found_date month_first = {
+    struct loose_date month_first = {
         .year = day_first.year, .month = a, .day = b, .shown = DATE_MONTH_FIRST};
     if (!is_day(&day_first) || !is_day(&month_first)) {
         *out = is_day(&day_first) ? day_first : month_first;
         return is_day(out);
     }
-    if (order == DATE_ORDER_OPEN && gap == '.')
+    if (order == DATE_ORDER_UNKNOWN && gap == '.')
         order = DATE_DAY_FIRST;
     *out = order == DATE_MONTH_FIRST ? month_first : day_first;
-    out->shown = DATE_ORDER_OPEN;
-    out->is_open = order == DATE_ORDER_OPEN && a != b;
+    out->shown = DATE_ORDER_UNKNOWN;
+    out->is_ambiguous = order == DATE_ORDER_UNKNOWN && a != b;
     return true;
 }
 
-size_t found_date_read(struct slice text, enum date_order order, struct found_date *out)
+size_t loose_date_read(struct slice text, enum date_order order, struct loose_date *out)
 {
     struct part parts[PARTS];
     size_t end = text.length > 0 ? read_parts(text, parts) : 0;

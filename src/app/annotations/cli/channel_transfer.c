@@ -1,4 +1,4 @@
-#include "app/annotations/cli/channel_pieces.h"
+#include "app/annotations/cli/channel_transfer.h"
 
 #include "app/annotations/cli/annotations.h"
 #include "base/check.h"

@@ -17,29 +17,29 @@
 //     private, that link to a local file, or that contain a URL with credentials.
 //
 // This module does no I/O.
-#ifndef BRUSIO_APP_ANNOTATIONS_FILES_ADOPTION_H
-#define BRUSIO_APP_ANNOTATIONS_FILES_ADOPTION_H
+#ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORT_PLAN_H
+#define BRUSIO_APP_ANNOTATIONS_FILES_IMPORT_PLAN_H
 
-#include "app/annotations/files/found_format.h"
+#include "app/annotations/files/note_format.h"
 
-#define ADOPTION_ROWS_MAX 5000000
+#define IMPORT_PLAN_ROWS_MAX 5000000
 
 // The arrays hold sentences such as "line 7 has no link".
-struct adoption_report {
+struct import_report {
     json_t *left_out;
     json_t *private_notes;
     json_t *warnings;      // about notes that are imported
-    json_t *unused_fields; // see struct found
+    json_t *unused_fields; // see struct importer
     struct buf elsewhere;  // likewise
 };
 
-struct adoption {
+struct import_plan {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
     struct slice channel; // borrowed
     uint64_t now_ms;
     bool with_private;          // set by the caller
-    enum date_order date_order; // set by the caller; DATE_ORDER_OPEN detects it from the file
-    struct adoption_report report;
+    enum date_order date_order; // set by the caller; DATE_ORDER_UNKNOWN detects it from the file
+    struct import_report report;
     size_t count; // of annotations to import
 
     const char *unit; // of the format
@@ -49,19 +49,20 @@ struct adoption {
     struct buf order;   // an array of the indexes of the file's entries, in file order
 };
 
-void adoption_init(struct adoption *adoption, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
-                   struct slice channel, uint64_t now_ms);
-void adoption_release(struct adoption *adoption);
+void import_plan_init(struct import_plan *plan, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
+                      struct slice channel, uint64_t now_ms);
+void import_plan_release(struct import_plan *plan);
 
-// Registers an annotation that the channel already has. Call it before adoption_take.
-WARN_UNUSED enum err adoption_add_stored(struct adoption *adoption, const struct annotation *stored,
-                                         struct errmsg *problem);
+// Registers an annotation that the channel already has. Call it before import_plan_take.
+WARN_UNUSED enum err import_plan_add_stored(struct import_plan *plan,
+                                            const struct annotation *stored,
+                                            struct errmsg *problem);
 
 // Reads the whole file. After an error, such as an ambiguous date, nothing may be imported.
-WARN_UNUSED enum err adoption_take(struct adoption *adoption, const struct found_format *format,
-                                   const struct found_file *file, struct errmsg *problem);
+WARN_UNUSED enum err import_plan_take(struct import_plan *plan, const struct note_format *format,
+                                      const struct source_file *file, struct errmsg *problem);
 
-// Returns annotation `index`, which is below `count`. `out` borrows from the adoption.
-void adoption_get(const struct adoption *adoption, size_t index, struct annotation *out);
+// Returns annotation `index`, which is below `count`. `out` borrows from the plan.
+void import_plan_get(const struct import_plan *plan, size_t index, struct annotation *out);
 
 #endif

@@ -1,4 +1,4 @@
-#include "app/annotations/files/found_time.h"
+#include "app/annotations/files/loose_time.h"
 
 #include "base/text.h"
 #include "base/utc_time.h"
@@ -69,7 +69,7 @@ static time_t local_time(struct tm broken)
     return mktime(&broken);
 }
 
-static bool time_of(const struct found_date *date, uint64_t clock_ms, bool is_local,
+static bool time_of(const struct loose_date *date, uint64_t clock_ms, bool is_local,
                     int64_t zone_ms, uint64_t *time_ms)
 {
     struct tm broken = {.tm_year = (int)date->year - 1900,
@@ -79,10 +79,10 @@ static bool time_of(const struct found_date *date, uint64_t clock_ms, bool is_lo
                         .tm_min = (int)(clock_ms / 1000 / 60 % 60),
                         .tm_sec = (int)(clock_ms / 1000 % 60)};
     time_t seconds = is_local ? local_time(broken) : timegm(&broken);
-    int64_t found_ms = (int64_t)seconds * 1000 + (int64_t)(clock_ms % 1000) - zone_ms;
-    if (found_ms <= 0 || found_ms > (int64_t)UTC_TIME_MS_MAX)
+    int64_t unix_ms = (int64_t)seconds * 1000 + (int64_t)(clock_ms % 1000) - zone_ms;
+    if (unix_ms <= 0 || unix_ms > (int64_t)UTC_TIME_MS_MAX)
         return false;
-    *time_ms = (uint64_t)found_ms;
+    *time_ms = (uint64_t)unix_ms;
     return true;
 }
 
@@ -102,7 +102,7 @@ static bool read_days(uint64_t days, double part, uint64_t *time_ms)
 static bool read_packed(struct slice text, uint64_t *time_ms)
 {
     char spaced[sizeof "2024-01-31"];
-    struct found_date date;
+    struct loose_date date;
     uint64_t clock = 0;
     struct reader in = {.text = text, .at = PACKED_DATE_DIGITS};
     if (text.length != PACKED_DATE_DIGITS && text.length != PACKED_TIME_DIGITS)
@@ -111,7 +111,7 @@ static bool read_packed(struct slice text, uint64_t *time_ms)
              (const char *)text.bytes + 4, (const char *)text.bytes + 6);
     take_number(&in, &clock);
     uint64_t clock_ms = ((clock / 10000 * 60 + clock / 100 % 100) * 60 + clock % 100) * 1000;
-    return found_date_read(slice_of_text(spaced), DATE_ORDER_OPEN, &date) > 0 &&
+    return loose_date_read(slice_of_text(spaced), DATE_ORDER_UNKNOWN, &date) > 0 &&
            clock / 10000 < 24 && clock / 100 % 100 < 60 && clock % 100 <= 60 &&
            time_of(&date, clock_ms, true, 0, time_ms);
 }
@@ -244,18 +244,18 @@ static struct slice plain(struct slice text, uint8_t out[TEXT_BYTES_MAX])
     return slice_of(out, text.length == 0 ? length : 0);
 }
 
-bool found_time_read(struct slice text, enum date_order order, uint64_t *time_ms)
+bool loose_time_read(struct slice text, enum date_order order, uint64_t *time_ms)
 {
     uint8_t room[TEXT_BYTES_MAX];
     struct reader in = {.text = plain(text, room)};
-    struct found_date date;
+    struct loose_date date;
     uint64_t clock_ms;
     int64_t zone_ms;
     bool is_local;
     if (read_number(in.text, time_ms))
         return true;
-    in.at = found_date_read(in.text, order, &date);
-    if (in.at == 0 || date.is_open || !take_clock(&in, &clock_ms) ||
+    in.at = loose_date_read(in.text, order, &date);
+    if (in.at == 0 || date.is_ambiguous || !take_clock(&in, &clock_ms) ||
         !take_zone(&in, &is_local, &zone_ms))
         return false;
     return time_of(&date, clock_ms, is_local, zone_ms, time_ms);

@@ -1,6 +1,6 @@
 // Times as other programs write them.
 
-#include "app/annotations/files/found_time.h"
+#include "app/annotations/files/loose_time.h"
 #include "testing.h"
 
 #include <stdlib.h>
@@ -9,14 +9,14 @@
 static void expect(const char *text, uint64_t expected_ms)
 {
     uint64_t time_ms = 7;
-    bool is_time = found_time_read(slice_of_text(text), DATE_ORDER_OPEN, &time_ms);
+    bool is_time = loose_time_read(slice_of_text(text), DATE_ORDER_UNKNOWN, &time_ms);
     if (is_time != (expected_ms != 7) || time_ms != expected_ms)
         fail_msg("%s: %d %llu", text, is_time, (unsigned long long)time_ms);
 }
 
 #define AT UINT64_C(1793383331000) // 2026-10-30T18:02:11Z
 
-TEST(test_found_time__takes_one_time_in_many_forms)
+TEST(test_loose_time__takes_one_time_in_many_forms)
 {
     static const char *const same[] = {"1793383331",
                                        "1793383331000",
@@ -53,13 +53,13 @@ TEST(test_found_time__takes_one_time_in_many_forms)
                                        "Oct 30, 2026", "30.10.2026", "30-10-2026"};
     for (size_t i = 0; i < sizeof days / sizeof *days; i++)
         expect(days[i], AT - ((18 * 60 + 2) * 60 + 11) * 1000);
-    // Without a zone it is this machine's.
+    // A time without an offset is local time.
     setenv("TZ", "XYZ-2", 1);
     tzset();
     expect("2026-10-30 20:02:11", AT);
 }
 
-TEST(test_found_time__refuses_what_is_none)
+TEST(test_loose_time__refuses_what_is_none)
 {
     static const char *const none[] = {"",
                                        "soon",
