@@ -21,8 +21,8 @@ const happened = (page, text) => page.getByRole("list", { name: "Events" }).getB
 
 test("a node fails and recovers, and both are told with their time", () =>
     open(async (page) => {
-        await page.getByText("All 3 nodes are up. One more node may fail.").waitFor();
-        await confirm(page, "Fail node 2", "Fail", /Node 2 will behave as dead/);
+        await page.getByText("All 3 nodes are up. The cluster can tolerate 1 node failure.").waitFor();
+        await confirm(page, "Fail node 2", "Fail", /Node 2 will take its replicas offline/);
         await card(page, "Node 2").getByText("failed", { exact: true }).waitFor();
         await card(page, "default").getByText("2 of 3 copies in sync").waitFor();
         await happened(page, /Node 2/);
@@ -178,7 +178,7 @@ test("a node joins by the command that the page shows, comes back by it, and is 
             node = start();
             await card(page, `Node ${id}`).getByText("up", { exact: true }).waitFor();
             const ended = once(node, "exit");
-            await confirm(page, `Remove node ${id}`, "Remove", /no member any more/);
+            await confirm(page, `Remove node ${id}`, "Remove", /leave the cluster/);
             await page.getByText("All 3 nodes are up.").waitFor();
             await ended;
         } finally {

@@ -25,7 +25,7 @@ test("a first visit needs nothing but the page", () =>
 
         await page.getByRole("link", { name: "Cluster" }).click();
         await page.getByText("All 3 nodes are up.").waitFor();
-        await confirm(page, "Fail node 2", "Fail", /behave as dead until it is recovered/);
+        await confirm(page, "Fail node 2", "Fail", /take its replicas offline until the drill ends/);
         await page.getByText("failed", { exact: true }).waitFor();
         await page.getByRole("link", { name: "Links" }).click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();

@@ -56,14 +56,13 @@ static void tell_state(const struct look *look, node_id id, enum node_state befo
                        const struct map_node *node)
 {
     if (node->state == NODE_FAILED)
-        tell(look, CHRONICLE_FAILED, id, "Node %u was made to fail: it behaves as dead.", id);
+        tell(look, CHRONICLE_FAILED, id, "Node %u is in a drill: its replicas are offline.", id);
     else if (node->state == NODE_DOWN)
-        tell(look, CHRONICLE_DOWN, id, "Node %u is down: it stopped, or was not heard any more.",
-             id);
+        tell(look, CHRONICLE_DOWN, id, "Node %u is down: it has stopped or is unreachable.", id);
     else if (before == NODE_FAILED)
-        tell(look, CHRONICLE_RECOVERED, id, "Node %u recovered.", id);
+        tell(look, CHRONICLE_RECOVERED, id, "Node %u recovered from a drill.", id);
     else
-        tell(look, CHRONICLE_UP, id, "Node %u is back.", id);
+        tell(look, CHRONICLE_UP, id, "Node %u is up again.", id);
 }
 
 static struct chronicle_node describe(const struct map_node *node, uint64_t wall_ms)
@@ -83,13 +82,13 @@ static void look_at_node(const struct look *look, node_id id)
     struct chronicle_node none = {0};
     struct chronicle_node now = node != NULL ? describe(node, look->wall_ms) : none;
     if (before.store_id != 0 && now.store_id != before.store_id)
-        tell(look, CHRONICLE_REMOVED, id, "Node %u is no member any more.", id);
+        tell(look, CHRONICLE_REMOVED, id, "Node %u was removed from the cluster.", id);
     if (now.store_id == 0) {
         *seen = none;
         return;
     }
     if (now.store_id != before.store_id) {
-        tell(look, CHRONICLE_JOINED, id, "Node %u joined.", id);
+        tell(look, CHRONICLE_JOINED, id, "Node %u joined the cluster.", id);
         before = (struct chronicle_node){.store_id = now.store_id};
     }
     if (now.state != before.state)
@@ -97,9 +96,11 @@ static void look_at_node(const struct look *look, node_id id)
     else if (before.since_ms != 0)
         now.since_ms = before.since_ms;
     if (now.leaving && !before.leaving)
-        tell(look, CHRONICLE_LEAVING, id, "Node %u is being removed: others take what it has.", id);
+        tell(look, CHRONICLE_LEAVING, id,
+             "Node %u is being removed: other nodes are taking over its data.", id);
     if (now.replaced && !before.replaced)
-        tell(look, CHRONICLE_REPLACED, id, "Node %u is gone for long: others take its place.", id);
+        tell(look, CHRONICLE_REPLACED, id,
+             "Node %u has been down too long: other nodes are taking over its replicas.", id);
     *seen = now;
 }
 
@@ -116,24 +117,24 @@ static void look_at_keyspace(const struct look *look, const struct keyspace *now
 {
     const struct keyspace *before = seen_keyspace(look->chronicle, now->id);
     if (now->id >= look->chronicle->next_keyspace_id)
-        tell(look, CHRONICLE_KEYSPACE_MADE, NODE_NONE, "Keyspace \"%s\" was made.", now->name);
+        tell(look, CHRONICLE_KEYSPACE_MADE, NODE_NONE, "Keyspace \"%s\" was created.", now->name);
     else if (before != NULL && (now->strategy != before->strategy ||
                                 now->replication_factor != before->replication_factor)) {
         if (now->strategy == STRATEGY_FULL)
             tell(look, CHRONICLE_KEYSPACE_CHANGED, NODE_NONE,
-                 "Keyspace \"%s\" is to have a copy of each key on every node.", now->name);
+                 "Keyspace \"%s\" now places every key on every node.", now->name);
         else
             tell(look, CHRONICLE_KEYSPACE_CHANGED, NODE_NONE,
-                 "Keyspace \"%s\" is to have %u copies of each key.", now->name,
+                 "Keyspace \"%s\" now has a replication factor of %u.", now->name,
                  now->replication_factor);
     } else if (before != NULL && now->min_in_sync != before->min_in_sync) {
         tell(look, CHRONICLE_KEYSPACE_CHANGED, NODE_NONE,
-             "Writes to keyspace \"%s\" need %u copies now.", now->name, now->min_in_sync);
+             "The min-in-sync setting of keyspace \"%s\" is now %u.", now->name, now->min_in_sync);
     } else if (before != NULL && now->primaries != before->primaries) {
         tell(look, CHRONICLE_KEYSPACE_CHANGED, NODE_NONE,
              now->primaries == PRIMARIES_ONE
-                 ? "All writes to keyspace \"%s\" are to be ordered by one node."
-                 : "Writes to keyspace \"%s\" are to be ordered by all nodes, each its share.",
+                 ? "Keyspace \"%s\" now has one primary for all slots."
+                 : "Keyspace \"%s\" now spreads its primaries over all nodes.",
              now->name);
     }
 }
@@ -161,7 +162,7 @@ static void look_at_keyspaces(const struct look *look)
         look_at_keyspace(look, &map->keyspaces[i].keyspace);
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         if (map->optimistic[i].id >= chronicle->next_keyspace_id)
-            tell(look, CHRONICLE_KEYSPACE_MADE, NODE_NONE, "Keyspace \"%s\" was made.",
+            tell(look, CHRONICLE_KEYSPACE_MADE, NODE_NONE, "Keyspace \"%s\" was created.",
                  map->optimistic[i].name);
     }
 }
@@ -184,7 +185,7 @@ static void look_at_moves(const struct look *look)
     shares_count(&chronicle->shares, look->map);
     uint64_t left = shares_awaited_by(&chronicle->shares, cluster_map_live(look->map));
     if (left == 0 && before > 0)
-        tell(look, CHRONICLE_IN_SYNC, NODE_NONE, "All nodes that are up have what they should.");
+        tell(look, CHRONICLE_IN_SYNC, NODE_NONE, "All nodes that are up are in sync.");
     chronicle->moves_left = left;
     chronicle->moves_most = left > chronicle->moves_most ? left : chronicle->moves_most;
     if (left == 0)
@@ -198,7 +199,7 @@ static void begin(const struct look *look, node_id self)
         look->chronicle->nodes[node->id] = describe(node, look->wall_ms);
     }
     if (self != NODE_NONE)
-        tell(look, CHRONICLE_STARTED, self, "Node %u started, and began this list.", self);
+        tell(look, CHRONICLE_STARTED, self, "Node %u started. Its event log begins here.", self);
 }
 
 void chronicle_look(struct chronicle *chronicle, const struct cluster_map *map, node_id self,
@@ -214,8 +215,8 @@ void chronicle_look(struct chronicle *chronicle, const struct cluster_map *map, 
             look_at_node(&look, id);
         look_at_keyspaces(&look);
         if (map->lease_ms != chronicle->lease_ms)
-            tell(&look, CHRONICLE_LEASE_CHANGED, NODE_NONE,
-                 "A silent node is waited for %u ms now.", map->lease_ms);
+            tell(&look, CHRONICLE_LEASE_CHANGED, NODE_NONE, "The lease length is now %u ms.",
+                 map->lease_ms);
     }
     look_at_moves(&look);
     remember_keyspaces(chronicle, map);

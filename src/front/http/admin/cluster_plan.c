@@ -52,7 +52,8 @@ static bool take_strategy(struct exchange *exchange, struct plan *plan)
         return false;
     if (named.strong == NULL) {
         exchange_fail(exchange, 409, "illegal",
-                      "the settings of an optimistic keyspace are for ever: make another one");
+                      "the settings of an optimistic keyspace cannot be changed; create a new "
+                      "keyspace");
         return false;
     }
     const struct keyspace *keyspace = &named.strong->keyspace;
@@ -80,8 +81,8 @@ static bool take_plan(struct exchange *exchange, struct plan *plan)
                 has(exchange, "add") + has(exchange, "strategy");
     if (given != 1) {
         exchange_fail(exchange, 400, "invalid",
-                      "name one change: fail=<node>, recover=<node>, remove=<node>, add=1, or "
-                      "strategy=<name> with keyspace and replication_factor");
+                      "pass exactly one of fail=<node>, recover=<node>, remove=<node>, add=1 "
+                      "and strategy=<name>; strategy also takes keyspace and replication_factor");
         return false;
     }
     if (has(exchange, "fail"))
@@ -101,24 +102,28 @@ static void append_change(struct buf *out, const struct plan *plan)
     const struct map_keyspace *keyspace =
         cluster_map_keyspace(&plan->dry_run.map, change->keyspace);
     if (change->kind == CHANGE_FAIL) {
-        buf_append_format(out, "Node %u will behave as dead until it is recovered; its data stay.",
+        buf_append_format(out,
+                          "Node %u will take its replicas offline until the drill ends. It keeps "
+                          "its data.",
                           change->node);
     } else if (change->kind == CHANGE_RECOVER) {
-        buf_append_format(out, "Node %u will fetch what it missed, and serve again.", change->node);
+        buf_append_format(out, "Node %u will catch up and serve again.", change->node);
     } else if (change->kind == CHANGE_REMOVE) {
-        buf_append_format(out,
-                          plan->dry_run.moves > 0
-                              ? "Others take what node %u has; it serves until they have it, and "
-                                "then it is no member any more."
-                              : "The others have all that node %u has, so that it can go at once: "
-                                "it is no member any more then.",
-                          change->node);
+        buf_append_format(
+            out,
+            plan->dry_run.moves > 0
+                ? "Node %u will keep serving until other nodes have copied its data, and "
+                  "will then leave the cluster."
+                : "Node %u will leave the cluster immediately, because other nodes already "
+                  "have its data.",
+            change->node);
     } else if (change->kind == CHANGE_STRATEGY) {
-        buf_append_format(out, "In keyspace \"%s\" ", keyspace->keyspace.name);
+        buf_append_format(out, "With this placement of keyspace \"%s\", ", keyspace->keyspace.name);
         copies_append_text(out, keyspace);
-        buf_append_format(out, " then.");
+        buf_append_format(out, ".");
     } else {
-        buf_append_format(out, "The new node will take its share from the others.");
+        buf_append_format(out,
+                          "The new node will copy its share of the data from the other nodes.");
     }
 }
 
@@ -129,21 +134,22 @@ static void append_moves(struct buf *out, const struct plan *plan)
     if (plan->dry_run.moves == 0)
         buf_append_format(out, " No data has to move.");
     else if (percent == 0)
-        buf_append_format(out, " Less than 1 %% of the data is copied.");
+        buf_append_format(out, " Less than 1%% of the data will be copied.");
     else
-        buf_append_format(out, " %u %% of the data is copied, while all go on.", percent);
+        buf_append_format(out, " %u%% of the data will be copied while reads and writes continue.",
+                          percent);
 }
 
 static json_t *impossible_json(enum err error)
 {
     json_t *answer = exchange_success();
     members_put(answer, "possible", json_false());
-    const char *sentence = "There can be no more nodes.";
+    const char *sentence = "The cluster already has the maximum number of nodes.";
     if (error == ERR_EXISTS)
-        sentence = "It is so already: nothing would change.";
+        sentence = "The cluster is already in this state, so nothing would change.";
     else if (error == ERR_ILLEGAL)
-        sentence = "No other node that is up is left to take what this one has: add one, or start "
-                   "one again, first.";
+        sentence = "No other node is up to take over this node's data. Add or restart a node "
+                   "first.";
     members_put(answer, "sentence", json_string(sentence));
     return answer;
 }
@@ -157,8 +163,8 @@ static json_t *plan_json(const struct plan *plan)
     cluster_state_worst(&plan->dry_run.map, &worst, &tolerance);
     append_change(&text, plan);
     append_moves(&text, plan);
-    buf_append_format(&text, " Then ");
-    cluster_state_append_tolerance(&text, &tolerance);
+    buf_append_format(&text, " After the change, ");
+    cluster_state_append_tolerance(&text, "the cluster", &plan->dry_run.map, &tolerance);
     buf_append_format(&text, ".");
     json_t *answer = exchange_success();
     members_put(answer, "possible", json_true());

@@ -35,42 +35,56 @@ static void append_nodes(struct buf *out, const char *noun, node_set nodes, cons
     }
 }
 
-static void append_may_fail(struct buf *out, unsigned nodes)
+static void append_failures(struct buf *out, const char *subject, unsigned failures)
 {
-    if (nodes == 0)
-        buf_append_format(out, "no more node may fail");
+    if (failures == 0)
+        buf_append_format(out, "%s cannot tolerate a node failure", subject);
     else
-        buf_append_format(out, nodes == 1 ? "one more node may fail" : "%u more nodes may fail",
-                          nodes);
+        buf_append_format(out, "%s can tolerate %u node failure%s", subject, failures,
+                          failures == 1 ? "" : "s");
 }
 
-// Why a keyspace is not served.
-static void append_lack(struct buf *out, const struct tolerance *tolerance)
+// Appends the reason why a keyspace is unavailable.
+static void append_outage(struct buf *out, const struct tolerance *tolerance)
 {
     if (tolerance->votes <= tolerance->voters / 2) {
-        buf_append_format(out, "only %u of %u voters are up, and nothing is served without most",
-                          tolerance->votes, tolerance->voters);
+        buf_append_format(out, "there is no quorum: only %u of %u voters %s up", tolerance->votes,
+                          tolerance->voters, tolerance->votes == 1 ? "is" : "are");
     } else if (tolerance->copies == 0) {
-        buf_append_format(out, "some keys have no copy that is up: waiting for ");
+        buf_append_format(out, "some keys are unavailable until ");
         append_nodes(out, "node ", tolerance->awaited, " or ");
+        buf_append_format(out, " returns");
     } else {
-        buf_append_format(out, "some keys have %u cop%s, and writes need %u", tolerance->copies,
-                          tolerance->copies == 1 ? "y" : "ies", tolerance->needed);
+        buf_append_format(
+            out, "some keys are read-only: they have %u cop%s in sync, and writes need %u",
+            tolerance->copies, tolerance->copies == 1 ? "y" : "ies", tolerance->needed);
     }
 }
 
-// Why no node, or no other one, may fail.
+// Appends the reason why an available keyspace cannot tolerate a failure.
 static void append_limit(struct buf *out, const struct tolerance *tolerance)
 {
     if (tolerance->voters == 1)
-        buf_append_format(out, ": one node alone votes, until there are three");
+        buf_append_format(out, ": a cluster of fewer than three nodes has only one voter");
     else if (tolerance_by_votes(tolerance) == 0)
-        buf_append_format(out, ": %u of %u voters are up, and most must be", tolerance->votes,
-                          tolerance->voters);
+        buf_append_format(out, ": %u of %u voters are up, which is the minimum for a quorum",
+                          tolerance->votes, tolerance->voters);
     else if (tolerance->copies == 1)
-        buf_append_format(out, ": some keys have one copy");
+        buf_append_format(out, ": some keys have only one copy in sync");
     else
         buf_append_format(out, ": writes need %u copies", tolerance->needed);
+}
+
+// The tolerance counts the votes of drilled nodes, so it can be higher than after real crashes.
+static void append_drilled_voters(struct buf *out, const struct cluster_map *map)
+{
+    node_set drilled = map->voters & cluster_map_in_state(map, NODE_FAILED);
+    if (drilled == 0)
+        return;
+    bool one = node_set_count(drilled) == 1;
+    append_nodes(out, one ? " (node " : " (nodes ", drilled, " and ");
+    buf_append_format(out,
+                      one ? " is in a drill but still votes)" : " are in a drill but still vote)");
 }
 
 // --- nodes
@@ -102,21 +116,23 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
     uint32_t awaited = shares->awaited[node->id];
     switch (word) {
     case WORD_FAILED:
-        return json_string("somebody made it fail: it behaves as dead until it is recovered");
+        return json_string("it is in a drill: its replicas are offline until it is recovered");
     case WORD_DOWN:
-        return json_string(node->replaced
-                               ? "it is gone for long, and others take its place until it is back"
-                               : "it stopped, or the others do not hear it");
+        return json_string(
+            node->replaced
+                ? "it has been down for so long that other nodes have taken over its replicas"
+                : "it has stopped or is unreachable");
     case WORD_UNHEARD:
-        return json_string("the node that you ask has not heard it for a while");
+        return json_string("the responding node has not heard from it recently");
     case WORD_LEAVING:
-        return json_string("it serves until others have what it has; then it goes");
+        return json_string(
+            "it is being removed, and keeps serving until other nodes have its data");
     case WORD_SYNCING:
-        return json_sprintf("it fetches what it lacks: %u %% is there",
+        return json_sprintf("it is catching up: %u%% of its slots are in sync",
                             (unsigned)((uint64_t)(target - awaited) * 100 / target));
     default:
-        return json_string(target > 0 ? "it serves, and has all that it should"
-                                      : "it serves, and is to have no copies");
+        return json_string(target > 0 ? "it is serving, and all its slots are in sync"
+                                      : "it is serving, and no slots are assigned to it");
     }
 }
 
@@ -148,7 +164,7 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
     buf_init(&reason, TEXT_BYTES_MAX);
     tolerance_of(map, keyspace, &tolerance);
     buf_append_format(&reason, "%u of %u copies in sync; ", tolerance.copies, tolerance.wanted);
-    cluster_state_append_tolerance(&reason, &tolerance);
+    cluster_state_append_tolerance(&reason, "the keyspace", map, &tolerance);
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->keyspace.name));
     members_put(object, "mode", json_string("strong"));
@@ -169,8 +185,9 @@ static json_t *optimistic_json(const struct cluster_map *map,
     unsigned may_fail = there > 0 ? there - 1 : 0;
     struct buf reason;
     buf_init(&reason, TEXT_BYTES_MAX);
-    buf_append_format(&reason, "each node has a copy, and %u of %u are there; ", there, copies);
-    append_may_fail(&reason, may_fail);
+    buf_append_format(&reason, "every member stores a copy, and %u of %u are available; ", there,
+                      copies);
+    append_failures(&reason, "the keyspace", may_fail);
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->name));
     members_put(object, "mode", json_string("optimistic"));
@@ -205,16 +222,19 @@ void cluster_state_worst(const struct cluster_map *map, const struct map_keyspac
 
 // --- all of it
 
-void cluster_state_append_tolerance(struct buf *out, const struct tolerance *tolerance)
+void cluster_state_append_tolerance(struct buf *out, const char *subject,
+                                    const struct cluster_map *map,
+                                    const struct tolerance *tolerance)
 {
     unsigned nodes = tolerance_nodes(tolerance);
     if (!tolerance_is_served(tolerance)) {
-        append_lack(out, tolerance);
+        append_outage(out, tolerance);
         return;
     }
-    append_may_fail(out, nodes);
+    append_failures(out, subject, nodes);
     if (nodes == 0)
         append_limit(out, tolerance);
+    append_drilled_voters(out, map);
 }
 
 static void append_who_is_up(struct buf *out, const struct cluster_map *map)
@@ -240,16 +260,18 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     struct buf text;
     buf_init(&text, TEXT_BYTES_MAX);
     if (view->status.cut_off_us > 0) {
-        buf_append_format(&text, "This node is cut off: it reaches no majority of the voters, and "
-                                 "shows what it knew before.");
+        buf_append_format(&text,
+                          "This node is cut off: it cannot reach a quorum of voters, so this "
+                          "information may be stale.");
         return take_text(&text);
     }
     if (view->status.roams)
-        buf_append_format(&text, "This node roams, and tells what it heard last of its cluster: ");
+        buf_append_format(&text,
+                          "This node is a roaming peer and shows the cluster's last known state. ");
     append_who_is_up(&text, view->map);
     buf_append_format(&text, " ");
     size_t start = text.length;
-    cluster_state_append_tolerance(&text, tolerance);
+    cluster_state_append_tolerance(&text, "the cluster", view->map, tolerance);
     text.bytes[start] = (uint8_t)toupper(text.bytes[start]);
     buf_append_format(&text, ".");
     return take_text(&text);

@@ -20,7 +20,10 @@ json_t *chronicle_event_to_json(const struct chronicle_event *event);
 void cluster_state_worst(const struct cluster_map *map, const struct map_keyspace **worst,
                          struct tolerance *tolerance);
 
-// Appends a clause such as "one more node may fail".
-void cluster_state_append_tolerance(struct buf *out, const struct tolerance *tolerance);
+// Appends a clause such as "<subject> can tolerate 1 node failure", or the cause of an outage.
+// `tolerance` must have been computed from `map`.
+void cluster_state_append_tolerance(struct buf *out, const char *subject,
+                                    const struct cluster_map *map,
+                                    const struct tolerance *tolerance);
 
 #endif

@@ -39,10 +39,10 @@ void copies_append_text(struct buf *out, const struct map_keyspace *keyspace)
     struct copies copies = copies_of(keyspace);
     const char *plural = copies.wanted == 1 ? "y" : "ies";
     if (copies.held < copies.wanted)
-        buf_append_format(out, "each key gets %u cop%s, and has at least %u now", copies.wanted,
-                          plural, copies.held);
+        buf_append_format(out, "each key will have %u cop%s (the current minimum is %u)",
+                          copies.wanted, plural, copies.held);
     else
         buf_append_format(out, "each key has %u cop%s", copies.wanted, plural);
     if (copies.wanted == 1)
-        buf_append_format(out, ", which is lost with its disk");
+        buf_append_format(out, ", so a disk failure loses data");
 }

@@ -6,8 +6,7 @@
 static void respond_drill(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND) {
-        exchange_fail(exchange, 404, "not_found",
-                      "there is no node of this id any more: see /nodes");
+        exchange_fail(exchange, 404, "not_found", "the node is no longer a member; see /nodes");
         return;
     }
     if (reply->error != ERR_OK) {
@@ -16,9 +15,10 @@ static void respond_drill(struct exchange *exchange, const struct reply *reply)
     }
     bool failed = exchange->change.kind == CHANGE_FAIL;
     json_t *answer = exchange_success();
-    members_put(answer, "message",
-                json_sprintf("node %u %s", exchange->change.node,
-                             failed ? "behaves as dead" : "serves again"));
+    members_put(
+        answer, "message",
+        json_sprintf("node %u %s", exchange->change.node,
+                     failed ? "is in a drill: its replicas are offline" : "is serving again"));
     members_put_number(answer, "node_id", exchange->change.node);
     exchange_answer(exchange, 200, answer);
 }

@@ -12,18 +12,19 @@ void handle_livez(struct exchange *exchange)
 static const char *reason(const struct cluster_map *map, const struct node_status *status)
 {
     if (status->roams)
-        return "it has not heard of its cluster yet: some member or peer must be reachable once";
+        return "it has not contacted its cluster yet; make a member or another peer "
+               "reachable";
     const struct map_node *node =
         map == NULL || status->self == NODE_NONE ? NULL : cluster_map_node(map, status->self);
     if (node == NULL)
-        return "it is not in a cluster yet: it joins one, or waits for one that admits it";
+        return "it has not joined a cluster yet; check that a --join address is reachable";
     if (node->state == NODE_FAILED)
-        return "an operator made it fail: POST /recover/<its id>";
+        return "it is in a drill; POST /recover/<node id> ends the drill";
     if (node->state == NODE_DOWN)
-        return "the cluster takes it for dead: it comes back once a majority of voters hears it";
-    return "it holds no lease yet: a majority of voters must be reachable; if most are destroyed "
-           "for "
-           "ever, `brusio recover-voters` goes on with the rest";
+        return "the cluster has marked it as down; it returns once it can reach a quorum "
+               "of voters";
+    return "it has no lease, which requires a quorum of voters; if a majority of the "
+           "voters is permanently lost, use `brusio recover-voters`";
 }
 
 void handle_readyz(struct exchange *exchange)
@@ -32,7 +33,7 @@ void handle_readyz(struct exchange *exchange)
     struct node_status status = host_status(host);
     bool ready = status.serving || (status.roams && status.epoch > 0);
     if (!ready) {
-        exchange_fail(exchange, 503, "unavailable", "this node does not serve: %s",
+        exchange_fail(exchange, 503, "unavailable", "this node is not serving: %s",
                       reason(host_map(host), &status));
         return;
     }

@@ -11,7 +11,7 @@ static void add_requests(struct buf *out, const struct request_stats *stats)
 {
     struct exposition family;
     exposition_begin(&family, out, "brusio_requests_total", EXPOSITION_COUNTER,
-                     "Requests that were answered, by kind and outcome.");
+                     "Completed requests, by kind and outcome.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
         for (unsigned outcome = 0; outcome < ERR_COUNT; outcome++) {
             const struct exposition_label labels[] = {{"kind", request_stats_kind_name(kind)},
@@ -21,7 +21,7 @@ static void add_requests(struct buf *out, const struct request_stats *stats)
         }
     }
     exposition_begin(&family, out, "brusio_request_duration_seconds", EXPOSITION_HISTOGRAM,
-                     "From the question to this node until its answer, without the network.");
+                     "Request latency on this node, excluding the client's network.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
         const struct exposition_label label = {"kind", request_stats_kind_name(kind)};
         const struct exposition_histogram histogram = {.bounds = request_stats_bounds_s,
@@ -41,26 +41,27 @@ static void add_node(struct buf *out, const struct node_status *status, const st
         const char *help;
     } values[] = {
         {"brusio_epoch", EXPOSITION_GAUGE, (double)status->epoch,
-         "The number of the newest cluster map that this node knows."},
-        {"brusio_serving", EXPOSITION_GAUGE, status->serving, "Whether the node answers."},
+         "Epoch of the newest cluster map that this node knows."},
+        {"brusio_serving", EXPOSITION_GAUGE, status->serving,
+         "1 if this node is serving requests."},
         {"brusio_lease_held", EXPOSITION_GAUGE, status->lease_held,
-         "Whether a majority of the voters has granted it a lease."},
+         "1 if this node holds a lease from a quorum of voters."},
         {"brusio_cut_off_seconds", EXPOSITION_GAUGE, (double)status->cut_off_us / 1e6,
-         "For how long no majority of the voters has been reached."},
+         "Time since this node lost contact with a quorum of voters, or 0."},
         {"brusio_members_unheard", EXPOSITION_GAUGE, __builtin_popcountll(status->unheard),
-         "Members that this node has not heard for a while."},
+         "Members that this node has not heard from recently."},
         {"brusio_writes_in_flight", EXPOSITION_GAUGE, (double)status->in_flight,
-         "Records that are not yet committed here."},
+         "Writes that are not yet committed on this node."},
         {"brusio_slots_in_sync", EXPOSITION_GAUGE, shares->in_sync[status->self],
-         "Slots that the node holds."},
+         "Slots for which this node is an in-sync replica."},
         {"brusio_slots_joining", EXPOSITION_GAUGE, shares->joining[status->self],
-         "Slots that are being brought to it."},
+         "Slots on which this node is catching up."},
         {"brusio_slots_awaited", EXPOSITION_GAUGE, shares->awaited[status->self],
-         "Slots that it should hold and does not hold yet."},
+         "Slots that are assigned to this node but are not yet in sync."},
         {"brusio_sync_records_total", EXPOSITION_COUNTER, (double)status->sync_records,
-         "Records that came to bring it in sync."},
+         "Records received while catching up."},
         {"brusio_sync_bytes_total", EXPOSITION_COUNTER, (double)status->sync_bytes,
-         "Bytes that came to bring it in sync."},
+         "Bytes received while catching up."},
     };
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
         exposition_add(out, values[i].name, values[i].kind, values[i].help, values[i].number);
@@ -71,14 +72,15 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
     struct exposition family;
     struct tolerance tolerances[KEYSPACES_MAX];
     exposition_begin(&family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
-                     "How many more nodes may fail before keys of the keyspace are not served.");
+                     "Further node failures that the keyspace can tolerate. A voter in a drill "
+                     "still counts toward the quorum.");
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
         tolerance_of(map, &map->keyspaces[i], &tolerances[i]);
         exposition_value(&family, &label, 1, tolerance_nodes(&tolerances[i]));
     }
     exposition_begin(&family, out, "brusio_keyspace_served", EXPOSITION_GAUGE,
-                     "Whether every key of the keyspace can be read and written.");
+                     "1 if every key of the keyspace can be read and written.");
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
         exposition_value(&family, &label, 1, tolerance_is_served(&tolerances[i]));
@@ -99,25 +101,25 @@ static void add_gossip(struct buf *out, const struct gossip *gossip)
     }
     const struct gossip_counts *counts = &gossip->counts;
     exposition_add(out, "brusio_optimistic_keyspaces", EXPOSITION_GAUGE,
-                   "Optimistic keyspaces and channels that this node keeps.",
+                   "Optimistic keyspaces and channels that this node stores.",
                    gossip->replica_count);
     exposition_add(out, "brusio_peers", EXPOSITION_GAUGE, "Peers that this node knows.",
                    gossip->peers.count);
     exposition_add(out, "brusio_operations_known", EXPOSITION_GAUGE,
-                   "Operations in optimistic keyspaces that have reached this node.",
-                   (double)known);
+                   "Writes to optimistic keyspaces that have reached this node.", (double)known);
     exposition_add(out, "brusio_operations_stable", EXPOSITION_GAUGE,
-                   "Those of them that the primary has made stable.", (double)stable);
-    exposition_add(out, "brusio_rumors", EXPOSITION_GAUGE, "Operations that it tells others of.",
-                   (double)hot);
-    exposition_add(out, "brusio_sessions", EXPOSITION_GAUGE, "Exchanges with peers under way.",
+                   "Writes to optimistic keyspaces that this node knows to be stable.",
+                   (double)stable);
+    exposition_add(out, "brusio_rumors", EXPOSITION_GAUGE,
+                   "Writes that this node is spreading as rumors.", (double)hot);
+    exposition_add(out, "brusio_sessions", EXPOSITION_GAUGE, "Anti-entropy sessions in progress.",
                    gossip->session_count);
     exposition_add(out, "brusio_sessions_total", EXPOSITION_COUNTER,
-                   "Exchanges with peers that came to an end.", (double)counts->sessions);
+                   "Finished anti-entropy sessions.", (double)counts->sessions);
     exposition_add(out, "brusio_gossip_payload_bytes_total", EXPOSITION_COUNTER,
-                   "Bytes of operations that were sent to peers.", (double)counts->payload_bytes);
+                   "Bytes of writes sent to peers.", (double)counts->payload_bytes);
     exposition_add(out, "brusio_gossip_control_bytes_total", EXPOSITION_COUNTER,
-                   "Bytes of all else that was sent to peers.", (double)counts->control_bytes);
+                   "Bytes of other gossip traffic sent to peers.", (double)counts->control_bytes);
 }
 
 static void add_callers(struct buf *out, const struct front *front)
@@ -133,13 +135,13 @@ static void add_callers(struct buf *out, const struct front *front)
     };
     struct exposition family;
     exposition_begin(&family, out, "brusio_http_connections", EXPOSITION_GAUGE,
-                     "Connections of clients by what they are at.");
+                     "HTTP connections, by state.");
     for (unsigned state = 0; state < CALLER_STATE_COUNT; state++) {
         const struct exposition_label label = {"state", names[state]};
         exposition_value(&family, &label, 1, front->callers.counts[state]);
     }
-    exposition_add(out, "brusio_http_held_bytes", EXPOSITION_GAUGE, "Bodies and answers in memory.",
-                   (double)front->held_bytes);
+    exposition_add(out, "brusio_http_held_bytes", EXPOSITION_GAUGE,
+                   "Memory used by HTTP request and response bodies.", (double)front->held_bytes);
 }
 
 void handle_metrics(struct exchange *exchange)

@@ -40,10 +40,11 @@ static void put_reach(json_t *object, const struct exchange *exchange)
         return;
     members_put(object, "cut_off_since",
                 members_new_time(clock.ops->wall_ms(clock.self) - status.cut_off_us / 1000));
-    members_put(object, "message",
-                json_string("this node is cut off: it reaches no majority of the voters, and shows "
-                            "what it knew before; if most voters are destroyed for ever, `brusio "
-                            "recover-voters` goes on with the rest"));
+    members_put(
+        object, "message",
+        json_string("this node is cut off: it cannot reach a quorum of voters, so this list "
+                    "may be stale; if a majority of the voters is permanently lost, use "
+                    "`brusio recover-voters`"));
 }
 
 void handle_nodes(struct exchange *exchange)
@@ -119,12 +120,11 @@ void handle_v1_nodes(struct exchange *exchange)
 static void fail_removal(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
-        exchange_fail(exchange, 404, "not_found",
-                      "there is no node of this id any more: see /v1/nodes");
+        exchange_fail(exchange, 404, "not_found", "the node is no longer a member; see /v1/nodes");
     else if (reply->error == ERR_ILLEGAL)
         exchange_fail(exchange, 409, "illegal",
-                      "no other node that is up is left to take what this one holds: add one, or "
-                      "start one again, first");
+                      "cannot remove the node: no other node is up to take over its data; add "
+                      "or restart a node first");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -138,9 +138,10 @@ static void respond_removal(struct exchange *exchange, const struct reply *reply
     const struct cluster_map *map = host_map(exchange->front->host);
     const struct map_node *node = cluster_map_node(map, exchange->change.node);
     json_t *answer = exchange_success();
-    members_put(answer, "message",
-                json_sprintf("node %u leaves: it serves until others hold what it holds",
-                             exchange->change.node));
+    members_put(
+        answer, "message",
+        json_sprintf("node %u is being removed; it keeps serving until other nodes have its data",
+                     exchange->change.node));
     members_put_number(answer, "node_id", exchange->change.node);
     // One that held nothing may be gone by now.
     if (node != NULL) {

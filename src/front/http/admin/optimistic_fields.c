@@ -60,8 +60,8 @@ static bool refuse_others(struct exchange *exchange, const json_t *fields)
         if (!members_have(fields, strong[i]))
             continue;
         exchange_fail(exchange, 400, "invalid",
-                      "the field \"%s\" is for strong keyspaces: every member keeps all of an "
-                      "optimistic one; remove it",
+                      "the field \"%s\" is for strong keyspaces only, because every member "
+                      "stores a full copy of an optimistic keyspace; remove it",
                       strong[i]);
         return false;
     }
@@ -123,7 +123,7 @@ bool optimistic_take_settings(struct exchange *exchange, const json_t *fields,
         return false;
     if (getrandom(&out->secret, sizeof out->secret, 0) == (ssize_t)sizeof out->secret)
         return true;
-    exchange_fail(exchange, 500, "io", "the system gives no random bytes: %s", strerror(errno));
+    exchange_fail(exchange, 500, "io", "cannot get random bytes: %s", strerror(errno));
     return false;
 }
 
@@ -137,8 +137,8 @@ bool optimistic_refuse_settings(struct exchange *exchange, const json_t *fields)
     if (found == NULL)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "the field \"%s\" is for optimistic keyspaces: give \"mode\":\"optimistic\", or "
-                  "remove it",
+                  "the field \"%s\" is for optimistic keyspaces only; remove it, or set "
+                  "\"mode\":\"optimistic\"",
                   found);
     return false;
 }

@@ -45,7 +45,8 @@ void handle_page(struct exchange *exchange)
     struct slice name = exchange->rest.length == 0 ? slice_of_text("index.html") : exchange->rest;
     const struct page_file *file = find(name);
     if (file == NULL) {
-        exchange_fail(exchange, 404, "not_found", "the page has no such file: open / in a browser");
+        exchange_fail(exchange, 404, "not_found",
+                      "the web page has no such file; open / in a browser");
         return;
     }
     bool packed = takes(exchange, "Accept-Encoding", "gzip");

@@ -28,12 +28,11 @@ static void refuse_guess(struct exchange *exchange, const struct sockaddr *addre
     struct front *front = exchange->front;
     login_limiter_add(&front->login_limiter, address, front_now_us(front));
     refusals_log(&front->refusals, front_now_us(front), address, NULL,
-                 "a wrong token was given to sign in");
-    exchange_fail(
-        exchange, 401, "unauthorized",
-        "this is not the cluster's token: the nodes read it from the file that --token-file "
-        "names, in a local cluster that is `token` in its directory; nor is it one that "
-        "`brusio tokens create` made");
+                 "sign-in with a wrong token");
+    exchange_fail(exchange, 401, "unauthorized",
+                  "wrong token; use the root token or one from `brusio tokens create`. The "
+                  "root token is in the file that --token-file names (`token` in the "
+                  "directory of a local cluster)");
 }
 
 // False when it has answered.
@@ -59,7 +58,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
     enum err error = access_find(token, front->token, map, &access);
     if (wait_us > 0 && (error != ERR_OK || access.permit.name[0] == '\0')) {
         exchange_fail(exchange, 429, "slow_down",
-                      "too many wrong tokens came from this address: try again in some seconds");
+                      "too many failed sign-in attempts from this address; retry in a few seconds");
         exchange->answer.retry_after_s = (unsigned)(wait_us / 1000000 + 1);
     } else if (error == ERR_OK) {
         exchange_empty(exchange, 204);

@@ -104,16 +104,15 @@ static void ask(struct exchange *exchange, enum request_kind kind, const struct 
 static void respond_subscribe(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK)
-        succeed(exchange, 200, "this node keeps a copy; it fills with the next exchanges");
+        succeed(exchange, 200, "subscribed; this node will fetch the data from its peers");
     else if (reply->error == ERR_FULL)
-        exchange_fail(
-            exchange, 507, "insufficient_storage",
-            "this node keeps %u channels and keyspaces, and no more fit: unsubscribe from "
-            "others",
-            GOSSIP_REPLICAS_MAX);
+        exchange_fail(exchange, 507, "insufficient_storage",
+                      "cannot subscribe: the limit is %u channels and keyspaces per node; "
+                      "unsubscribe from one first",
+                      GOSSIP_REPLICAS_MAX);
     else if (reply->error == ERR_BUSY)
         exchange_fail(exchange, 503, "busy",
-                      "this node still removes the copy that it had: ask again in a moment");
+                      "this node is still deleting its previous copy; retry shortly");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -128,15 +127,15 @@ void handle_subscribe(struct exchange *exchange)
 static void respond_unsubscribe(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK)
-        succeed(exchange, 200, "this node keeps no copy any more");
+        succeed(exchange, 200, "unsubscribed; this node no longer stores a copy");
     else if (reply->error == ERR_RETRY)
         exchange_fail(exchange, 409, "retry",
-                      "what was written here has not reached a member of the cluster yet: let it "
-                      "exchange with one, then ask again");
+                      "cannot unsubscribe: some of this node's writes have not reached a member "
+                      "yet; sync with a member, then retry");
     else if (reply->error == ERR_ILLEGAL)
-        exchange_fail(
-            exchange, 409, "illegal",
-            "a member of the cluster keeps every optimistic keyspace: ask a roaming peer");
+        exchange_fail(exchange, 409, "illegal",
+                      "cannot unsubscribe: a member stores every optimistic keyspace; only a "
+                      "roaming peer can unsubscribe");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -153,11 +152,11 @@ void handle_unsubscribe(struct exchange *exchange)
 static void respond_exchange(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK || reply->error == ERR_EXISTS)
-        succeed(exchange, 202, "the exchange has begun");
+        succeed(exchange, 202, "the exchange has started");
     else if (reply->error == ERR_UNAVAILABLE)
         exchange_fail(exchange, 503, "unavailable",
-                      "there is nobody to exchange with, or an exchange is under way: see "
-                      "/v1/peers, and ask again later");
+                      "cannot start an exchange: no peer is available, or an exchange is "
+                      "already running; see /v1/peers and retry later");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -189,7 +188,7 @@ static bool knows_peer(struct exchange *exchange, uint64_t peer)
     const struct gossip *gossip = host_gossip(exchange->front->host);
     if (peer == 0 || peers_find(&gossip->peers, peer) != NULL)
         return true;
-    exchange_fail(exchange, 404, "not_found", "this node knows no such peer: see /v1/peers");
+    exchange_fail(exchange, 404, "not_found", "this node does not know that peer; see /v1/peers");
     return false;
 }
 

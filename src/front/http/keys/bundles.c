@@ -11,11 +11,12 @@ static void respond_export(struct exchange *exchange, const struct reply *reply)
         exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
     else if (reply->error == ERR_NOT_FOUND)
         exchange_fail(exchange, 404, "not_found",
-                      "this node does not know what that peer has: see /v1/peers, or ask for "
-                      "since=all");
+                      "this node does not know which writes that peer has; see /v1/peers, or "
+                      "use since=all");
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
-                      "the bundle would be too large: name the peer that it is for with since=");
+                      "the bundle would exceed the limit of 32 MiB; pass since=<peer id> to "
+                      "omit the writes that the receiving peer already has");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -26,7 +27,7 @@ static bool take_since(struct exchange *exchange, uint64_t *out)
     struct slice text = exchange_argument(exchange, "since");
     *out = 0;
     return text.bytes == NULL || slice_equal(text, slice_of_text("all")) ||
-           target_peer(exchange, "since, unless it is all,", text, out);
+           target_peer(exchange, "the parameter \"since\", unless it is \"all\",", text, out);
 }
 
 void handle_bundle_export(struct exchange *exchange)
@@ -48,14 +49,14 @@ static void fail_import(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_CORRUPT || reply->error == ERR_INVALID)
         exchange_fail(exchange, 400, "corrupt",
-                      "these bytes are no bundle, or were damaged on the way: export it again");
+                      "the body is not a bundle, or the bundle is damaged; export it again");
     else if (reply->error == ERR_VERSION)
         exchange_fail(exchange, 400, "version",
-                      "a newer version wrote this bundle: bring this node up to date first");
+                      "a newer release wrote this bundle; upgrade this node first");
     else if (reply->error == ERR_FOREIGN)
         exchange_fail(exchange, 409, "foreign",
-                      "this bundle is of another keyspace or another cluster: name the one that it "
-                      "was exported from");
+                      "this bundle belongs to another keyspace or cluster; import it into the "
+                      "keyspace that it was exported from");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -69,12 +70,13 @@ static void respond_import(struct exchange *exchange, const struct reply *reply)
     const struct bundle_counts *counts = &reply->bundle;
     json_t *answer = exchange_success();
     members_put(answer, "name", json_string(exchange->keyspace_path));
-    members_put(answer, "message",
-                json_string(counts->closed
-                                ? "this node knows now all that the bundle speaks of"
-                                : "what the bundle brought is taken in, but something is missing "
-                                  "that it rests on, or was refused: exchange, or import an older "
-                                  "bundle too"));
+    members_put(
+        answer, "message",
+        json_string(
+            counts->closed
+                ? "the bundle was imported completely"
+                : "the bundle was imported, but some writes were rejected or earlier writes "
+                  "are missing; sync with a peer, or also import an older bundle"));
     members_put_number(answer, "operations", counts->operations);
     members_put_number(answer, "news", counts->news);
     members_put(answer, "closed", json_boolean(counts->closed));
@@ -88,7 +90,8 @@ void handle_bundle_import(struct exchange *exchange)
     if (!target_space(exchange, exchange->rest, &named) || target_replica(exchange, &named) == NULL)
         return;
     if (request.value.length == 0) {
-        exchange_fail(exchange, 400, "invalid", "the body is empty: send a bundle's bytes");
+        exchange_fail(exchange, 400, "invalid",
+                      "the body is empty; send the contents of a bundle file");
         return;
     }
     request.keyspace = named.optimistic->id;

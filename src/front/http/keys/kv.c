@@ -35,7 +35,7 @@ static bool name_record(struct exchange *exchange, struct request *request, stru
 static void respond_get(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
-        exchange_fail(exchange, 404, "not_found", "there is no such key: put it first");
+        exchange_fail(exchange, 404, "not_found", "no such key");
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (conditions_check_read(exchange, reply->stamp, 0))
@@ -69,8 +69,8 @@ static bool refuse_view(struct exchange *exchange)
         exchange_argument(exchange, "format").bytes == NULL)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "view and format are for optimistic keyspaces, and this one is strong: leave "
-                  "them out");
+                  "the parameters view and format are for optimistic keyspaces only, and "
+                  "this keyspace is strong; omit them");
     return false;
 }
 
@@ -121,7 +121,7 @@ void handle_kv_put(struct exchange *exchange)
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND || (reply->error == ERR_OK && !reply->existed))
-        exchange_fail(exchange, 404, "not_found", "there is no such key: nothing was deleted");
+        exchange_fail(exchange, 404, "not_found", "no such key; nothing was deleted");
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else

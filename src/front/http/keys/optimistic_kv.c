@@ -21,14 +21,16 @@ static const char *state_name(bool is_stable)
 static void fail_read(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
-        exchange_fail(exchange, 404, "not_found",
-                      exchange->only_stable
-                          ? "no version of this key is stable here yet: read it without view=stable"
-                          : "there is no such key: put it first");
+        exchange_fail(
+            exchange, 404, "not_found",
+            exchange->only_stable
+                ? "this node has no stable version of the key yet; read it without view=stable"
+                : "no such key");
     else if (reply->error == ERR_UNAVAILABLE && exchange->only_stable)
         exchange_fail(exchange, 503, "unavailable",
-                      "the stable version of this key had been replaced before this node had it: "
-                      "ask the keyspace's primary, or read without view=stable");
+                      "this node does not have the key's stable version, because a newer "
+                      "version arrived first; read from the keyspace's primary, or without "
+                      "view=stable");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -50,7 +52,8 @@ static bool count_conflicts(struct exchange *exchange, const struct reply *reply
         *out = reply->conflicts;
     if (!in.failed)
         return true;
-    exchange_fail(exchange, 500, "corrupt", "this node read damaged versions: look at its log");
+    exchange_fail(exchange, 500, "corrupt",
+                  "the stored versions of the key are damaged; check this node's log");
     return false;
 }
 
@@ -140,7 +143,8 @@ static bool take_format(struct exchange *exchange, bool *json)
     *json = text.bytes != NULL || accepts_json(exchange_header(exchange, "Accept"));
     if (text.bytes == NULL || slice_equal(text, slice_of_text("json")))
         return true;
-    exchange_fail(exchange, 400, "invalid", "the format must be json; without it, the bytes come");
+    exchange_fail(exchange, 400, "invalid",
+                  "the format must be json; omit it to get the raw value");
     return false;
 }
 
@@ -159,8 +163,8 @@ static bool refuse_consistency(struct exchange *exchange)
     if (exchange_argument(exchange, "consistency").bytes == NULL)
         return true;
     exchange_fail(exchange, 400, "invalid",
-                  "consistency is for strong keyspaces, and this one is optimistic: choose "
-                  "view=latest or view=stable");
+                  "the parameter consistency is for strong keyspaces only, and this "
+                  "keyspace is optimistic; use view=latest or view=stable");
     return false;
 }
 
@@ -181,13 +185,15 @@ static void fail_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_DENIED)
         exchange_fail(exchange, 403, "denied",
-                      "this keyspace is signed: this node writes only keys that begin with the "
-                      "fingerprint of the author that it signs for");
+                      "this keyspace is signed, so the key must start with the fingerprint of "
+                      "this node's author");
     else if (reply->error == ERR_INVALID)
-        exchange_fail(exchange, 400, "invalid", "this keyspace does not hold such keys or values");
+        exchange_fail(exchange, 400, "invalid",
+                      "the key or the value is not valid for this keyspace");
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
-                      "the value is too large, or replaces too many versions at once");
+                      "the value is too large, or the write would replace too many conflicting "
+                      "versions");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -205,7 +211,7 @@ static void respond_put(struct exchange *exchange, const struct reply *reply)
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
-        exchange_fail(exchange, 404, "not_found", "there is no such key: nothing was deleted");
+        exchange_fail(exchange, 404, "not_found", "no such key; nothing was deleted");
     else if (reply->error != ERR_OK)
         fail_write(exchange, reply);
     else
@@ -217,8 +223,8 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
     // It could not be kept: this node alone takes the write, and remembers no ids.
     if (exchange_header(exchange, "Idempotency-Key").bytes != NULL) {
         exchange_fail(exchange, 400, "invalid",
-                      "an optimistic keyspace takes no Idempotency-Key: use If-Match or "
-                      "If-None-Match");
+                      "optimistic keyspaces do not support Idempotency-Key; use If-Match or "
+                      "If-None-Match instead");
         return;
     }
     // When it expires is reckoned here, once, from the time at which it was asked.

@@ -27,7 +27,7 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
     if (reply->error != ERR_OK)
         exchange_fail_put(exchange, reply);
     else
-        succeed(exchange, reply->existed ? "the value is replaced" : "the value is stored");
+        succeed(exchange, reply->existed ? "the value was replaced" : "the value was stored");
 }
 
 // Takes the key to the exchange and borrows the value from `fields`; false when it has answered.
@@ -48,7 +48,7 @@ static bool take_record(struct exchange *exchange, const json_t *fields, struct 
     if (!target_key_set(exchange, key))
         return false;
     if (value->length > exchange->front->value_bytes_max) {
-        exchange_fail(exchange, 413, "too_large", "the value is too large: at most %zu bytes",
+        exchange_fail(exchange, 413, "too_large", "the value is too large: the limit is %zu bytes",
                       exchange->front->value_bytes_max);
         return false;
     }
@@ -90,13 +90,13 @@ static void render_read(struct buf *out, struct slice key, const struct reply *r
     json_append_raw(out, ",");
     json_append_bytes(out, "value", reply->value);
     lifetime_append_member(out, reply->expiry_ms);
-    json_append_raw(out, ",\"message\":\"the key is found\"}");
+    json_append_raw(out, ",\"message\":\"the key was found\"}");
 }
 
 static void respond_read(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND) {
-        exchange_fail(exchange, 404, "not_found", "there is no such key: write it first");
+        exchange_fail(exchange, 404, "not_found", "no such key");
         return;
     }
     if (reply->error != ERR_OK) {
@@ -122,11 +122,11 @@ void handle_read(struct exchange *exchange)
 static void respond_delete(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND || (reply->error == ERR_OK && !reply->existed))
-        exchange_fail(exchange, 404, "not_found", "there is no such key: nothing was deleted");
+        exchange_fail(exchange, 404, "not_found", "no such key; nothing was deleted");
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else
-        succeed(exchange, "the key is deleted");
+        succeed(exchange, "the key was deleted");
 }
 
 void handle_delete(struct exchange *exchange)

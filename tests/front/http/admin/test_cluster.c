@@ -38,13 +38,15 @@ TEST_WITH(test_cluster__says_how_it_does, testbed_setup, testbed_teardown)
     json_t *answer = ask(t, "GET /v1/cluster");
     assert_string_equal(text_of(answer, "state"), "degraded");
     assert_string_equal(text_of(answer, "sentence"),
-                        "2 of 3 nodes are up; node 3 is not. One more node may fail.");
+                        "2 of 3 nodes are up; node 3 is not. The cluster can tolerate 1 node "
+                        "failure (node 3 is in a drill but still votes).");
     assert_int_equal(number_of(answer, "may_fail"), 1);
     json_t *node = json_array_get(json_object_get(answer, "nodes"), 2);
     assert_string_equal(text_of(node, "state"), "failed");
     json_t *keyspace = json_array_get(json_object_get(answer, "keyspaces"), 0);
     assert_string_equal(text_of(keyspace, "reason"),
-                        "2 of 3 copies in sync; one more node may fail");
+                        "2 of 3 copies in sync; the keyspace can tolerate 1 node failure (node 3 "
+                        "is in a drill but still votes)");
     json_decref(answer);
     set_state(t, 3, NODE_UP);
     answer = ask(t, "GET /v1/cluster");
@@ -52,22 +54,23 @@ TEST_WITH(test_cluster__says_how_it_does, testbed_setup, testbed_teardown)
     assert_int_equal(number_of(json_object_get(answer, "progress"), "total"), 2 * SLOTS);
     node = json_array_get(json_object_get(answer, "nodes"), 2);
     assert_string_equal(text_of(node, "state"), "syncing");
-    assert_string_equal(text_of(node, "reason"), "it fetches what it lacks: 0 % is there");
+    assert_string_equal(text_of(node, "reason"), "it is catching up: 0% of its slots are in sync");
     json_decref(answer);
     for (unsigned i = 0; i < 2; i++)
         t->host.map.keyspaces[i].sets[0].in_sync = 7;
     t->host.map.epoch++;
     answer = ask(t, "GET /v1/cluster");
     assert_string_equal(text_of(answer, "state"), "healthy");
-    assert_string_equal(text_of(answer, "sentence"), "All 3 nodes are up. One more node may fail.");
+    assert_string_equal(text_of(answer, "sentence"),
+                        "All 3 nodes are up. The cluster can tolerate 1 node failure.");
     json_decref(answer);
     set_state(t, 2, NODE_DOWN);
     set_state(t, 3, NODE_DOWN);
     answer = ask(t, "GET /v1/cluster");
     assert_string_equal(text_of(answer, "state"), "critical");
     assert_string_equal(text_of(answer, "sentence"),
-                        "1 of 3 nodes is up; nodes 2 and 3 are not. Only 1 of 3 voters are up, and "
-                        "nothing is served without most.");
+                        "1 of 3 nodes is up; nodes 2 and 3 are not. There is no quorum: only 1 of "
+                        "3 voters is up.");
     json_decref(answer);
     t->host.status.cut_off_us = 5;
     answer = ask(t, "GET /v1/cluster");
@@ -83,10 +86,10 @@ TEST_WITH(test_cluster__is_told_by_roaming_peers_too, testbed_setup, testbed_tea
     t->host.status.roams = true;
     t->host.status.unheard = 2;
     json_t *answer = ask(t, "GET /v1/cluster");
-    assert_string_equal(
-        text_of(answer, "sentence"),
-        "This node roams, and tells what it heard last of its cluster: 2 of 3 nodes "
-        "are up; node 3 is not. One more node may fail.");
+    assert_string_equal(text_of(answer, "sentence"),
+                        "This node is a roaming peer and shows the cluster's last known state. 2 "
+                        "of 3 nodes are up; node 3 is not. The cluster can tolerate 1 node "
+                        "failure (node 3 is in a drill but still votes).");
     assert_string_equal(text_of(json_array_get(json_object_get(answer, "nodes"), 1), "state"),
                         "up");
     json_decref(answer);
@@ -113,11 +116,11 @@ TEST_WITH(test_cluster__remembers_what_happened, testbed_setup, testbed_teardown
     json_t *answer = ask(t, "GET /v1/cluster/events");
     json_t *events = json_object_get(answer, "events");
     assert_int_equal(json_array_size(events), 5);
-    expect_event(events, 0, "lease_changed", "A silent node is waited for 2000 ms now.");
-    expect_event(events, 1, "recovered", "Node 3 recovered.");
-    expect_event(events, 2, "up", "Node 2 is back.");
-    expect_event(events, 3, "down", "Node 2 is down: it stopped, or was not heard any more.");
-    expect_event(events, 4, "started", "Node 1 started, and began this list.");
+    expect_event(events, 0, "lease_changed", "The lease length is now 2000 ms.");
+    expect_event(events, 1, "recovered", "Node 3 recovered from a drill.");
+    expect_event(events, 2, "up", "Node 2 is up again.");
+    expect_event(events, 3, "down", "Node 2 is down: it has stopped or is unreachable.");
+    expect_event(events, 4, "started", "Node 1 started. Its event log begins here.");
     assert_string_equal(text_of(json_array_get(events, 3), "time"), "2020-09-13T12:26:41.123Z");
     assert_string_equal(text_of(json_array_get(events, 2), "time"), "2020-09-13T12:26:42.123Z");
     json_decref(answer);
@@ -138,7 +141,7 @@ TEST_WITH(test_cluster__forgets_the_oldest_events, testbed_setup, testbed_teardo
     const json_t *events = json_object_get(answer, "events");
     assert_int_equal(json_array_size(events), CHRONICLE_MAX);
     expect_event(events, CHRONICLE_MAX - 1, "down",
-                 "Node 2 is down: it stopped, or was not heard any more.");
+                 "Node 2 is down: it has stopped or is unreachable.");
     json_decref(answer);
 }
 
@@ -151,14 +154,19 @@ TEST_WITH(test_cluster__says_what_a_change_would_do, testbed_setup, testbed_tear
         bool possible;
     } cases[] = {
         {"fail=2",
-         "Node 2 will behave as dead until it is recovered; its data stay. No data has to move. "
-         "Then no more node may fail: some keys have one copy.",
+         "Node 2 will take its replicas offline until the drill ends. It keeps its "
+         "data. No data has to move. After the change, the cluster cannot "
+         "tolerate a node failure: some keys have only one copy in sync (nodes 2 "
+         "and 3 are in a drill but still vote).",
          true},
-        {"fail=3", "It is so already: nothing would change.", false},
-        {"keyspace=default&strategy=full", "It is so already: nothing would change.", false},
+        {"fail=3", "The cluster is already in this state, so nothing would change.", false},
+        {"keyspace=default&strategy=full",
+         "The cluster is already in this state, so nothing would change.", false},
         {"strategy=consistent&replication_factor=1",
-         "In keyspace \"default\" each key has 1 copy, which is lost with its disk then. No data "
-         "has to move. Then no more node may fail: some keys have one copy.",
+         "With this placement of keyspace \"default\", each key has 1 copy, so a "
+         "disk failure loses data. No data has to move. After the change, the "
+         "cluster cannot tolerate a node failure: some keys have only one copy in "
+         "sync (node 3 is in a drill but still votes).",
          true},
     };
     t->host.map.voters = 7;

@@ -45,6 +45,6 @@ TEST(test_copies__are_told_in_words)
     static const struct replica_set sets[] = {
         {.in_sync = 7, .target = 7}, {.in_sync = 4, .target = 7}, {.in_sync = 1, .target = 1}};
     expect_text(sets, 1, "each key has 3 copies");
-    expect_text(sets, 2, "each key gets 3 copies, and has at least 1 now");
-    expect_text(sets + 2, 1, "each key has 1 copy, which is lost with its disk");
+    expect_text(sets, 2, "each key will have 3 copies (the current minimum is 1)");
+    expect_text(sets + 2, 1, "each key has 1 copy, so a disk failure loses data");
 }

@@ -151,13 +151,11 @@ TEST_WITH(test_keyspaces__are_changed, testbed_setup, testbed_teardown)
     // Two changes, one after the other, at once or later.
     const char *both = "{\"strategy\":\"consistent\",\"min_in_sync\":2}";
     assert_int_equal(testbed_ask(t, path, "", both), 200);
-    assert_string_equal(
-        t->body,
-        "{\"status\":\"success\",\"moves_left\":16384,\"message\":\"keyspace changed: each "
-        "key gets 3 "
-        "copies, and "
-        "has at least 2 now; the move is still running: /v1/nodes shows its "
-        "progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
+    assert_string_equal(t->body,
+                        "{\"status\":\"success\",\"moves_left\":16384,\"message\":\"keyspace "
+                        "changed: each key will have 3 copies (the current minimum is 2); the "
+                        "move is still running: /v1/nodes shows its "
+                        "progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
     assert_int_equal(t->host.request_count, 5);
     assert_int_equal(t->host.last.change.kind, CHANGE_MIN_IN_SYNC);
     t->host.error = ERR_UNKNOWN;

@@ -240,11 +240,12 @@ TEST_WITH(test_nodes__are_placed_by_a_strategy, testbed_setup, testbed_teardown)
     assert_non_null(strstr(t->body, "\"strategy\":\"consistent\",\"replication_factor\":3"));
     assert_int_equal(testbed_ask(t, path, "", "{\"strategy\":\"consistent\"}"), 200);
     assert_int_equal(t->host.last.change.replication_factor, 3);
-    assert_non_null(
-        strstr(t->body, "\"message\":\"the strategy is now consistent: each key gets 3 copies, and "
-                        "has at least 2 now; the move is still running: /v1/nodes shows its "
-                        "progress\",\"strategy\":\"consistent\",\"replication_factor\":3,"
-                        "\"copies\":3,\"copies_held\":2}"));
+    assert_non_null(strstr(
+        t->body,
+        "\"message\":\"the strategy is now consistent: each key will have 3 "
+        "copies (the current minimum is 2); the move is still running: /v1/nodes "
+        "shows its "
+        "progress\",\"strategy\":\"consistent\",\"replication_factor\":3,\"copies\":3,\"copies_held\":2}"));
     assert_int_equal(testbed_ask(t, path, "", "{\"strategy\":\"full\"}"), 200);
     assert_non_null(strstr(t->body, "\"copies\":3,\"copies_held\":2}"));
     unsigned before = t->host.request_count;

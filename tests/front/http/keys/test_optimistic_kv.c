@@ -206,7 +206,7 @@ TEST_WITH(test_optimistic_kv__shows_what_is_stable, testbed_setup, testbed_teard
     struct testbed *t = *state;
     testbed_ask(t, "GET /v1/kv/diary/a?view=stable", "", NULL);
     testbed_expect_error(t, 404, "not_found");
-    assert_non_null(strstr(t->body, "stable here yet"));
+    assert_non_null(strstr(t->body, "no stable version"));
     assert_true(t->host.last.only_stable);
     testbed_ask(t, "PUT /v1/kv/diary/a", "", "one");
     assert_int_equal(testbed_ask(t, "GET /v1/kv/diary/a?view=stable&format=json", "", NULL), 200);

@@ -9,20 +9,20 @@ TEST_WITH(test_records__writes_reads_and_deletes, testbed_setup, testbed_teardow
     assert_int_equal(
         testbed_ask(t, "POST /write", "", "{\"key\":\"a/b c\",\"value\":\"v\\u0000\\\"\"}"), 200);
     assert_string_equal(
-        t->body, "{\"status\":\"success\",\"message\":\"the value is stored\",\"key\":\"a/b c\"}");
+        t->body, "{\"status\":\"success\",\"message\":\"the value was stored\",\"key\":\"a/b c\"}");
     assert_true(testbed_has_header(t, "Content-Type: application/json"));
     assert_int_equal(t->host.last.keyspace, 1);
     assert_int_equal(testbed_ask(t, "GET /read/a/b%20c", "", NULL), 200);
     assert_string_equal(t->body,
                         "{\"status\":\"success\",\"key\":\"a/b c\",\"value\":\"v\\u0000\\\"\","
-                        "\"message\":\"the key is found\"}");
+                        "\"message\":\"the key was found\"}");
     assert_int_equal(testbed_ask(t, "GET /read/a%2Fb%20c", "", NULL), 200);
     assert_int_equal(
         testbed_ask(t, "POST /write", "", "{\"value\":\"2\",\"key\":\"a/b c\",\"extra\":1}"), 200);
     assert_non_null(strstr(t->body, "replaced"));
     assert_int_equal(testbed_ask(t, "DELETE /delete/a/b%20c", "", NULL), 200);
     assert_string_equal(
-        t->body, "{\"status\":\"success\",\"message\":\"the key is deleted\",\"key\":\"a/b c\"}");
+        t->body, "{\"status\":\"success\",\"message\":\"the key was deleted\",\"key\":\"a/b c\"}");
     testbed_ask(t, "DELETE /delete/a/b%20c", "", NULL);
     testbed_expect_error(t, 404, "not_found");
     testbed_ask(t, "GET /read/a/b%20c", "", NULL);

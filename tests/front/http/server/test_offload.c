@@ -50,7 +50,7 @@ TEST_WITH(test_offload__large_records_are_written_and_read, setup, testbed_teard
     assert_int_equal(testbed_ask(t, "GET /read/large", "", NULL), 200);
     static const char wanted[] = "{\"status\":\"success\",\"key\":\"large\",\"value\":\"aaaa";
     assert_memory_equal(t->body, wanted, sizeof wanted - 1);
-    assert_non_null(strstr(t->body, "aaaa\",\"message\":\"the key is found\"}"));
+    assert_non_null(strstr(t->body, "aaaa\",\"message\":\"the key was found\"}"));
     free(text);
 }
 
