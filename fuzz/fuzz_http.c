@@ -16,7 +16,7 @@
 #include "app/annotations/http/annotation_routes.h"
 #include "base/check.h"
 #include "fake_host.h"
-#include "front/status/history.h"
+#include "front/status/time_series.h"
 #include "front/http/server.h"
 #include "http_library.h"
 
@@ -226,7 +226,7 @@ static void begin(struct script *script)
                                         .held_bytes_max = 2000};
     library_on_answer(note_answer);
     CHECK(http_server_open(&config, &script->server, &detail) == ERR_OK);
-    CHECK(http_server_timeout_ms(script->server) <= HISTORY_STEP_S * 1000);
+    CHECK(http_server_timeout_ms(script->server) <= TIME_SERIES_STEP_S * 1000);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)

@@ -4,10 +4,10 @@
 #include "base/hash.h"
 #include "front/http/server/admission.h"
 #include "front/http/server/offload.h"
-#include "front/http/admin/cluster_news.h"
+#include "front/http/admin/cluster_publisher.h"
 #include "front/http/server/framing.h"
 #include "front/http/server/intake.h"
-#include "front/http/admin/last_hour.h"
+#include "front/http/admin/metrics_history.h"
 #include "front/entry/listener.h"
 #include "front/http/routes.h"
 #include "front/http/server/stream.h"
@@ -398,7 +398,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     error = start(server, listener, config, detail);
     if (error != ERR_OK)
         goto done;
-    last_hour_begin(&server->front);
+    metrics_history_begin(&server->front);
     *out = server;
     return ERR_OK;
 done:
@@ -452,10 +452,10 @@ void http_server_run(struct http_server *server)
     worker_collect(server->front.worker);
     intake_run(&server->front);
     exchange_run_turn(&server->front);
-    if (cluster_news_is_due(&server->front))
-        cluster_news_run(&server->front);
-    if (last_hour_is_due(&server->front))
-        last_hour_look(&server->front);
+    if (cluster_publisher_is_due(&server->front))
+        cluster_publisher_run(&server->front);
+    if (metrics_history_is_due(&server->front))
+        metrics_history_sample(&server->front);
     if (report_is_due(&server->front))
         server->front.reporter->run(server->front.report);
     stream_run_some(&server->front);
@@ -468,7 +468,7 @@ uint64_t http_server_timeout_ms(struct http_server *server)
     uint64_t expiry_ms = front_expiry_ms(&server->front);
     uint64_t callers_ms = callers_expiry_ms(&server->front.callers);
     uint64_t streams_ms = stream_expiry_ms(&server->front);
-    uint64_t history_ms = last_hour_due_ms(&server->front);
+    uint64_t history_ms = metrics_history_due_ms(&server->front);
     if (callers_ms < expiry_ms)
         expiry_ms = callers_ms;
     if (streams_ms < expiry_ms)
@@ -485,7 +485,7 @@ bool http_server_wants_run(struct http_server *server)
 {
     MHD_UNSIGNED_LONG_LONG library_ms = 0;
     return server->front.resumed || !list_empty(&server->front.turns) ||
-           front_has_new_map(&server->front) || cluster_news_is_due(&server->front) ||
+           front_has_new_map(&server->front) || cluster_publisher_is_due(&server->front) ||
            report_is_due(&server->front) || stream_any_is_ready(&server->front) ||
            (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES && library_ms == 0);
 }

@@ -83,7 +83,7 @@ static void tell_name(const struct report *report, const struct reply *reply)
     json_t *event = json_object();
     members_put(event, "author", annotation_author_to_json(&report->change.id));
     members_put(event, "author_name", is_called ? members_new_string("", name) : json_null());
-    news_add(&report->front->news, "author", event);
+    event_buffer_add(&report->front->event_buffer, "author", event);
 }
 
 static void on_read(void *context, const struct reply *reply)
@@ -97,12 +97,13 @@ static void on_read(void *context, const struct reply *reply)
     if (change->is_name)
         tell_name(report, reply);
     else if (reply->error == ERR_NOT_FOUND)
-        news_add(&report->front->news, "annotation", event_json(report, NULL));
+        event_buffer_add(&report->front->event_buffer, "annotation", event_json(report, NULL));
     else if (reply->error == ERR_OK &&
              annotation_entry_read(slice_of_text(change->channel.name), &change->id, &winner,
                                    slice_of(NULL, 0), &entry) == ERR_OK &&
              !annotation_query_hides(&report->mutes, &entry.annotation))
-        news_add(&report->front->news, "annotation", event_json(report, &entry.annotation));
+        event_buffer_add(&report->front->event_buffer, "annotation",
+                         event_json(report, &entry.annotation));
 }
 
 static void on_mutes(void *context, const struct reply *reply)
@@ -155,7 +156,7 @@ static void run(void *context)
     for (unsigned i = 0; i < CHANGES_PER_TURN && is_due(report); i++) {
         if (feed_after(feed_of(report), report->told, &change) != ERR_OK) {
             report->told = feed_of(report)->last;
-            news_add(&report->front->news, "lagged", json_object());
+            event_buffer_add(&report->front->event_buffer, "lagged", json_object());
             return;
         }
         report->told = change.number;

@@ -1,4 +1,4 @@
-// How the cluster does, and what happened to it.
+// Serves the cluster's health summary and its event log.
 #include "front/http/admin/cluster_state.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
@@ -14,7 +14,7 @@ void handle_cluster(struct exchange *exchange)
 
 void handle_cluster_events(struct exchange *exchange)
 {
-    const struct chronicle *chronicle = &exchange->front->chronicle;
+    const struct event_log *event_log = &exchange->front->event_log;
     uint32_t limit;
     if (target_map(exchange) == NULL || !target_limit(exchange, &limit))
         return;
@@ -22,10 +22,10 @@ void handle_cluster_events(struct exchange *exchange)
     json_t *answer = exchange_success();
     json_t *events = json_array();
     members_put(answer, "events", events);
-    const struct chronicle_event *event = chronicle_event(chronicle, chronicle->last);
+    const struct cluster_event *event = event_log_get(event_log, event_log->last);
     for (; event != NULL && limit > 0; limit--) {
-        members_append(events, chronicle_event_to_json(event));
-        event = chronicle_event(chronicle, event->number - 1);
+        members_append(events, cluster_event_to_json(event));
+        event = event_log_get(event_log, event->number - 1);
     }
     exchange_answer(exchange, 200, answer);
 }

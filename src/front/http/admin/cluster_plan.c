@@ -1,7 +1,7 @@
-// What a change of the cluster would do, told before anybody does it.
+// GET /v1/cluster/plan predicts the effect of a cluster change without applying it.
 #include "core/map/dry_run.h"
 #include "front/http/admin/cluster_state.h"
-#include "front/http/admin/copies.h"
+#include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
 #include "front/http/admin/placement_fields.h"
 #include "front/http/server/target.h"
@@ -10,12 +10,12 @@
 enum { TEXT_BYTES_MAX = 2048 };
 
 struct plan {
-    struct change change; // CHANGE_NONE: a node more joins
+    struct change change; // CHANGE_NONE stands for adding a node
     const struct cluster_map *map;
     struct dry_run dry_run;
 };
 
-// --- what is asked
+// --- parsing the request
 
 static bool take_node(struct exchange *exchange, const char *name, enum change_kind kind,
                       struct plan *plan)
@@ -27,7 +27,7 @@ static bool take_node(struct exchange *exchange, const char *name, enum change_k
     return true;
 }
 
-// The arguments as the fields that PATCH /v1/keyspaces/<name> takes.
+// Converts the query parameters to the JSON fields of PATCH /v1/keyspaces/<name>.
 static json_t *fields_of(const struct exchange *exchange)
 {
     struct slice strategy = exchange_argument(exchange, "strategy");
@@ -65,7 +65,7 @@ static bool take_strategy(struct exchange *exchange, struct plan *plan)
     json_decref(fields);
     if (plan->change.replication_factor == 0)
         plan->change.replication_factor = plan->change.strategy == STRATEGY_CONSISTENT
-                                              ? copies_factor_default(plan->map, keyspace)
+                                              ? replica_counts_factor_default(plan->map, keyspace)
                                               : keyspace->replication_factor;
     return good;
 }
@@ -94,7 +94,7 @@ static bool take_plan(struct exchange *exchange, struct plan *plan)
     return has(exchange, "add") || take_strategy(exchange, plan);
 }
 
-// --- what is told
+// --- building the response
 
 static void append_change(struct buf *out, const struct plan *plan)
 {
@@ -119,7 +119,7 @@ static void append_change(struct buf *out, const struct plan *plan)
             change->node);
     } else if (change->kind == CHANGE_STRATEGY) {
         buf_append_format(out, "With this placement of keyspace \"%s\", ", keyspace->keyspace.name);
-        copies_append_text(out, keyspace);
+        replica_counts_append_text(out, keyspace);
         buf_append_format(out, ".");
     } else {
         buf_append_format(out,
@@ -176,7 +176,7 @@ static json_t *plan_json(const struct plan *plan)
     return answer;
 }
 
-// ERR_EXISTS: it is so already.
+// Checks that the change is possible. Returns ERR_EXISTS if it would have no effect.
 static enum err check(const struct plan *plan)
 {
     if (plan->change.kind == CHANGE_NONE)

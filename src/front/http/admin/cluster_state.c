@@ -8,14 +8,14 @@
 
 enum { TEXT_BYTES_MAX = 2048 };
 
-// What is looked at.
+// The inputs of the health summary.
 struct view {
     const struct cluster_map *map;
-    const struct chronicle *chronicle;
+    const struct event_log *event_log;
     struct node_status status;
 };
 
-// --- texts
+// --- text fragments
 
 static json_t *take_text(struct buf *text)
 {
@@ -24,7 +24,7 @@ static json_t *take_text(struct buf *text)
     return string;
 }
 
-// "node 2", "nodes 2 and 3", "node 1, 2 or 3".
+// Appends a list such as "nodes 2 and 3" or "node 1, 2 or 3". `last` precedes the last id.
 static void append_nodes(struct buf *out, const char *noun, node_set nodes, const char *last)
 {
     unsigned left = node_set_count(nodes);
@@ -89,45 +89,52 @@ static void append_drilled_voters(struct buf *out, const struct cluster_map *map
 
 // --- nodes
 
-enum node_word { WORD_UP, WORD_SYNCING, WORD_LEAVING, WORD_FAILED, WORD_DOWN, WORD_UNHEARD };
+enum node_health {
+    HEALTH_UP,
+    HEALTH_SYNCING,
+    HEALTH_LEAVING,
+    HEALTH_FAILED,
+    HEALTH_DOWN,
+    HEALTH_UNHEARD
+};
 
-static const char *const WORDS[] = {
-    [WORD_UP] = "up",         [WORD_SYNCING] = "syncing", [WORD_LEAVING] = "leaving",
-    [WORD_FAILED] = "failed", [WORD_DOWN] = "down",       [WORD_UNHEARD] = "unheard"};
+static const char *const HEALTH_NAMES[] = {
+    [HEALTH_UP] = "up",         [HEALTH_SYNCING] = "syncing", [HEALTH_LEAVING] = "leaving",
+    [HEALTH_FAILED] = "failed", [HEALTH_DOWN] = "down",       [HEALTH_UNHEARD] = "unheard"};
 
-static enum node_word word_of(const struct view *view, const struct map_node *node)
+static enum node_health health_of(const struct view *view, const struct map_node *node)
 {
     if (node->state == NODE_FAILED)
-        return WORD_FAILED;
+        return HEALTH_FAILED;
     if (node->state == NODE_DOWN)
-        return WORD_DOWN;
+        return HEALTH_DOWN;
     if (node_set_has(view->status.unheard, node->id))
-        return WORD_UNHEARD;
+        return HEALTH_UNHEARD;
     if (node->leaving)
-        return WORD_LEAVING;
-    return view->chronicle->shares.awaited[node->id] > 0 ? WORD_SYNCING : WORD_UP;
+        return HEALTH_LEAVING;
+    return view->event_log->shares.awaited[node->id] > 0 ? HEALTH_SYNCING : HEALTH_UP;
 }
 
 static json_t *reason_json(const struct view *view, const struct map_node *node,
-                           enum node_word word)
+                           enum node_health health)
 {
-    const struct shares *shares = &view->chronicle->shares;
+    const struct shares *shares = &view->event_log->shares;
     uint32_t target = shares->target[node->id];
     uint32_t awaited = shares->awaited[node->id];
-    switch (word) {
-    case WORD_FAILED:
+    switch (health) {
+    case HEALTH_FAILED:
         return json_string("it is in a drill: its replicas are offline until it is recovered");
-    case WORD_DOWN:
+    case HEALTH_DOWN:
         return json_string(
             node->replaced
                 ? "it has been down for so long that other nodes have taken over its replicas"
                 : "it has stopped or is unreachable");
-    case WORD_UNHEARD:
+    case HEALTH_UNHEARD:
         return json_string("the responding node has not heard from it recently");
-    case WORD_LEAVING:
+    case HEALTH_LEAVING:
         return json_string(
             "it is being removed, and keeps serving until other nodes have its data");
-    case WORD_SYNCING:
+    case HEALTH_SYNCING:
         return json_sprintf("it is catching up: %u%% of its slots are in sync",
                             (unsigned)((uint64_t)(target - awaited) * 100 / target));
     default:
@@ -138,13 +145,13 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
 
 static json_t *node_json(const struct view *view, const struct map_node *node)
 {
-    const struct shares *shares = &view->chronicle->shares;
-    enum node_word word = word_of(view, node);
+    const struct shares *shares = &view->event_log->shares;
+    enum node_health health = health_of(view, node);
     json_t *object = json_object();
     members_put_number(object, "node_id", node->id);
-    members_put(object, "state", json_string(WORDS[word]));
-    members_put(object, "reason", reason_json(view, node, word));
-    members_put(object, "since", members_new_time(view->chronicle->nodes[node->id].since_ms));
+    members_put(object, "state", json_string(HEALTH_NAMES[health]));
+    members_put(object, "reason", reason_json(view, node, health));
+    members_put(object, "since", members_new_time(view->event_log->nodes[node->id].since_ms));
     members_put(object, "http_address", address_to_json(node->http_address));
     members_put(object, "peer_address", address_to_json(node->peer_address));
     members_put(object, "voter", json_boolean(node_set_has(view->map->voters, node->id)));
@@ -176,25 +183,25 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
     return object;
 }
 
-// Every member keeps a copy, and each serves alone.
+// Every member stores an optimistic keyspace and can serve it without the others.
 static json_t *optimistic_json(const struct cluster_map *map,
                                const struct optimistic_keyspace *keyspace)
 {
     unsigned copies = node_set_count(cluster_map_members(map));
-    unsigned there = copies - node_set_count(cluster_map_in_state(map, NODE_DOWN));
-    unsigned may_fail = there > 0 ? there - 1 : 0;
+    unsigned available = copies - node_set_count(cluster_map_in_state(map, NODE_DOWN));
+    unsigned may_fail = available > 0 ? available - 1 : 0;
     struct buf reason;
     buf_init(&reason, TEXT_BYTES_MAX);
-    buf_append_format(&reason, "every member stores a copy, and %u of %u are available; ", there,
-                      copies);
+    buf_append_format(&reason, "every member stores a copy, and %u of %u are available; ",
+                      available, copies);
     append_failures(&reason, "the keyspace", may_fail);
     json_t *object = json_object();
     members_put(object, "name", json_string(keyspace->name));
     members_put(object, "mode", json_string("optimistic"));
-    members_put(object, "served", json_boolean(there > 0));
+    members_put(object, "served", json_boolean(available > 0));
     members_put_number(object, "may_fail", may_fail);
     members_put_number(object, "copies", copies);
-    members_put_number(object, "in_sync", there);
+    members_put_number(object, "in_sync", available);
     members_put(object, "reason", take_text(&reason));
     return object;
 }
@@ -220,7 +227,7 @@ void cluster_state_worst(const struct cluster_map *map, const struct map_keyspac
     }
 }
 
-// --- all of it
+// --- the whole cluster
 
 void cluster_state_append_tolerance(struct buf *out, const char *subject,
                                     const struct cluster_map *map,
@@ -237,7 +244,7 @@ void cluster_state_append_tolerance(struct buf *out, const char *subject,
     append_drilled_voters(out, map);
 }
 
-static void append_who_is_up(struct buf *out, const struct cluster_map *map)
+static void append_live_nodes(struct buf *out, const struct cluster_map *map)
 {
     node_set live = cluster_map_live(map);
     node_set missing = cluster_map_members(map) & ~live;
@@ -268,7 +275,7 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     if (view->status.roams)
         buf_append_format(&text,
                           "This node is a roaming peer and shows the cluster's last known state. ");
-    append_who_is_up(&text, view->map);
+    append_live_nodes(&text, view->map);
     buf_append_format(&text, " ");
     size_t start = text.length;
     cluster_state_append_tolerance(&text, "the cluster", view->map, tolerance);
@@ -277,46 +284,46 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     return take_text(&text);
 }
 
-static const char *word_of_all(const struct view *view, const struct tolerance *tolerance)
+static const char *overall_state(const struct view *view, const struct tolerance *tolerance)
 {
     if (view->status.cut_off_us > 0)
         return "cut_off";
     if (!tolerance_is_served(tolerance))
         return "critical";
-    bool whole = cluster_map_live(view->map) == cluster_map_members(view->map) &&
-                 view->chronicle->moves_left == 0 && view->status.unheard == 0;
-    return whole ? "healthy" : "degraded";
+    bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
+                   view->event_log->moves_left == 0 && view->status.unheard == 0;
+    return healthy ? "healthy" : "degraded";
 }
 
-// How far what moves has come; null when nothing does.
-static json_t *progress_json(const struct chronicle *chronicle)
+// Returns the progress of the running data moves, or JSON null if there are none.
+static json_t *progress_json(const struct event_log *event_log)
 {
-    if (chronicle->moves_left == 0)
+    if (event_log->moves_left == 0)
         return json_null();
     json_t *object = json_object();
-    members_put_number(object, "done", chronicle->moves_most - chronicle->moves_left);
-    members_put_number(object, "total", chronicle->moves_most);
+    members_put_number(object, "done", event_log->moves_most - event_log->moves_left);
+    members_put_number(object, "total", event_log->moves_most);
     return object;
 }
 
 json_t *cluster_state_to_json(const struct front *front)
 {
     struct view view = {.map = host_map(front->host),
-                        .chronicle = &front->chronicle,
+                        .event_log = &front->event_log,
                         .status = host_status(front->host)};
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();
-    // A roaming peer talks to a few members, and hears of the others by the map.
+    // A roaming peer contacts only a few members, so silence from the others is not a fault.
     if (view.status.roams)
         view.status.unheard = 0;
     json_t *nodes = json_array();
     json_t *keyspaces = json_array();
     cluster_state_worst(view.map, &worst, &tolerance);
-    members_put(answer, "state", json_string(word_of_all(&view, &tolerance)));
+    members_put(answer, "state", json_string(overall_state(&view, &tolerance)));
     members_put(answer, "sentence", sentence_json(&view, &tolerance));
     members_put_number(answer, "may_fail", tolerance_nodes(&tolerance));
-    members_put(answer, "progress", progress_json(view.chronicle));
+    members_put(answer, "progress", progress_json(view.event_log));
     members_put(answer, "answered_by", node_to_json(view.status.self));
     members_put(answer, "nodes", nodes);
     members_put(answer, "keyspaces", keyspaces);
@@ -329,12 +336,12 @@ json_t *cluster_state_to_json(const struct front *front)
     return answer;
 }
 
-json_t *chronicle_event_to_json(const struct chronicle_event *event)
+json_t *cluster_event_to_json(const struct cluster_event *event)
 {
     json_t *object = json_object();
     members_put_number(object, "number", event->number);
     members_put(object, "time", members_new_time(event->time_ms));
-    members_put(object, "kind", json_string(chronicle_kind_name(event->kind)));
+    members_put(object, "kind", json_string(cluster_event_kind_name(event->kind)));
     members_put(object, "node_id", node_to_json(event->node));
     members_put(object, "sentence", json_string(event->text));
     return object;

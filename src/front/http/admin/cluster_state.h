@@ -1,7 +1,7 @@
-// How the cluster does, in words: for people, who ask what they may do next.
+// Builds the cluster's health summary for operators.
 //
-// Promise: each node has one state word and its reason, each keyspace says how many more nodes may
-// fail, and one sentence says the worst of it.
+// The summary gives a state and a reason for each node, and the failure tolerance of each keyspace.
+// One sentence describes the whole cluster by its least tolerant strong keyspace.
 #ifndef BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_STATE_H
 #define BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_STATE_H
 
@@ -10,13 +10,13 @@
 
 #include <jansson.h>
 
-// Gives what GET /v1/cluster answers with; the node must know a map.
+// Returns the response to GET /v1/cluster. The node must have a cluster map.
 json_t *cluster_state_to_json(const struct front *front);
 
-// Gives one event of the chronicle.
-json_t *chronicle_event_to_json(const struct chronicle_event *event);
+// Returns an entry of the event log as JSON.
+json_t *cluster_event_to_json(const struct cluster_event *event);
 
-// Of the strong keyspace that bears the fewest failures; `*worst` names it (borrowed from the map).
+// Finds the strong keyspace that tolerates the fewest failures. `*worst` points into `map`.
 void cluster_state_worst(const struct cluster_map *map, const struct map_keyspace **worst,
                          struct tolerance *tolerance);
 

@@ -1,14 +1,14 @@
-// The one stream for all that a page shows, as Server-Sent Events (WHATWG HTML, section 9.2): the
-// front's news, and before them how the cluster does.
+// GET /v1/events streams all live updates for the web page as Server-Sent Events (WHATWG HTML,
+// section 9.2). A stream starts with the health summary and then follows the server's event buffer.
 //
-//     event: cluster      data: how it does, as GET /v1/cluster tells; whenever that changes
-//     event: event        data: what happened to the cluster
-//     event: annotation   data: which annotation changed (annotation_report.h)
-//     event: lagged       data: {}: something was missed: read again what is shown
+//     event: cluster      data: the response to GET /v1/cluster, whenever it changes
+//     event: event        data: a new entry of the cluster event log
+//     event: annotation   data: the annotation that changed (annotation_report.h)
+//     event: lagged       data: {}; events were missed, so the client must reload its data
 //
-// Ids are as event_id.h says.
+// event_id.h describes the event ids.
 #include "base/check.h"
-#include "front/http/admin/cluster_news.h"
+#include "front/http/admin/cluster_publisher.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/stream.h"
@@ -16,43 +16,44 @@
 
 #include <stdlib.h>
 
-struct follower {
+struct subscriber {
     struct event_run run;
-    uint64_t told;
+    uint64_t last_sent;
     bool lagged;
 };
 
-static void tell_lagged(struct exchange *exchange)
+static void send_lagged(struct exchange *exchange)
 {
-    struct follower *follower = exchange->work;
+    struct subscriber *subscriber = exchange->work;
     struct buf *out = stream_out(exchange);
-    follower->lagged = false;
-    follower->told = exchange->front->news.last;
-    event_id_append(out, &follower->run, follower->told);
+    subscriber->lagged = false;
+    subscriber->last_sent = exchange->front->event_buffer.last;
+    event_id_append(out, &subscriber->run, subscriber->last_sent);
     buf_append_slice(out, slice_of_text("event: lagged\ndata: {}\n\n"));
-    cluster_news_append(exchange->front, out);
+    cluster_publisher_append(exchange->front, out);
 }
 
 static bool is_ready(const struct exchange *exchange)
 {
-    const struct follower *follower = exchange->work;
-    return follower->lagged || follower->told < exchange->front->news.last;
+    const struct subscriber *subscriber = exchange->work;
+    return subscriber->lagged || subscriber->last_sent < exchange->front->event_buffer.last;
 }
 
 static void fill(struct exchange *exchange)
 {
-    struct follower *follower = exchange->work;
+    struct subscriber *subscriber = exchange->work;
     struct buf *out = stream_out(exchange);
     struct slice text;
-    if (follower->lagged)
-        tell_lagged(exchange);
+    if (subscriber->lagged)
+        send_lagged(exchange);
     while (out->length < STREAM_BYTES) {
-        enum err error = news_after(&exchange->front->news, follower->told, &text);
+        enum err error =
+            event_buffer_after(&exchange->front->event_buffer, subscriber->last_sent, &text);
         if (error == ERR_TOO_LARGE)
-            tell_lagged(exchange);
+            send_lagged(exchange);
         if (error != ERR_OK)
             return;
-        event_id_append(out, &follower->run, ++follower->told);
+        event_id_append(out, &subscriber->run, ++subscriber->last_sent);
         buf_append_slice(out, text);
     }
 }
@@ -64,17 +65,17 @@ void handle_events(struct exchange *exchange)
     struct front *front = exchange->front;
     if (target_map(exchange) == NULL || target_epidemic(exchange) == NULL)
         return;
-    struct follower *follower = memory_zeroed(1, sizeof *follower);
-    exchange->work = follower;
+    struct subscriber *subscriber = memory_zeroed(1, sizeof *subscriber);
+    exchange->work = subscriber;
     exchange->end_work = free;
     if (front->report == NULL && front->reporter != NULL)
         front->report = front->reporter->begin(front);
-    cluster_news_run(front);
-    follower->run = event_run_of(front->host);
-    follower->lagged =
-        !event_id_resume(exchange, &follower->run, front->news.last, &follower->told);
+    cluster_publisher_run(front);
+    subscriber->run = event_run_of(front->host);
+    subscriber->lagged = !event_id_resume(exchange, &subscriber->run, front->event_buffer.last,
+                                          &subscriber->last_sent);
     if (!stream_begin(exchange, &source))
         return;
-    event_id_append(stream_out(exchange), &follower->run, follower->told);
-    cluster_news_append(front, stream_out(exchange));
+    event_id_append(stream_out(exchange), &subscriber->run, subscriber->last_sent);
+    cluster_publisher_append(front, stream_out(exchange));
 }

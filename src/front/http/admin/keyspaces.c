@@ -1,7 +1,7 @@
 // Keyspaces: listing, making, changing and deleting them.
 #include "base/log.h"
 #include "core/gossip/gossip.h"
-#include "front/http/admin/copies.h"
+#include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "front/http/admin/optimistic_fields.h"
@@ -26,7 +26,7 @@ static json_t *strong_json(const struct map_keyspace *held)
     members_put_number(object, "replication_factor", keyspace->replication_factor);
     members_put_number(object, "min_in_sync", keyspace->min_in_sync);
     members_put(object, "primaries", json_string(primaries_name(keyspace->primaries)));
-    copies_put(object, held);
+    replica_counts_put(object, held);
     return object;
 }
 
@@ -111,14 +111,14 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
     buf_init(&text, ERRMSG_BYTES_MAX);
     buf_append_format(&text, "%s%s", message, strong != NULL ? ": " : "");
     if (strong != NULL)
-        copies_append_text(&text, strong);
+        replica_counts_append_text(&text, strong);
     json_t *answer = exchange_success();
     if (strong != NULL && exchange->method == METHOD_PATCH)
         placement_report_move(strong, answer, &text);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "name", json_string(name));
     if (strong != NULL)
-        copies_put(answer, strong);
+        replica_counts_put(answer, strong);
     buf_release(&text);
     exchange_answer(exchange, status, answer);
 }
@@ -302,7 +302,7 @@ static bool take_changes(struct exchange *exchange, const json_t *fields,
         return false;
     if (members_have(fields, "strategy") && placement->strategy == STRATEGY_CONSISTENT &&
         placement->replication_factor == 0)
-        placement->replication_factor = copies_factor_default(map, keyspace);
+        placement->replication_factor = replica_counts_factor_default(map, keyspace);
     unsigned factor = placement->replication_factor;
     unsigned most =
         replicas_max(map, placement->strategy, factor > 0 ? factor : keyspace->replication_factor);

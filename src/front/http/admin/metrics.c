@@ -1,4 +1,4 @@
-// GET /metrics: what Prometheus collects. docs/monitoring.md says what to watch.
+// GET /metrics exports metrics for Prometheus. docs/monitoring.md recommends alerts.
 #include "base/exposition.h"
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
@@ -87,7 +87,7 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
     }
 }
 
-// Of what is optimistic, over all keyspaces and channels that this node keeps.
+// Adds the gossip metrics, summed over all optimistic keyspaces and channels on this node.
 static void add_gossip(struct buf *out, const struct gossip *gossip)
 {
     uint64_t hot = 0;
@@ -122,7 +122,7 @@ static void add_gossip(struct buf *out, const struct gossip *gossip)
                    "Bytes of other gossip traffic sent to peers.", (double)counts->control_bytes);
 }
 
-static void add_callers(struct buf *out, const struct front *front)
+static void add_connections(struct buf *out, const struct front *front)
 {
     static const char *const names[CALLER_STATE_COUNT] = {
         [CALLER_NEW] = "new",
@@ -157,7 +157,7 @@ void handle_metrics(struct exchange *exchange)
     buf_init(&out, METRICS_BYTES_MAX);
     add_requests(&out, host_request_stats(front->host));
     add_node(&out, &status, &shares);
-    add_callers(&out, front);
+    add_connections(&out, front);
     if (map != NULL)
         add_keyspaces(&out, map);
     if (gossip != NULL)

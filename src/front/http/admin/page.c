@@ -5,13 +5,13 @@
 
 #include <strings.h>
 
-// The page loads what this node serves and nothing else, and no other site can put it in a frame.
+// This Content-Security-Policy allows resources from this node only, and forbids framing.
 static const char POLICY[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
     "connect-src 'self'; worker-src 'self'; manifest-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
 
-// The two forms of a file, of which each has an entity tag of its own.
+// Distinguishes the ETag of a compressed file from that of the uncompressed file.
 enum { FORM_PACKED = 1 };
 
 static const struct page_file *find(struct slice name)
@@ -23,8 +23,9 @@ static const struct page_file *find(struct slice name)
     return NULL;
 }
 
-// Whether the header names the word, in whatever case. Browsers refuse nothing that they name.
-static bool takes(const struct exchange *exchange, const char *header, const char *word)
+// Returns whether the header contains `word`, ignoring case. Quality values are not parsed,
+// because browsers do not send q=0.
+static bool header_contains(const struct exchange *exchange, const char *header, const char *word)
 {
     struct slice text = exchange_header(exchange, header);
     size_t length = strlen(word);
@@ -37,7 +38,7 @@ static bool takes(const struct exchange *exchange, const char *header, const cha
 
 bool page_is_wanted(const struct exchange *exchange)
 {
-    return takes(exchange, "Accept", "text/html");
+    return header_contains(exchange, "Accept", "text/html");
 }
 
 void handle_page(struct exchange *exchange)
@@ -49,7 +50,7 @@ void handle_page(struct exchange *exchange)
                       "the web page has no such file; open / in a browser");
         return;
     }
-    bool packed = takes(exchange, "Accept-Encoding", "gzip");
+    bool packed = header_contains(exchange, "Accept-Encoding", "gzip");
     if (!conditions_check_read(exchange, (struct stamp){.counter = file->sum, .id = file->sum},
                                packed ? FORM_PACKED : 0))
         return;

@@ -1,5 +1,5 @@
 // Where the keys of keyspace `default` are, and how that is chosen.
-#include "front/http/admin/copies.h"
+#include "front/http/admin/replica_counts.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "front/http/admin/placement_fields.h"
@@ -16,13 +16,13 @@ static void answer_strategy(struct exchange *exchange)
     struct buf text;
     buf_init(&text, ERRMSG_BYTES_MAX);
     buf_append_format(&text, "the strategy is now %s: ", name);
-    copies_append_text(&text, keyspace);
+    replica_counts_append_text(&text, keyspace);
     json_t *answer = exchange_success();
     placement_report_move(keyspace, answer, &text);
     members_put(answer, "message", members_new_string("", buf_slice(&text)));
     members_put(answer, "strategy", json_string(name));
     members_put_number(answer, "replication_factor", change->replication_factor);
-    copies_put(answer, keyspace);
+    replica_counts_put(answer, keyspace);
     buf_release(&text);
     exchange_answer(exchange, 200, answer);
 }
@@ -50,7 +50,7 @@ void handle_set_strategy(struct exchange *exchange)
         goto done;
     if (change->strategy == STRATEGY_CONSISTENT && change->replication_factor == 0)
         change->replication_factor =
-            copies_factor_default(host_map(exchange->front->host), &keyspace->keyspace);
+            replica_counts_factor_default(host_map(exchange->front->host), &keyspace->keyspace);
     struct request request = {.kind = REQUEST_CHANGE, .change = *change};
     // What the answer shows: the factor that the keyspace goes on with.
     if (change->replication_factor == 0)

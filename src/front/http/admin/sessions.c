@@ -1,4 +1,4 @@
-// Signing in with a token, for a browser.
+// Signs a browser in and out. Signing in exchanges a token for a session cookie.
 #include "front/http/server/browser_session.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
@@ -23,7 +23,7 @@ void handle_session(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-static void refuse_guess(struct exchange *exchange, const struct sockaddr *address)
+static void reject_token(struct exchange *exchange, const struct sockaddr *address)
 {
     struct front *front = exchange->front;
     login_limiter_add(&front->login_limiter, address, front_now_us(front));
@@ -35,7 +35,7 @@ static void refuse_guess(struct exchange *exchange, const struct sockaddr *addre
                   "directory of a local cluster)");
 }
 
-// False when it has answered.
+// Reads the token from the body. On failure, sends the error response and returns false.
 static bool take_token(struct exchange *exchange, struct slice *out, json_t **fields)
 {
     static const char *const names[] = {"token"};
@@ -48,7 +48,7 @@ static bool take_token(struct exchange *exchange, struct slice *out, json_t **fi
     return false;
 }
 
-// Nobody guesses the token of a permit, so that its holder need not wait because others guess.
+// A valid named token bypasses the rate limit, because named tokens are too random to guess.
 static void sign_in(struct exchange *exchange, const struct cluster_map *map, struct slice token)
 {
     struct front *front = exchange->front;
@@ -64,7 +64,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
         exchange_empty(exchange, 204);
         (void)browser_session_begin(exchange, map, &access);
     } else {
-        refuse_guess(exchange, address);
+        reject_token(exchange, address);
     }
 }
 

@@ -184,7 +184,7 @@ static bool is_interrupted(const struct exchange *exchange, const struct watch *
     return status.self == NODE_NONE || !node_set_has(complete, status.self);
 }
 
-// An idle stream is checked again on every change of the cluster's state (cluster_news.h), and
+// An idle stream is checked again on every change of the cluster's state (cluster_publisher.h), and
 // after every heartbeat.
 static bool is_ready(const struct exchange *exchange)
 {

@@ -26,7 +26,7 @@ void front_release(struct front *front)
         LIST_ITEM(node, struct exchange, waiting)->front = NULL;
     while (front->spare_count > 0)
         free(front->spares[--front->spare_count]);
-    news_release(&front->news);
+    event_buffer_release(&front->event_buffer);
     if (front->report != NULL)
         front->reporter->end(front->report);
 }
@@ -43,14 +43,14 @@ void front_look_for_pause(struct front *front)
 bool front_has_new_map(const struct front *front)
 {
     const struct cluster_map *map = host_map(front->host);
-    return map != NULL && map->epoch != front->chronicle.epoch;
+    return map != NULL && map->epoch != front->event_log.epoch;
 }
 
 void front_look_at_map(struct front *front)
 {
     if (front_has_new_map(front))
-        chronicle_look(&front->chronicle, host_map(front->host), host_status(front->host).self,
-                       front->clock.ops->wall_ms(front->clock.self));
+        event_log_update(&front->event_log, host_map(front->host), host_status(front->host).self,
+                         front->clock.ops->wall_ms(front->clock.self));
 }
 
 uint64_t front_now_us(const struct front *front)

@@ -15,11 +15,11 @@
 
 #include "base/list.h"
 #include "front/http/server/callers.h"
-#include "front/status/chronicle.h"
-#include "front/status/history.h"
+#include "front/status/event_log.h"
+#include "front/status/time_series.h"
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
-#include "front/http/server/news.h"
+#include "front/http/server/event_buffer.h"
 #include "front/http/server/reporter.h"
 #include "host/host.h"
 
@@ -61,8 +61,8 @@ struct stream_lines {
     uint64_t newest; // of what there was to tell when the quiet ones were looked at last
 };
 
-// What followers know of the cluster (cluster_news.h).
-struct cluster_news {
+// What followers know of the cluster (cluster_publisher.h).
+struct cluster_publisher {
     uint64_t event;  // the number of the last one that was told
     uint64_t state;  // a sum over how the cluster did
     uint64_t due_us; // when it is looked at again
@@ -81,8 +81,8 @@ struct front {
     struct exchange *spares[FRONT_SPARES_MAX]; // memory of exchanges that have ended
     unsigned spare_count;
     struct stream_lines streams; // answers that go on
-    struct news news;
-    struct cluster_news cluster_news;
+    struct event_buffer event_buffer;
+    struct cluster_publisher cluster_publisher;
     const struct routes *added;      // of an application; borrowed; NULL without one
     const struct reporter *reporter; // borrowed; NULL without one
     void *report;                    // NULL until somebody follows
@@ -91,8 +91,8 @@ struct front {
     uint64_t token_generation; // incremented whenever the root token is replaced
     struct login_limiter login_limiter;
     struct refusals refusals;
-    struct chronicle chronicle;
-    struct history history; // last_hour.h
+    struct event_log event_log;
+    struct time_series time_series; // metrics_history.h
     size_t value_bytes_max;
     size_t held_bytes;
     size_t held_bytes_max;
@@ -112,7 +112,7 @@ void front_init(struct front *front, struct host *host, struct clock clock);
 // longer than its lease? Then whatever callers have sent by now is outdated.
 void front_look_for_pause(struct front *front);
 
-// Keeps the chronicle up to date. To be called in each run; costs nothing while the map stays.
+// Keeps the event log up to date. To be called in each run; costs nothing while the map stays.
 void front_look_at_map(struct front *front);
 bool front_has_new_map(const struct front *front);
 

@@ -36,7 +36,7 @@ void handle_v1_node_remove(struct exchange *exchange);
 void handle_cluster(struct exchange *exchange);
 void handle_cluster_events(struct exchange *exchange);
 
-// last_hour.c: what this node did, as numbers.
+// metrics_history.c: what this node did, as numbers.
 void handle_history(struct exchange *exchange);
 
 // cluster_plan.c: what a change would do.

@@ -1,4 +1,4 @@
-// Callbacks through which an application publishes events to the server's streams (news.h).
+// Callbacks through which an application publishes events to the server's streams (event_buffer.h).
 //
 // No callback runs before the first stream opens. All of them run on the server's thread. `end` is
 // called once, when the server closes.

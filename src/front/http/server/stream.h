@@ -11,9 +11,9 @@
 //     of its own, and a reader who is slow falls behind in what it is filled from.
 //  3. One that says nothing for STREAM_BEAT_MS says so, so that both sides notice a dead
 //     connection.
-//  4. Those that are quiet cost nothing until there is something new: in the front's news, or in
-//     the feeds of the cores. Then some are filled in each run, so that nobody waits for all of
-//     them.
+//  4. Those that are quiet cost nothing until there is something new: in the front's event buffer,
+//     or in the feeds of the cores. Then some are filled in each run, so that nobody waits for all
+//     of them.
 //
 // Invariants
 //  1. At most STREAMS_MAX, and half of the connections that a server has, stream at once.

@@ -1,5 +1,5 @@
-// How the cluster does, and what happened to it, over HTTP.
-#include "front/status/chronicle.h"
+// Tests the health summary, the event log and change plans over HTTP.
+#include "front/status/event_log.h"
 #include "http_testbed.h"
 #include "testing.h"
 
@@ -31,7 +31,7 @@ static void set_state(struct testbed *t, node_id node, enum node_state state)
     t->host.map.epoch++;
 }
 
-TEST_WITH(test_cluster__says_how_it_does, testbed_setup, testbed_teardown)
+TEST_WITH(test_cluster__reports_its_health, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     t->host.map.voters = 7;
@@ -78,8 +78,8 @@ TEST_WITH(test_cluster__says_how_it_does, testbed_setup, testbed_teardown)
     json_decref(answer);
 }
 
-// It talks to some members only, and that is no fault of the others.
-TEST_WITH(test_cluster__is_told_by_roaming_peers_too, testbed_setup, testbed_teardown)
+// A roaming peer contacts only some members, so it does not report the others as unreachable.
+TEST_WITH(test_cluster__is_reported_by_roaming_peers, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     t->host.map.voters = 7;
@@ -102,7 +102,7 @@ static void expect_event(const json_t *events, size_t index, const char *kind, c
     assert_string_equal(text_of(event, "sentence"), text);
 }
 
-TEST_WITH(test_cluster__remembers_what_happened, testbed_setup, testbed_teardown)
+TEST_WITH(test_cluster__logs_events, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     json_decref(ask(t, "GET /v1/cluster/events"));
@@ -133,19 +133,19 @@ TEST_WITH(test_cluster__forgets_the_oldest_events, testbed_setup, testbed_teardo
 {
     struct testbed *t = *state;
     testbed_ask(t, "GET /livez", "", NULL);
-    for (unsigned i = 0; i < CHRONICLE_MAX; i++) {
+    for (unsigned i = 0; i < EVENT_LOG_MAX; i++) {
         set_state(t, 2, i % 2 == 0 ? NODE_DOWN : NODE_UP);
         testbed_ask(t, "GET /livez", "", NULL);
     }
     json_t *answer = ask(t, "GET /v1/cluster/events?limit=1000");
     const json_t *events = json_object_get(answer, "events");
-    assert_int_equal(json_array_size(events), CHRONICLE_MAX);
-    expect_event(events, CHRONICLE_MAX - 1, "down",
+    assert_int_equal(json_array_size(events), EVENT_LOG_MAX);
+    expect_event(events, EVENT_LOG_MAX - 1, "down",
                  "Node 2 is down: it has stopped or is unreachable.");
     json_decref(answer);
 }
 
-TEST_WITH(test_cluster__says_what_a_change_would_do, testbed_setup, testbed_teardown)
+TEST_WITH(test_cluster__predicts_the_effect_of_a_change, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     static const struct {

@@ -1,7 +1,7 @@
-// The one stream of events that a page follows: the cluster's, and what a reader missed.
+// Tests GET /v1/events: cluster events, resuming and slow clients.
 #include "stream_reader.h"
 
-#include "front/http/admin/cluster_news.h"
+#include "front/http/admin/cluster_publisher.h"
 #include "testing.h"
 
 #include <stdio.h>
@@ -10,10 +10,10 @@ static void fail_node(struct testbed *t, node_id node, bool fails)
 {
     t->host.map.nodes[node - 1].state = fails ? NODE_FAILED : NODE_UP;
     t->host.map.epoch++;
-    t->host.now_us += CLUSTER_NEWS_US;
+    t->host.now_us += CLUSTER_PUBLISH_INTERVAL_US;
 }
 
-TEST_WITH(test_events__tell_how_the_cluster_does, testbed_setup, testbed_teardown)
+TEST_WITH(test_events__report_cluster_health, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     struct stream_reader reader;
@@ -29,18 +29,18 @@ TEST_WITH(test_events__tell_how_the_cluster_does, testbed_setup, testbed_teardow
     assert_int_equal(stream_count(text, "\"kind\":\"failed\",\"node_id\":2"), 1);
     assert_int_equal(stream_count(text, "event: cluster"), 1);
     stream_reader_forget(&reader);
-    // Nothing changes, and nothing is told.
-    t->host.now_us += CLUSTER_NEWS_US;
+    // No event is sent while nothing changes.
+    t->host.now_us += CLUSTER_PUBLISH_INTERVAL_US;
     assert_string_equal(stream_reader_read(t, &reader), "");
-    // What no map says is told too.
+    // A change of health is sent even if the cluster map is unchanged.
     t->host.status.cut_off_us = 1;
-    t->host.now_us += CLUSTER_NEWS_US;
+    t->host.now_us += CLUSTER_PUBLISH_INTERVAL_US;
     text = stream_reader_read(t, &reader);
     assert_int_equal(stream_count(text, "\"state\":\"cut_off\""), 1);
     stream_reader_end(t, &reader);
 }
 
-TEST_WITH(test_events__go_on_where_the_reader_was, testbed_setup, testbed_teardown)
+TEST_WITH(test_events__resume_after_the_last_event_id, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     struct stream_reader reader;
@@ -68,7 +68,7 @@ TEST_WITH(test_events__go_on_where_the_reader_was, testbed_setup, testbed_teardo
     stream_reader_end(t, &reader);
 }
 
-// Who does not read keeps nobody else waiting, and is cut in the end.
+// A client that does not read delays no other client, and is eventually disconnected.
 TEST_WITH(test_events__do_not_wait_for_a_slow_reader, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;

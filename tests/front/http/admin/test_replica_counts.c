@@ -1,4 +1,4 @@
-#include "front/http/admin/copies.h"
+#include "front/http/admin/replica_counts.h"
 #include "testing.h"
 
 static struct cluster_map map_of(unsigned nodes)
@@ -9,8 +9,8 @@ static struct cluster_map map_of(unsigned nodes)
     return map;
 }
 
-// Nobody loses copies without having named a number, and one node may be told to want three.
-TEST(test_copies__are_three_or_as_many_as_there_are)
+// The default never lowers the number of replicas, and is 3 even in a single-node cluster.
+TEST(test_replica_counts__default_to_three_or_the_current_number)
 {
     static const struct {
         unsigned nodes;
@@ -25,7 +25,7 @@ TEST(test_copies__are_three_or_as_many_as_there_are)
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct cluster_map map = map_of(cases[i].nodes);
-        assert_int_equal(copies_factor_default(&map, &cases[i].keyspace), cases[i].factor);
+        assert_int_equal(replica_counts_factor_default(&map, &cases[i].keyspace), cases[i].factor);
     }
 }
 
@@ -35,12 +35,12 @@ static void expect_text(const struct replica_set *sets, uint16_t count, const ch
                                     .set_count = count};
     struct buf out;
     buf_init(&out, 200);
-    copies_append_text(&out, &keyspace);
+    replica_counts_append_text(&out, &keyspace);
     assert_true(slice_equal(buf_slice(&out), slice_of_text(text)));
     buf_release(&out);
 }
 
-TEST(test_copies__are_told_in_words)
+TEST(test_replica_counts__are_described_in_text)
 {
     static const struct replica_set sets[] = {
         {.in_sync = 7, .target = 7}, {.in_sync = 4, .target = 7}, {.in_sync = 1, .target = 1}};

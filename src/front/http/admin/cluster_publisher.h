@@ -1,0 +1,17 @@
+// Publishes cluster events, and the health summary whenever it changes, to the event streams.
+#ifndef BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_PUBLISHER_H
+#define BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_PUBLISHER_H
+
+#include "front/http/server/front.h"
+
+// The interval at which the health summary is recomputed while a stream is open.
+#define CLUSTER_PUBLISH_INTERVAL_US (UINT64_C(250) * 1000)
+
+// Publishes new events and changes. The server calls it whenever cluster_publisher_is_due.
+void cluster_publisher_run(struct front *front);
+bool cluster_publisher_is_due(const struct front *front);
+
+// Appends the current health summary as a server-sent event without an id.
+void cluster_publisher_append(const struct front *front, struct buf *out);
+
+#endif

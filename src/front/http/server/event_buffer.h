@@ -1,0 +1,39 @@
+// A ring buffer of this node's server-sent events. Each event is formatted once for all streams.
+//
+// A client that resumes while its next event is still buffered misses nothing. A client that
+// resumes later gets an error.
+//
+// Invariants
+//  1. Events are numbered consecutively from 1.
+//  2. The buffer holds at most EVENT_BUFFER_MAX events and EVENT_BUFFER_BYTES_MAX bytes. The oldest
+//     is dropped first.
+#ifndef BRUSIO_FRONT_HTTP_SERVER_EVENT_BUFFER_H
+#define BRUSIO_FRONT_HTTP_SERVER_EVENT_BUFFER_H
+
+#include "base/buf.h"
+
+#include <jansson.h>
+
+#define EVENT_BUFFER_MAX 1024u
+#define EVENT_BUFFER_BYTES_MAX (1u << 20)
+
+// A zeroed value is empty. Free it with event_buffer_release.
+struct event_buffer {
+    struct buf events[EVENT_BUFFER_MAX]; // indexed by number modulo EVENT_BUFFER_MAX
+    uint64_t kept;                       // number of buffered events
+    uint64_t last;
+    size_t bytes;
+};
+
+void event_buffer_release(struct event_buffer *buffer);
+
+// Adds an event. Takes ownership of `data`.
+void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *data);
+
+// Returns the "event:" and "data:" lines of the event that follows number `after`. The text is
+// valid until the next event_buffer_add. Returns ERR_NOT_FOUND if there is no such event yet, and
+// ERR_TOO_LARGE if it has already been dropped.
+WARN_UNUSED enum err event_buffer_after(const struct event_buffer *buffer, uint64_t after,
+                                        struct slice *text);
+
+#endif

@@ -1,0 +1,230 @@
+#include "front/status/event_log.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+// The arguments of one call to event_log_update.
+struct update {
+    struct event_log *event_log;
+    const struct cluster_map *map;
+    uint64_t wall_ms;
+};
+
+const char *cluster_event_kind_name(enum cluster_event_kind kind)
+{
+    static const char *const names[CLUSTER_EVENT_KIND_COUNT] = {
+        [CLUSTER_EVENT_STARTED] = "started",
+        [CLUSTER_EVENT_JOINED] = "joined",
+        [CLUSTER_EVENT_LEAVING] = "leaving",
+        [CLUSTER_EVENT_REMOVED] = "removed",
+        [CLUSTER_EVENT_DOWN] = "down",
+        [CLUSTER_EVENT_REPLACED] = "replaced",
+        [CLUSTER_EVENT_UP] = "up",
+        [CLUSTER_EVENT_FAILED] = "failed",
+        [CLUSTER_EVENT_RECOVERED] = "recovered",
+        [CLUSTER_EVENT_IN_SYNC] = "in_sync",
+        [CLUSTER_EVENT_KEYSPACE_CREATED] = "keyspace_made",
+        [CLUSTER_EVENT_KEYSPACE_CHANGED] = "keyspace_changed",
+        [CLUSTER_EVENT_KEYSPACE_DELETED] = "keyspace_deleted",
+        [CLUSTER_EVENT_LEASE_CHANGED] = "lease_changed",
+    };
+    return names[kind];
+}
+
+const struct cluster_event *event_log_get(const struct event_log *event_log, uint64_t number)
+{
+    if (number == 0 || number > event_log->last || event_log->last - number >= EVENT_LOG_MAX)
+        return NULL;
+    return &event_log->events[number % EVENT_LOG_MAX];
+}
+
+__attribute__((format(printf, 4, 5))) static void record(const struct update *update,
+                                                         enum cluster_event_kind kind, node_id node,
+                                                         const char *format, ...)
+{
+    struct event_log *event_log = update->event_log;
+    uint64_t number = ++event_log->last;
+    struct cluster_event *event = &event_log->events[number % EVENT_LOG_MAX];
+    *event = (struct cluster_event){
+        .number = number, .time_ms = update->wall_ms, .kind = kind, .node = node};
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(event->text, sizeof event->text, format, arguments);
+    va_end(arguments);
+}
+
+static void record_state(const struct update *update, node_id id, enum node_state before,
+                         const struct map_node *node)
+{
+    if (node->state == NODE_FAILED)
+        record(update, CLUSTER_EVENT_FAILED, id, "Node %u is in a drill: its replicas are offline.",
+               id);
+    else if (node->state == NODE_DOWN)
+        record(update, CLUSTER_EVENT_DOWN, id, "Node %u is down: it has stopped or is unreachable.",
+               id);
+    else if (before == NODE_FAILED)
+        record(update, CLUSTER_EVENT_RECOVERED, id, "Node %u recovered from a drill.", id);
+    else
+        record(update, CLUSTER_EVENT_UP, id, "Node %u is up again.", id);
+}
+
+static struct event_log_node describe(const struct map_node *node, uint64_t wall_ms)
+{
+    return (struct event_log_node){.store_id = node->store_id,
+                                   .state = node->state,
+                                   .leaving = node->leaving,
+                                   .replaced = node->replaced,
+                                   .since_ms = wall_ms};
+}
+
+static void compare_node(const struct update *update, node_id id)
+{
+    struct event_log_node *seen = &update->event_log->nodes[id];
+    const struct map_node *node = cluster_map_node(update->map, id);
+    struct event_log_node before = *seen;
+    struct event_log_node none = {0};
+    struct event_log_node now = node != NULL ? describe(node, update->wall_ms) : none;
+    if (before.store_id != 0 && now.store_id != before.store_id)
+        record(update, CLUSTER_EVENT_REMOVED, id, "Node %u was removed from the cluster.", id);
+    if (now.store_id == 0) {
+        *seen = none;
+        return;
+    }
+    if (now.store_id != before.store_id) {
+        record(update, CLUSTER_EVENT_JOINED, id, "Node %u joined the cluster.", id);
+        before = (struct event_log_node){.store_id = now.store_id};
+    }
+    if (now.state != before.state)
+        record_state(update, id, before.state, node);
+    else if (before.since_ms != 0)
+        now.since_ms = before.since_ms;
+    if (now.leaving && !before.leaving)
+        record(update, CLUSTER_EVENT_LEAVING, id,
+               "Node %u is being removed: other nodes are taking over its data.", id);
+    if (now.replaced && !before.replaced)
+        record(update, CLUSTER_EVENT_REPLACED, id,
+               "Node %u has been down too long: other nodes are taking over its replicas.", id);
+    *seen = now;
+}
+
+static const struct keyspace *previous_keyspace(const struct event_log *event_log, uint32_t id)
+{
+    for (unsigned i = 0; i < event_log->keyspace_count; i++) {
+        if (event_log->keyspaces[i].id == id)
+            return &event_log->keyspaces[i];
+    }
+    return NULL;
+}
+
+static void compare_keyspace(const struct update *update, const struct keyspace *now)
+{
+    const struct keyspace *before = previous_keyspace(update->event_log, now->id);
+    if (now->id >= update->event_log->next_keyspace_id)
+        record(update, CLUSTER_EVENT_KEYSPACE_CREATED, NODE_NONE, "Keyspace \"%s\" was created.",
+               now->name);
+    else if (before != NULL && (now->strategy != before->strategy ||
+                                now->replication_factor != before->replication_factor)) {
+        if (now->strategy == STRATEGY_FULL)
+            record(update, CLUSTER_EVENT_KEYSPACE_CHANGED, NODE_NONE,
+                   "Keyspace \"%s\" now places every key on every node.", now->name);
+        else
+            record(update, CLUSTER_EVENT_KEYSPACE_CHANGED, NODE_NONE,
+                   "Keyspace \"%s\" now has a replication factor of %u.", now->name,
+                   now->replication_factor);
+    } else if (before != NULL && now->min_in_sync != before->min_in_sync) {
+        record(update, CLUSTER_EVENT_KEYSPACE_CHANGED, NODE_NONE,
+               "The min-in-sync setting of keyspace \"%s\" is now %u.", now->name,
+               now->min_in_sync);
+    } else if (before != NULL && now->primaries != before->primaries) {
+        record(update, CLUSTER_EVENT_KEYSPACE_CHANGED, NODE_NONE,
+               now->primaries == PRIMARIES_ONE
+                   ? "Keyspace \"%s\" now has one primary for all slots."
+                   : "Keyspace \"%s\" now spreads its primaries over all nodes.",
+               now->name);
+    }
+}
+
+static void record_deleted_keyspaces(const struct update *update)
+{
+    static const char sentence[] = "Keyspace \"%s\" was deleted.";
+    const struct event_log *event_log = update->event_log;
+    for (unsigned i = 0; i < event_log->keyspace_count; i++)
+        if (cluster_map_keyspace(update->map, event_log->keyspaces[i].id) == NULL)
+            record(update, CLUSTER_EVENT_KEYSPACE_DELETED, NODE_NONE, sentence,
+                   event_log->keyspaces[i].name);
+    for (unsigned i = 0; i < event_log->optimistic_count; i++)
+        if (cluster_map_optimistic(update->map, event_log->optimistic[i].id) == NULL)
+            record(update, CLUSTER_EVENT_KEYSPACE_DELETED, NODE_NONE, sentence,
+                   event_log->optimistic[i].name);
+}
+
+static void compare_keyspaces(const struct update *update)
+{
+    struct event_log *event_log = update->event_log;
+    const struct cluster_map *map = update->map;
+    record_deleted_keyspaces(update);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        compare_keyspace(update, &map->keyspaces[i].keyspace);
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        if (map->optimistic[i].id >= event_log->next_keyspace_id)
+            record(update, CLUSTER_EVENT_KEYSPACE_CREATED, NODE_NONE,
+                   "Keyspace \"%s\" was created.", map->optimistic[i].name);
+    }
+}
+
+static void remember_keyspaces(struct event_log *event_log, const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        event_log->keyspaces[i] = map->keyspaces[i].keyspace;
+    event_log->keyspace_count = map->keyspace_count;
+    memcpy(event_log->optimistic, map->optimistic, sizeof event_log->optimistic);
+    event_log->optimistic_count = map->optimistic_count;
+    event_log->next_keyspace_id = map->next_keyspace_id;
+    event_log->lease_ms = map->lease_ms;
+}
+
+static void update_moves(const struct update *update)
+{
+    struct event_log *event_log = update->event_log;
+    uint64_t before = event_log->moves_left;
+    shares_count(&event_log->shares, update->map);
+    uint64_t left = shares_awaited_by(&event_log->shares, cluster_map_live(update->map));
+    if (left == 0 && before > 0)
+        record(update, CLUSTER_EVENT_IN_SYNC, NODE_NONE, "All nodes that are up are in sync.");
+    event_log->moves_left = left;
+    event_log->moves_most = left > event_log->moves_most ? left : event_log->moves_most;
+    if (left == 0)
+        event_log->moves_most = 0;
+}
+
+static void begin(const struct update *update, node_id self)
+{
+    for (unsigned i = 0; i < update->map->node_count; i++) {
+        const struct map_node *node = &update->map->nodes[i];
+        update->event_log->nodes[node->id] = describe(node, update->wall_ms);
+    }
+    if (self != NODE_NONE)
+        record(update, CLUSTER_EVENT_STARTED, self, "Node %u started. Its event log begins here.",
+               self);
+}
+
+void event_log_update(struct event_log *event_log, const struct cluster_map *map, node_id self,
+                      uint64_t wall_ms)
+{
+    struct update update = {.event_log = event_log, .map = map, .wall_ms = wall_ms};
+    if (map->epoch == event_log->epoch)
+        return;
+    if (event_log->epoch == 0) {
+        begin(&update, self);
+    } else {
+        for (node_id id = 1; id <= NODES_MAX; id++)
+            compare_node(&update, id);
+        compare_keyspaces(&update);
+        if (map->lease_ms != event_log->lease_ms)
+            record(&update, CLUSTER_EVENT_LEASE_CHANGED, NODE_NONE,
+                   "The lease length is now %u ms.", map->lease_ms);
+    }
+    update_moves(&update);
+    remember_keyspaces(event_log, map);
+    event_log->epoch = map->epoch;
+}

@@ -1,0 +1,79 @@
+// The cluster event log, which this node derives by comparing successive cluster maps.
+//
+// Each update records the nodes and keyspaces that differ from the previous map. A change that is
+// reverted between two updates is not recorded. The last EVENT_LOG_MAX events are kept, in memory
+// only.
+#ifndef BRUSIO_FRONT_STATUS_EVENT_LOG_H
+#define BRUSIO_FRONT_STATUS_EVENT_LOG_H
+
+#include "core/map/shares.h"
+
+#define EVENT_LOG_MAX 512u
+#define CLUSTER_EVENT_TEXT_BYTES 192
+
+enum cluster_event_kind {
+    CLUSTER_EVENT_STARTED, // this node started, and its log began
+    CLUSTER_EVENT_JOINED,
+    CLUSTER_EVENT_LEAVING,
+    CLUSTER_EVENT_REMOVED,
+    CLUSTER_EVENT_DOWN,
+    CLUSTER_EVENT_REPLACED,
+    CLUSTER_EVENT_UP,
+    CLUSTER_EVENT_FAILED,
+    CLUSTER_EVENT_RECOVERED,
+    CLUSTER_EVENT_IN_SYNC,
+    CLUSTER_EVENT_KEYSPACE_CREATED,
+    CLUSTER_EVENT_KEYSPACE_CHANGED,
+    CLUSTER_EVENT_KEYSPACE_DELETED,
+    CLUSTER_EVENT_LEASE_CHANGED,
+    CLUSTER_EVENT_KIND_COUNT
+};
+
+struct cluster_event {
+    uint64_t number; // consecutive, starting at 1
+    uint64_t time_ms;
+    enum cluster_event_kind kind;
+    node_id node; // NODE_NONE if the event is not about a node
+    char text[CLUSTER_EVENT_TEXT_BYTES];
+};
+
+// A node's state in the previous map.
+struct event_log_node {
+    uint64_t store_id; // 0 if no node has this id
+    enum node_state state;
+    bool leaving;
+    bool replaced;
+    uint64_t since_ms; // when the node entered `state`, or when the log began
+};
+
+struct event_log {
+    uint64_t epoch; // of the previous map; 0 before the first update
+    struct event_log_node nodes[NODES_MAX + 1];
+    struct keyspace keyspaces[KEYSPACES_MAX]; // in the order of the map
+    unsigned keyspace_count;
+    struct optimistic_keyspace optimistic[OPTIMISTIC_MAX];
+    unsigned optimistic_count;
+    uint32_t next_keyspace_id;
+    uint32_t lease_ms;
+    struct shares shares;
+    // The number of slot replicas that live nodes still have to copy, and the peak of that number
+    // since it was last 0.
+    uint64_t moves_left;
+    uint64_t moves_most;
+    uint64_t last; // the number of the newest event
+    struct cluster_event events[EVENT_LOG_MAX];
+};
+
+// Records the differences between `map` and the previous map. Does nothing if the epoch is
+// unchanged. `self` is this node's id.
+void event_log_update(struct event_log *event_log, const struct cluster_map *map, node_id self,
+                      uint64_t wall_ms);
+
+// Returns the event with this number, or NULL if the log does not hold it. The pointer is valid
+// until the next update.
+const struct cluster_event *event_log_get(const struct event_log *event_log, uint64_t number);
+
+// Returns the name that the HTTP API uses for `kind`.
+const char *cluster_event_kind_name(enum cluster_event_kind kind);
+
+#endif
