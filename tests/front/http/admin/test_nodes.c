@@ -185,8 +185,9 @@ TEST_WITH(test_nodes__fail_and_recover, testbed_setup, testbed_teardown)
     assert_int_equal(testbed_ask(t, "POST /fail/2", "", ""), 200);
     assert_int_equal(t->host.last.change.kind, CHANGE_FAIL);
     assert_int_equal(t->host.last.change.node, 2);
-    assert_non_null(strstr(
-        t->body, "\"status\":\"success\",\"message\":\"node 2 behaves as dead\",\"node_id\":2"));
+    assert_non_null(strstr(t->body,
+                           "\"status\":\"success\",\"message\":\"node 2 is in a drill: its "
+                           "replicas are offline\",\"node_id\":2"));
     assert_int_equal(testbed_ask(t, "POST /recover/3", "", "{}"), 200);
     assert_int_equal(t->host.last.change.kind, CHANGE_RECOVER);
     unsigned before = t->host.request_count;
@@ -244,8 +245,8 @@ TEST_WITH(test_nodes__are_placed_by_a_strategy, testbed_setup, testbed_teardown)
         t->body,
         "\"message\":\"the strategy is now consistent: each key will have 3 "
         "copies (the current minimum is 2); the move is still running: /v1/nodes "
-        "shows its "
-        "progress\",\"strategy\":\"consistent\",\"replication_factor\":3,\"copies\":3,\"copies_held\":2}"));
+        "shows its progress\","
+        "\"strategy\":\"consistent\",\"replication_factor\":3,\"copies\":3,\"copies_held\":2}"));
     assert_int_equal(testbed_ask(t, path, "", "{\"strategy\":\"full\"}"), 200);
     assert_non_null(strstr(t->body, "\"copies\":3,\"copies_held\":2}"));
     unsigned before = t->host.request_count;
