@@ -102,9 +102,9 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         output_json(object);
     } else {
         if (dump->may_be_stale)
-            fprintf(
-                stderr,
-                "brusio: warning: could not confirm that all members agree on this optimistic keyspace; recent writes at other nodes may be missing\n");
+            fprintf(stderr,
+                    "brusio: warning: could not confirm that all members agree on this keyspace; "
+                    "recent writes at other nodes may be missing\n");
         fprintf(dump->file == stdout ? stderr : stdout, "%s %" PRIu64 " key%s\n", verb, dump->done,
                 dump->done == 1 ? "" : "s");
     }
