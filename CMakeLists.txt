@@ -13,6 +13,7 @@ option(BRUSIO_TESTS "build the tests" ON)
 option(BRUSIO_INSTALL "build the man pages, completions and systemd unit for installation" OFF)
 option(BRUSIO_BENCH "build the benchmarks" OFF)
 option(BRUSIO_FUZZ "build the fuzz targets, and instrument all code for libFuzzer (clang only)" OFF)
+set(BRUSIO_PROFILE "" CACHE STRING "phase of profile-guided optimization with GCC: generate, use, or empty for none")
 # A newer compiler may add warnings, so only the developers' builds treat them as errors.
 option(BRUSIO_WERROR "treat compiler warnings as errors" ${BRUSIO_SANITIZE})
 
@@ -49,6 +50,14 @@ if(BRUSIO_FUZZ)
 endif()
 if(BRUSIO_MUTANTS)
   add_compile_definitions(BRUSIO_MUTANTS)
+endif()
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "generate")
+  add_compile_options(-fprofile-generate)
+  add_link_options(-fprofile-generate)
+elseif(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "use")
+  # A function that was added or changed after the profile was recorded is optimized without it.
+  add_compile_options(-fprofile-use -fprofile-partial-training -Wno-missing-profile -Wno-coverage-mismatch)
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
 endif()
 
 find_package(PkgConfig REQUIRED)

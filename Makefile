@@ -17,8 +17,8 @@ RELEASE := 27053bd
 PYTHON := $(firstword $(wildcard /usr/bin/python3) python3)
 PROGRAMS := brusiod brusio
 
-# $(call configure,DIRECTORY,PRESET): applies a preset of CMakePresets.json. An existing directory keeps its generator.
-configure = @cmake --preset $(2) $(if $(wildcard $(1)/CMakeCache.txt),,$(if $(shell command -v ninja),-G Ninja)) \
+# $(call configure,DIRECTORY,PRESET[,OPTIONS]): applies a preset of CMakePresets.json. An existing directory keeps its generator.
+configure = @cmake --preset $(2) $(3) $(if $(wildcard $(1)/CMakeCache.txt),,$(if $(shell command -v ninja),-G Ninja)) \
 	--log-level=WARNING >/dev/null
 compile = @cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
 
@@ -84,13 +84,27 @@ test-long: ## run many seeds, the models, linters and fuzzers, and the leak, bro
 	$(call compile,build/test)
 	$(call configure,build/clang,clang)
 	$(call compile,build/clang)
-	$(call configure,build/mutants,mutants)
-	$(call compile,build/mutants,brusio-sim)
+	@$(MAKE) --no-print-directory mutants
 	$(call configure,build/fuzz,fuzz)
 	$(call compile,build/fuzz,fuzzers)
 	@tools/build-release $(RELEASE) $(JOBS)
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
 		--older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
+
+.PHONY: mutants
+mutants: build/mutants/training.log ## build build/mutants/brusio-sim, the fast simulator whose rules can be disabled
+	$(call configure,build/mutants,mutants,-DBRUSIO_PROFILE=use)
+	$(call compile,build/mutants,brusio-sim)
+
+# Simulator seeds take most of the time of test-long, and profile-guided optimization saves a third of that. The profile
+# is recorded once per build directory. A seed that fails here is ignored, because the tests run it again.
+build/mutants/training.log:
+	@tools/install-deps run
+	$(call configure,build/mutants,mutants,-DBRUSIO_PROFILE=generate)
+	$(call compile,build/mutants,brusio-sim)
+	@for kind in strong optimistic "epidemic run"; do \
+		build/mutants/brusio-sim $$kind --seeds 11..14 --jobs 1 || true; \
+	done >$@
 
 .PHONY: bench
 bench: ## benchmark brusio, and compare it with Redis and etcd; BENCH_ARGUMENTS are passed to bench/report.py
