@@ -138,8 +138,8 @@ static void round_trip(const struct note_format *format, struct abilities can, u
     struct import_plan plan;
     struct errmsg problem = {""};
     rng_init(&rng, seed);
-    for (uint8_t i = 0; i < NOTES; i++)
-        make_sample(&samples[i], i + 1, &rng, can);
+    for (size_t i = 0; i < NOTES; i++)
+        make_sample(&samples[i], (uint8_t)(i + 1), &rng, can);
     export_output_init(&output, slice_of_text("films"));
     write_file(&output, format, samples);
     assert_int_equal(output.incomplete, 0);
