@@ -202,7 +202,7 @@ test("a channel, a link, an author and answers each have a feed that needs no se
         for (const [kind, place] of Object.entries(places)) {
             await page.goto(`${here}/#/links/${place}`);
             const feed = await page.locator(`a[href*="?${kind}="]`).getAttribute("href");
-            const answer = await fetch(here + feed);
+            const answer = await fetch(feed);
             assert.match(answer.headers.get("content-type"), /atom/);
             assert.equal((await answer.text()).includes("to be fed"), kind !== "answers_to");
         }

@@ -3,8 +3,8 @@
 const AGAIN_MS = 1000;
 
 async function loadAgain() {
-    const answers = await fetch("/livez").then(
-        () => true,
+    const answers = await fetch("livez").then(
+        (response) => response.ok,
         () => false,
     );
     if (answers) location.reload();

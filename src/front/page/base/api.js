@@ -1,5 +1,6 @@
 // Requests to the node that serves the page. docs/openapi.json says what they answer.
 import { useCallback, useEffect, useRef, useState } from "./library.js";
+import { urlOf } from "./url.js";
 
 /** A request that was refused, or got no answer (status 0); its message is for people. */
 export class Refusal extends Error {
@@ -35,9 +36,10 @@ export async function ask(method, path, { fields, body, headers, signal } = {}) 
     // No other site can send this header, so none can change anything here.
     const sent = { "X-Brusio-Page": "1", ...headers };
     if (fields !== undefined) sent["Content-Type"] = "application/json";
+    const content = fields ? JSON.stringify(fields) : body;
     let answer;
     try {
-        answer = await fetch(path, { method, headers: sent, signal, body: fields ? JSON.stringify(fields) : body });
+        answer = await fetch(urlOf(path), { method, headers: sent, signal, body: content });
     } catch (error) {
         if (signal?.aborted) throw error;
         throw new Refusal(0, "unreachable", UNREACHABLE);

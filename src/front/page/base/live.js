@@ -1,6 +1,7 @@
 // What happens, for whichever part of the page wants to know.
 import { useEffect, useRef } from "./library.js";
 import { follow } from "./stream.js";
+import { urlOf } from "./url.js";
 
 const listeners = new Map();
 let begun = false;
@@ -17,7 +18,7 @@ function begin() {
         follow(tell);
         return;
     }
-    const { port } = new SharedWorker("/page/base/live-worker.js", { type: "module", name: "brusio" });
+    const { port } = new SharedWorker(urlOf("/page/base/live-worker.js"), { type: "module", name: "brusio" });
     port.addEventListener("message", ({ data }) => tell(data.type, data.data));
     port.start();
     addEventListener("pagehide", () => port.postMessage("bye"));

@@ -1,14 +1,15 @@
 // Says when the node that serves the page does not answer any more: what is shown is old then, however well it sounds.
 import { html, useEffect, useRef, useState } from "./library.js";
 import { useEvent } from "./live.js";
+import { urlOf } from "./url.js";
 
 const LOOK_EVERY_MS = 5000;
 const ANSWER_MS = 4000;
 
 async function isThere() {
     try {
-        await fetch("/livez", { signal: AbortSignal.timeout(ANSWER_MS) });
-        return true;
+        // A reverse proxy responds with an error status when the node is down.
+        return (await fetch(urlOf("/livez"), { signal: AbortSignal.timeout(ANSWER_MS) })).ok;
     } catch {
         return false;
     }

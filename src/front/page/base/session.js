@@ -14,7 +14,7 @@ const signIn = (token) => ask("POST", "/v1/session", { fields: { token } });
  */
 function broughtToken() {
     const found = /^#token=(.+)$/.exec(location.hash);
-    if (found) history.replaceState({ token: decoded(found[1]) }, "", "/");
+    if (found) history.replaceState({ token: decoded(found[1]) }, "", location.pathname);
     return history.state?.token ?? null;
 }
 

@@ -1,6 +1,7 @@
 // What happens, as the node tells it: one stream of events, opened again whenever it ends.
+import { urlOf } from "./url.js";
 
-const ADDRESS = "/v1/events";
+const ADDRESS = urlOf("/v1/events");
 const RETRY_MS = 3000;
 const TYPES = ["annotation", "cluster", "event", "lagged"];
 

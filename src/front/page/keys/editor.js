@@ -3,6 +3,7 @@ import { html, useCallback, useEffect, useState } from "../base/library.js";
 import { Action, Confirm, Form, Problem, Waiting } from "../base/parts.js";
 import { go } from "../base/place.js";
 import { count, size, When } from "../base/words.js";
+import { urlOf } from "../base/url.js";
 import { encode, fromText, keyName } from "./bytes.js";
 import { bestForm, FORMS } from "./forms.js";
 import { pathOf, read, readIfThere, remove, write } from "./record.js";
@@ -120,7 +121,7 @@ function Change({ keyspace, name, record, again, changed }) {
             ${newer && html`<${Newer} record=${newer} />`}
             <p class="row"><button class="first">Save</button>
                 <button type="button" onClick=${() => setRemoving(true)}>Delete</button>
-                <a href=${pathOf(keyspace.name, name)} download=${keyName(name)}>Download</a>
+                <a href=${urlOf(pathOf(keyspace.name, name))} download=${keyName(name)}>Download</a>
                 <span role="status">${said}</span></p>
         <//>
         ${
@@ -134,7 +135,7 @@ function Change({ keyspace, name, record, again, changed }) {
 /** Too large for a field. */
 function Large({ keyspace, name, record }) {
     return html`<p>The value has ${size(record.size)}, which is too much to show.${" "}
-        <a href=${pathOf(keyspace.name, name)} download=${keyName(name)}>Download it</a></p>`;
+        <a href=${urlOf(pathOf(keyspace.name, name))} download=${keyName(name)}>Download it</a></p>`;
 }
 
 export function Editor({ keyspace, name, changed }) {

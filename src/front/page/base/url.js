@@ -1,0 +1,4 @@
+// Builds URLs that also work when a reverse proxy serves the node under a sub-path.
+
+/** Returns the URL of one of the node's paths, such as "/v1/events". This file is at /page/base/url.js. */
+export const urlOf = (path) => new URL(`../..${path}`, import.meta.url).href;
