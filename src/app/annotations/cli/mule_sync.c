@@ -358,7 +358,7 @@ static enum err ask_author(struct mule_sync *sync, struct errmsg *detail)
     const char *author = json_string_value(json_object_get(answer, "author"));
     if (e == ERR_OK && author == NULL)
         e = errmsg_set(detail, ERR_CORRUPT, "the server's response contains no author");
-    if (e == ERR_OK)
+    else if (e == ERR_OK)
         sync->author = memory_copy(author, strlen(author) + 1);
     json_decref(answer);
     return e;
