@@ -323,6 +323,11 @@ enum err http_server_set_token(struct http_server *server, const char *token, st
     return ERR_OK;
 }
 
+void http_server_set_proxies(struct http_server *server, const struct trusted_proxies *proxies)
+{
+    server->front.proxies = *proxies;
+}
+
 static enum err check_config(const struct http_server_config *config, struct errmsg *detail)
 {
     if (config->connections_max > HTTP_CONNECTIONS_MAX)

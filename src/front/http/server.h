@@ -21,6 +21,7 @@
 #define BRUSIO_FRONT_HTTP_SERVER_H
 
 #include "front/entry/token.h"
+#include "front/entry/trusted_proxies.h"
 #include "host/host.h"
 
 // At once; fewer where the process may not open enough descriptors.
@@ -68,6 +69,10 @@ void http_server_close(struct http_server *server);
 // invalid.
 WARN_UNUSED enum err http_server_set_token(struct http_server *server, const char *token,
                                            struct errmsg *detail);
+
+// Sets the reverse proxies whose X-Forwarded-* headers are accepted. `proxies` is copied. A new
+// server trusts none.
+void http_server_set_proxies(struct http_server *server, const struct trusted_proxies *proxies);
 
 // To be polled for readability; it stays the same.
 int http_server_fd(const struct http_server *server);

@@ -102,10 +102,12 @@ static void append_key(struct buf *out, const struct exchange *exchange,
     buf_release(&named);
 }
 
+// Appends the feed's URL as a relative reference. It resolves correctly from the feed itself, also
+// under the sub-path of a reverse proxy.
 static void append_address(struct buf *out, const struct exchange *exchange,
                            const struct subject *subject)
 {
-    buf_append_format(out, "/atom?%s=", subject->name);
+    buf_append_format(out, "atom?%s=", subject->name);
     percent_append(out, value_of(subject));
     if (exchange->access.permit.name[0] != '\0')
         buf_append_format(out, "&for=%s", exchange->access.permit.name);
@@ -123,6 +125,7 @@ void handle_atom_address(struct exchange *exchange)
     annotation_query_init(&query);
     if (set_query(exchange, &subject, &query)) {
         buf_init(&address, ADDRESS_BYTES_MOST);
+        buf_append_u8(&address, '/');
         append_address(&address, exchange, &subject);
         json_t *answer = exchange_success();
         members_put(answer, "address", members_new_string("", buf_slice(&address)));

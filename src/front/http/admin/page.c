@@ -2,6 +2,7 @@
 
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/router.h"
 
 #include <strings.h>
 
@@ -48,6 +49,13 @@ void handle_page(struct exchange *exchange)
     if (file == NULL) {
         exchange_fail(exchange, 404, "not_found",
                       "the web page has no such file; open / in a browser");
+        return;
+    }
+    // The relative URLs in index.html resolve only from the root, so browsers are sent there.
+    if (strcmp(file->name, "index.html") == 0 && strcmp(exchange->route->path, "/") != 0 &&
+        page_is_wanted(exchange)) {
+        exchange_empty(exchange, 302);
+        exchange->answer.location = "../";
         return;
     }
     bool packed = header_contains(exchange, "Accept-Encoding", "gzip");

@@ -27,8 +27,7 @@ static void reject_token(struct exchange *exchange, const struct sockaddr *addre
 {
     struct front *front = exchange->front;
     login_limiter_add(&front->login_limiter, address, front_now_us(front));
-    refusals_log(&front->refusals, front_now_us(front), address, NULL,
-                 "sign-in with a wrong token");
+    exchange_log_refusal(exchange, NULL, "sign-in with a wrong token");
     exchange_fail(exchange, 401, "unauthorized",
                   "wrong token; use the root token or one from `brusio tokens create`. The "
                   "root token is in the file that --token-file names (`token` in the "
@@ -52,7 +51,8 @@ static bool take_token(struct exchange *exchange, struct slice *out, json_t **fi
 static void sign_in(struct exchange *exchange, const struct cluster_map *map, struct slice token)
 {
     struct front *front = exchange->front;
-    const struct sockaddr *address = exchange_address(exchange);
+    union ip_address client = exchange_address(exchange);
+    const struct sockaddr *address = &client.any;
     uint64_t wait_us = login_limiter_wait_us(&front->login_limiter, address, front_now_us(front));
     struct access access;
     enum err error = access_find(token, front->token, map, &access);

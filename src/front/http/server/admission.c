@@ -13,18 +13,12 @@ static bool reads(const struct exchange *exchange)
     return exchange->method == METHOD_GET || exchange->method == METHOD_HEAD;
 }
 
-static void log_refusal(struct exchange *exchange, const char *who, const char *what)
-{
-    struct front *front = exchange->front;
-    refusals_log(&front->refusals, front_now_us(front), exchange_address(exchange), who, what);
-}
-
 // --- authentication
 
 static void refuse_unauthenticated(struct exchange *exchange, bool has_token)
 {
     if (has_token)
-        log_refusal(exchange, NULL, "invalid token in an HTTP request");
+        exchange_log_refusal(exchange, NULL, "invalid token in an HTTP request");
     exchange_fail(exchange, 401, "unauthorized",
                   "send the header Authorization: Bearer <token> with this cluster's token");
     exchange->answer.authenticate = true;
@@ -74,7 +68,7 @@ static bool has_role(struct exchange *exchange)
     snprintf(what, sizeof what, "%s%s requires the role %s, but the token has %s",
              exchange->route->path, exchange->route->suffix != NULL ? exchange->route->suffix : "",
              role_name(needed), role_name(role));
-    log_refusal(exchange, access_name(&exchange->access), what);
+    exchange_log_refusal(exchange, access_name(&exchange->access), what);
     exchange_fail(exchange, 403, "forbidden",
                   "this request requires a token with the role %s, but \"%s\" has the role %s",
                   role_name(needed), access_name(&exchange->access), role_name(role));
@@ -95,7 +89,7 @@ static bool has_scope(struct exchange *exchange)
             : cluster_map_optimistic_named(map, slice_of_text(route->keyspace));
     if (keyspace != NULL && access_has_all_of(access, keyspace->id))
         return true;
-    log_refusal(exchange, access_name(access), REFUSAL_OUT_OF_SCOPE);
+    exchange_log_refusal(exchange, access_name(access), REFUSAL_OUT_OF_SCOPE);
     exchange_fail(exchange, 403, "forbidden",
                   "this request requires a token for %s%s, but \"%s\" has a narrower scope",
                   route->tells_all ? "all keyspaces" : "all of the keyspace ",

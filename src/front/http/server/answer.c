@@ -42,6 +42,8 @@ bool answer_add_headers(const struct answer *answer, struct MHD_Response *respon
     }
     if (answer->allow != NULL)
         done = done && MHD_add_response_header(response, "Allow", answer->allow);
+    if (answer->location != NULL)
+        done = done && MHD_add_response_header(response, "Location", answer->location);
     if (answer->cookie[0] != 0)
         done = done && MHD_add_response_header(response, "Set-Cookie", answer->cookie);
     if (answer->authenticate)

@@ -2,12 +2,17 @@
 
 #include "base/mac.h"
 #include "base/text.h"
+#include "front/http/server/forwarded.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { NAME_BYTES = 24, VALUE_BYTES = 128, TIME_DIGITS_MAX = 12 };
+enum { NAME_BYTES = 24, VALUE_BYTES = 128, TIME_DIGITS_MAX = 12, ATTRIBUTES_BYTES = 72 };
+
+_Static_assert(NAME_BYTES + VALUE_BYTES + FORWARDED_PREFIX_BYTES_MAX + ATTRIBUTES_BYTES <=
+                   ANSWER_COOKIE_BYTES,
+               "truncation would drop the cookie's Secure attribute");
 
 #define NAME_START "brusio-"
 #define SESSION_S (BROWSER_SESSION_DAYS * UINT64_C(24) * 3600)
@@ -109,9 +114,12 @@ static void set_cookie(struct exchange *exchange, const struct cluster_map *map,
 {
     char name[NAME_BYTES];
     name_of(map, name);
+    struct slice path = forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
+    bool is_secure = exchange->front->is_secret ||
+                     forwarded_is_https(exchange_proxy_header(exchange, "X-Forwarded-Proto"));
     snprintf(exchange->answer.cookie, sizeof exchange->answer.cookie,
-             "%s=%s; Path=/; Max-Age=%" PRIu64 "; HttpOnly; SameSite=Strict%s", name, value,
-             seconds, exchange->front->is_secret ? "; Secure" : "");
+             "%s=%s; Path=%.*s; Max-Age=%" PRIu64 "; HttpOnly; SameSite=Strict%s", name, value,
+             (int)path.length, (const char *)path.bytes, seconds, is_secure ? "; Secure" : "");
 }
 
 uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,

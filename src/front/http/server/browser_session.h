@@ -14,6 +14,9 @@
 // The HMAC is keyed with the root token. It covers the cluster id and the expiry, and in the second
 // form also the named token's name and hash.
 //
+// The cookie is Secure if the node or a trusted proxy terminates TLS. Its path is the sub-path that
+// a trusted proxy reports, so that other applications on the same host do not receive it.
+//
 // SameSite does not block other servers on the same host. To prevent CSRF, a write that uses the
 // cookie must also send the header X-Brusio-Page.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_BROWSER_SESSION_H

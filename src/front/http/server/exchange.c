@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "front/http/server/answer.h"
+#include "front/http/server/forwarded.h"
 #include "front/http/server/intake.h"
 #include "front/http/server/stream.h"
 #include "json/members.h"
@@ -124,12 +125,45 @@ struct slice exchange_cookie(const struct exchange *exchange, const char *name)
     return lookup(exchange, MHD_COOKIE_KIND, name);
 }
 
-const struct sockaddr *exchange_address(const struct exchange *exchange)
+static union ip_address peer_address(const struct exchange *exchange)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
     CHECK(info != NULL && info->client_addr != NULL);
-    return info->client_addr;
+    return ip_address_of(info->client_addr);
+}
+
+static bool is_from_proxy(const struct exchange *exchange)
+{
+    union ip_address peer = peer_address(exchange);
+    return trusted_proxies_contain(&exchange->front->proxies, &peer);
+}
+
+struct slice exchange_proxy_header(const struct exchange *exchange, const char *name)
+{
+    return is_from_proxy(exchange) ? exchange_header(exchange, name) : slice_of(NULL, 0);
+}
+
+static bool read_forwarded_for(void *context, struct slice name, struct slice value)
+{
+    (void)name;
+    forwarded_for_read(context, value);
+    return true;
+}
+
+union ip_address exchange_address(const struct exchange *exchange)
+{
+    struct forwarded_for forwarded = {.proxies = &exchange->front->proxies};
+    if (is_from_proxy(exchange))
+        exchange_headers(exchange, "X-Forwarded-For", read_forwarded_for, &forwarded);
+    return forwarded.has_client ? forwarded.client : peer_address(exchange);
+}
+
+void exchange_log_refusal(const struct exchange *exchange, const char *who, const char *what)
+{
+    struct front *front = exchange->front;
+    union ip_address client = exchange_address(exchange);
+    refusals_log(&front->refusals, front_now_us(front), &client.any, who, what);
 }
 
 struct visiting {
@@ -281,9 +315,7 @@ static void on_reply(void *context, const struct reply *reply)
 
 static void refuse(struct exchange *exchange)
 {
-    struct front *front = exchange->front;
-    refusals_log(&front->refusals, front_now_us(front), exchange_address(exchange),
-                 access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
+    exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 

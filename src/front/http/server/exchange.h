@@ -30,12 +30,11 @@
 // Of a channel with its family before it, as in "notes/home".
 #define KEYSPACE_PATH_BYTES_MAX (2 * KEYSPACE_NAME_BYTES_MAX + 1)
 
-#define ANSWER_COOKIE_BYTES 224
+#define ANSWER_COOKIE_BYTES 352
 
 struct MHD_Connection;
 struct exchange;
 struct route;
-struct sockaddr;
 struct stream;
 
 enum http_method {
@@ -53,6 +52,7 @@ struct answer {
     struct buf body;
     const char *content_type; // static text
     const char *allow;        // static text or NULL
+    const char *location;     // static text or NULL
     struct stamp tag;         // zero: no ETag
     uint64_t form;            // of JSON that tells this version; 0 of the bytes themselves
     bool is_unchanged;        // whoever asks has it: 304 goes out, and of the body its length
@@ -142,8 +142,14 @@ struct slice exchange_header(const struct exchange *exchange, const char *name);
 struct slice exchange_argument(const struct exchange *exchange, const char *name);
 struct slice exchange_cookie(const struct exchange *exchange, const char *name);
 
-// Whoever asks; borrowed until the exchange ends.
-const struct sockaddr *exchange_address(const struct exchange *exchange);
+// Like exchange_header, but the header is absent unless the request came from a trusted proxy.
+struct slice exchange_proxy_header(const struct exchange *exchange, const char *name);
+
+// Returns the client's address: the one that a trusted proxy forwarded, or else the socket's peer.
+union ip_address exchange_address(const struct exchange *exchange);
+
+// Logs a refused request with the client's address. See refusals_log for `who` and `what`.
+void exchange_log_refusal(const struct exchange *exchange, const char *who, const char *what);
 
 // Visits the lines of a header, in order, until `visit` returns false; with the name "" of all.
 typedef bool exchange_visit(void *context, struct slice name, struct slice value);

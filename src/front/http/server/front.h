@@ -19,6 +19,7 @@
 #include "front/status/time_series.h"
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
+#include "front/entry/trusted_proxies.h"
 #include "front/http/server/event_buffer.h"
 #include "front/http/server/reporter.h"
 #include "host/host.h"
@@ -91,6 +92,7 @@ struct front {
     uint64_t token_generation; // incremented whenever the root token is replaced
     struct login_limiter login_limiter;
     struct refusals refusals;
+    struct trusted_proxies proxies;
     struct event_log event_log;
     struct time_series time_series; // metrics_history.h
     size_t value_bytes_max;

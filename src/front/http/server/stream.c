@@ -207,7 +207,9 @@ struct MHD_Response *stream_response(struct exchange *exchange)
                                                                       give, exchange->stream, NULL);
     if (response == NULL)
         return NULL;
+    // Without X-Accel-Buffering, nginx holds events back until its buffer is full.
     if (answer_add_headers(&exchange->answer, response) &&
+        MHD_add_response_header(response, "X-Accel-Buffering", "no") &&
         MHD_add_response_header(response, "Cache-Control", "no-store"))
         return response;
     MHD_destroy_response(response);
