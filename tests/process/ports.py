@@ -15,6 +15,11 @@ MOST = 11999  # `brusio cluster start` picks its own above
 TURN = os.path.join(tempfile.gettempdir(), f"brusio-test-ports-{os.getuid()}")  # whose turn is next
 
 
+# A local cluster takes one Redis port per node, counting up, and as many from 1,000 higher. These blocks lie between the
+# HTTP ports and the peer ports that `brusio cluster start` picks.
+REDIS_BLOCKS = range(21100, 22000, 10)
+
+
 def is_free(port):
     """Whether a server could listen on this port of the loopback interface."""
     with socket.socket() as listener:
@@ -45,3 +50,15 @@ def free(count):
     if len(found) < count:
         raise AssertionError(f"no {count} ports from {LEAST} to {MOST} are free")
     return found
+
+
+def redis_block():
+    """Returns a value for `cluster start --redis-port` that no other running test uses, for up to ten nodes."""
+    with open(TURN + "-redis", "a", encoding="ascii") as turn:
+        fcntl.flock(turn, fcntl.LOCK_EX)
+        for _ in REDIS_BLOCKS:
+            turn.write(".")  # the size of the file counts the blocks that were handed out
+            port = REDIS_BLOCKS[turn.tell() % len(REDIS_BLOCKS)]
+            if is_free(port):
+                return str(port)
+    raise AssertionError("no block of Redis ports is free")

@@ -40,7 +40,7 @@ class Examples(cluster.ClusterTest):
         """A cluster on free ports stands in for `make run`, which tools/smoke tests."""
         examples = doc_pages.shell_examples(doc_pages.read("README.md"))
         self.assertEqual([command.split()[:2] for command, _ in examples[:2]], [["make", "run"], ["make", "test"]])
-        made = self.new_cluster(3, "--redis-port", str(ports.free(3)[0]))
+        made = self.new_cluster(3, "--redis-port", ports.redis_block())
         os.symlink(made.directory, os.path.join(made.scratch, "run"))
         actual = {"5000": made.http_port(1), "6379": made.described[0]["redis_port"]}
         commands = [(re.sub("5000|6379", lambda found: str(actual[str(found[0])]), command), output)

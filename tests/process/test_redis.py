@@ -31,7 +31,7 @@ def redis_client(port: int, token: str) -> redis.Redis:
 
 class RedisTest(cluster.ClusterTest):
     NODES = NODES
-    ARGUMENTS = ("--durability", "interval", "--redis-port", str(ports.free(NODES)[0]))
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
 
     def port(self, node: int) -> int:
         return self.cluster.described[node - 1]["redis_port"]

@@ -33,7 +33,7 @@ class RedisClusterCase(cluster.ClusterTest):
     """A cluster that accepts Redis Cluster clients. tests/long/test_redis_cluster_failover.py uses it too."""
 
     NODES = NODES
-    ARGUMENTS = ("--durability", "interval", "--redis-port", str(ports.free(NODES)[0]))
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
 
     entrances: list[int]  # ports, by node
 

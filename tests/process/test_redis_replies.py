@@ -489,7 +489,7 @@ class Connection:
 
 class RepliesTest(cluster.ClusterTest):
     NODES = NODES
-    ARGUMENTS = ("--durability", "interval", "--redis-port", str(ports.free(NODES)[0]))
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
 
     def setUp(self) -> None:
         # One binary acts according to the name that it is run as. Debian's redis-tools has it under the second name.

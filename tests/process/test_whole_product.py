@@ -12,7 +12,7 @@ NODES = 3
 
 class WholeProduct(cluster.ClusterTest):
     def new_site(self, nodes: int, is_restored: bool = False) -> features.Site:
-        redis_port = str(ports.free(1)[0])
+        redis_port = ports.redis_block()
         return features.Site(self.new_cluster(nodes, *self.ARGUMENTS, "--redis-port", redis_port), is_restored)
 
     def check_all(self, site: features.Site, stage: str) -> None:

@@ -11,8 +11,10 @@
 
 enum { PORT_MAX = 65535 };
 // Picked HTTP and peer ports lie below the kernel's ephemeral range, which starts at 32768.
-enum { PICK_FIRST = 13000, PICK_COUNT = 8000, PICK_PEER_DISTANCE = 10000, PICK_ADVANCE_MS = 50 };
-// From the least port for Redis clients to the least for those of a Redis Cluster.
+enum { PICK_FIRST = 13000, PICK_COUNT = 8000, PICK_PEER_DISTANCE = 10000 };
+// A cluster starts at the beginning of a block of ports, which leaves room for nodes added later.
+enum { PICK_BLOCK = 8, PICK_ADVANCE_MS = 200 };
+// The first Redis Cluster port is this far above the first Redis port.
 enum { REDIS_CLUSTER_DISTANCE = 1000 };
 
 enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port, unsigned peer_port,
@@ -115,8 +117,8 @@ static enum err pick_one(struct cluster_file *file, size_t at, struct port_reser
                          struct errmsg *detail)
 {
     uint64_t first = interrupt_now_ms() / PICK_ADVANCE_MS;
-    for (unsigned i = 0; i < PICK_COUNT; i++) {
-        unsigned port = PICK_FIRST + (unsigned)((first + i) % PICK_COUNT);
+    for (unsigned i = 0; i < PICK_COUNT / PICK_BLOCK; i++) {
+        unsigned port = PICK_FIRST + (unsigned)((first + i) * PICK_BLOCK % PICK_COUNT);
         if (reserve(file, at, port, port + PICK_PEER_DISTANCE, true, reservation))
             return ERR_OK;
     }
@@ -129,8 +131,12 @@ enum err cluster_ports_pick(struct cluster_file *file, struct port_reservation *
                             struct errmsg *detail)
 {
     enum err e = ERR_OK;
-    for (size_t i = 0; e == ERR_OK && i < file->node_count; i++)
-        e = pick_one(file, i, reservation, detail);
+    for (size_t i = 0; e == ERR_OK && i < file->node_count; i++) {
+        unsigned next = i > 0 ? file->nodes[i - 1].http_port + 1 : 0;
+        bool is_in_block = i > 0 && (next - PICK_FIRST) % PICK_BLOCK != 0;
+        if (!is_in_block || !reserve(file, i, next, next + PICK_PEER_DISTANCE, true, reservation))
+            e = pick_one(file, i, reservation, detail);
+    }
     return e;
 }
 
@@ -175,7 +181,8 @@ enum err cluster_ports_add(struct cluster_file *file, size_t at,
     return pick_one(file, at, reservation, detail);
 }
 
-// One of the node's own, from `least` on; 0: it needs none.
+// Keeps the port in `out` if it is free, or else assigns the first free port from `least` on. Does
+// nothing if `least` is 0.
 static enum err give(const struct cluster_file *file, size_t at, unsigned least, unsigned *out,
                      struct errmsg *detail)
 {

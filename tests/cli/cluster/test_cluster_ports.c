@@ -85,3 +85,14 @@ TEST(test_cluster_ports__an_added_node_gets_the_next_ports_if_there_are_any)
     expect_reserved(&file.nodes[1]);
     cluster_ports_release(&reservation);
 }
+
+TEST(test_cluster_ports__concurrent_starts_leave_room_for_added_nodes)
+{
+    static struct cluster_file files[2] = {{.node_count = 1}, {.node_count = 1}};
+    struct port_reservation reservation = {0};
+    for (size_t k = 0; k < 2; k++)
+        assert_int_equal(cluster_ports_pick(&files[k], &reservation, NULL), ERR_OK);
+    unsigned first = files[0].nodes[0].http_port;
+    assert_not_in_range(files[1].nodes[0].http_port, first, first + 7);
+    cluster_ports_release(&reservation);
+}
