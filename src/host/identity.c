@@ -38,8 +38,8 @@ static enum err check_owner(const struct store *data, uint64_t store_id, bool yo
     if (error == ERR_NOT_FOUND)
         return young ? ERR_OK
                      : errmsg_set(detail, ERR_CORRUPT,
-                                  "the data store does not say whose it is; put back a copy of "
-                                  "the node's whole directory, or start on an empty one with "
+                                  "the data store has no node id; restore a copy of the node's "
+                                  "whole directory, or start on an empty directory with "
                                   "--join");
     if (error != ERR_OK)
         return errmsg_set(detail, error, "the data store cannot be read: %s", err_sentence(error));
@@ -47,8 +47,8 @@ static enum err check_owner(const struct store *data, uint64_t store_id, bool yo
     if (cursor_u64_be(&in) != store_id && !(young && is_empty(data)))
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "the data store belongs to another node than the voter store beside it; put the right "
-            "ones together, or start on an empty directory with --join");
+            "the data store and the voter store belong to different nodes; restore a matching "
+            "pair, or start on an empty directory with --join");
     return ERR_OK;
 }
 

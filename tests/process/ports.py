@@ -15,8 +15,8 @@ MOST = 11999  # `brusio cluster start` picks its own above
 TURN = os.path.join(tempfile.gettempdir(), f"brusio-test-ports-{os.getuid()}")  # whose turn is next
 
 
-# A local cluster takes one Redis port per node, counting up, and as many from 1,000 higher. These blocks lie between the
-# HTTP ports and the peer ports that `brusio cluster start` picks.
+# A local cluster takes one Redis port per node, counting up, and as many from 1,000 higher. These blocks lie between
+# the HTTP ports and the peer ports that `brusio cluster start` picks.
 REDIS_BLOCKS = range(21100, 22000, 10)
 
 

@@ -178,7 +178,7 @@ class DataDirectory(cluster.ClusterTest):
         os.rename(self.path("node-2", "data"), self.path("away"))
         try:
             message = self.refused(self.arguments(self.path("node-2")))
-            self.assertIn("does not say whose it is", message)
+            self.assertIn("the data store has no node id", message)
         finally:
             shutil.rmtree(self.path("node-2", "data"), ignore_errors=True)
             os.rename(self.path("away"), self.path("node-2", "data"))
