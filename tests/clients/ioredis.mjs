@@ -1,12 +1,12 @@
 import { createRequire } from "node:module";
-import { password, port, writeUntilTold } from "./writer.mjs";
+import { password, port, writeUntilStopped } from "./writer.mjs";
 
 const { Redis } = createRequire(new URL("../../tools/npm/", import.meta.url))("ioredis");
 const client = new Redis({ port, password, retryStrategy: () => 50 });
-client.on("error", () => {}); // it connects again by itself
+client.on("error", () => {}); // The client reconnects automatically.
 
-await writeUntilTold("ioredis", async (pairs) => {
+await writeUntilStopped("ioredis", async (pairs) => {
     const pipeline = client.pipeline();
     for (const [key, value] of pairs) pipeline.set(key, value);
-    return (await pipeline.exec()).map(([error, answer]) => error ?? answer);
+    return (await pipeline.exec()).map(([error, reply]) => error ?? reply);
 });

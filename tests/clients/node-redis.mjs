@@ -1,12 +1,12 @@
 import { createRequire } from "node:module";
-import { password, port, writeUntilTold } from "./writer.mjs";
+import { password, port, writeUntilStopped } from "./writer.mjs";
 
 const { createClient } = createRequire(new URL("../../tools/npm/", import.meta.url))("redis");
 const client = createClient({ password, socket: { port, host: "127.0.0.1", reconnectStrategy: () => 50 } });
-client.on("error", () => {}); // it connects again by itself
+client.on("error", () => {}); // The client reconnects automatically.
 await client.connect();
 
-// What is asked in one turn goes out as one pipeline.
-await writeUntilTold("node-redis", (pairs) =>
+// Commands issued in the same tick are sent as one pipeline.
+await writeUntilStopped("node-redis", (pairs) =>
     Promise.all(pairs.map(([key, value]) => client.set(key, value).catch((error) => error))),
 );

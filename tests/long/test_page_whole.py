@@ -32,8 +32,8 @@ class Page(unittest.TestCase):
     def test_roaming(self) -> None:
         self.served.run("roaming.mjs")
 
-    def test_everybody(self) -> None:
-        self.served.run("everybody.mjs")
+    def test_accessibility(self) -> None:
+        self.served.run("accessibility.mjs")
 
     def test_conflicts(self) -> None:
         self.write_apart()

@@ -1,11 +1,11 @@
-// Cluster: how it is, and what one does about it, each act after the page has said what will happen.
+// The Cluster view: health, drills, placement, metrics, and adding and removing a node.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import test from "node:test";
-import { between } from "./between.mjs";
 import { button, confirm, nodes, until, withSession } from "./browser.mjs";
+import { withProxy } from "./proxy.mjs";
 
 const [here] = nodes;
 
@@ -17,22 +17,25 @@ const open = (use, address = here) =>
     });
 
 const card = (page, name) => page.getByRole("listitem").filter({ has: page.getByRole("heading", { name }) });
-const happened = (page, text) => page.getByRole("list", { name: "Events" }).getByText(text).first().waitFor();
+const waitForEvent = (page, text) => page.getByRole("list", { name: "Events" }).getByText(text).first().waitFor();
 
-test("a node fails and recovers, and both are told with their time", () =>
+test("a drill and a recovery appear on the cards and in the event log", () =>
     open(async (page) => {
         await page.getByText("All 3 nodes are up. The cluster can tolerate 1 node failure.").waitFor();
-        await confirm(page, "Fail node 2", "Fail", /Node 2 will take its replicas offline/);
-        await card(page, "Node 2").getByText("failed", { exact: true }).waitFor();
+        await confirm(page, "Start drill on node 2", "Start drill", /Node 2 will take its replicas offline/);
+        await card(page, "Node 2").getByText("drilled", { exact: true }).waitFor();
         await card(page, "default").getByText("2 of 3 copies in sync").waitFor();
-        await happened(page, /Node 2/);
+        const notice = card(page, "default").getByText("this keyspace would tolerate 0 more failures");
+        await notice.waitFor();
+        await waitForEvent(page, /Node 2/);
         await confirm(page, "Recover node 2", "Recover", /Node 2/);
         await card(page, "Node 2").getByText("up", { exact: true }).waitFor();
         await card(page, "default").getByText("3 of 3 copies in sync").waitFor();
+        assert.equal(await notice.count(), 0);
         assert.ok((await page.getByRole("list", { name: "Events" }).locator("time").count()) > 1);
     }));
 
-/** Lets pages begin what they do after painting only when `paint()` is called, as if the machine were busy. */
+/** Delays the page's effects until `paint()` is called, as on a busy machine. */
 function paintLate() {
     const late = [];
     window.requestAnimationFrame = () => 0;
@@ -42,17 +45,17 @@ function paintLate() {
     };
 }
 
-test("a part that comes before its place was painted is shown", () => {
+test("a view is shown if its module arrives before the placeholder is painted", () => {
     const held = [];
-    const meddle = (_, next) => held.push(next);
-    return between(here, "/page/cluster/cluster.js", meddle, (address) =>
+    const intercept = (_, next) => held.push(next);
+    return withProxy(here, "/page/cluster/cluster.js", intercept, (address) =>
         withSession(address, async (page) => {
-            await page.getByRole("heading", { name: "Newest notes" }).waitFor();
+            await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
             await until(() => held.length > 0);
             const prompt = await page.evaluateHandle(() => ({ requestAnimationFrame, setTimeout }));
             await page.evaluate(paintLate);
             await page.getByRole("link", { name: "Cluster" }).click();
-            await page.getByText("Reading…").waitFor();
+            await page.getByText("Loading…").waitFor();
             for (const next of held) next();
             await page.evaluate(() => import("/page/cluster/cluster.js"));
             await page.evaluate((usual) => Object.assign(window, usual).paint(), prompt);
@@ -61,23 +64,23 @@ test("a part that comes before its place was painted is shown", () => {
     );
 });
 
-test("copies move when the strategy changes, and back", () =>
+test("the placement can be changed and changed back", () =>
     open(async (page) => {
-        await button(page, "Change the copies of default").click();
+        await button(page, "Change placement of default").click();
         const dialog = page.getByRole("dialog");
-        await dialog.getByLabel("on some nodes").check();
-        await dialog.getByLabel("Copies of each key").fill("2");
+        await dialog.getByLabel("Consistent hashing").check();
+        await dialog.getByLabel("Replication factor").fill("2");
         await dialog.getByText("each key has 2 copies").waitFor();
-        await button(dialog, "Change").click();
+        await button(dialog, "Apply").click();
         await card(page, "default").getByText("2 of 2 copies in sync").waitFor();
-        await button(page, "Change the copies of default").click();
-        await dialog.getByLabel("on every node").check();
+        await button(page, "Change placement of default").click();
+        await dialog.getByLabel("Full:").check();
         await dialog.getByText("each key has 3 copies").waitFor();
-        await button(dialog, "Change").click();
+        await button(dialog, "Apply").click();
         await card(page, "default").getByText("3 of 3 copies in sync").waitFor();
     }));
 
-/** An hour of which the first half has one request a second, and the second half none and no node. */
+/** Returns a history with one read per second for half an hour, followed by half an hour without samples. */
 function hourWithGap(steps) {
     const half = (value) => Array.from({ length: steps }, (_, at) => (at < steps / 2 ? value : null));
     const series = {
@@ -92,12 +95,12 @@ function hourWithGap(steps) {
     return { status: "success", time: new Date().toISOString(), step_seconds: 3600 / steps, series };
 }
 
-/** Where, between 0 and 1, the line of a chart begins and ends. */
+/** Returns where a chart's first line starts and ends, as fractions of the chart's width. */
 const extentOf = (chart) =>
     chart.locator("canvas").evaluate((canvas) => {
         const { width, height } = canvas;
         const { data } = canvas.getContext("2d").getImageData(0, 0, width, height);
-        const name = getComputedStyle(canvas).getPropertyValue("--strong");
+        const name = getComputedStyle(canvas).getPropertyValue("--accent");
         const line = [1, 3, 5].map((at) => Number.parseInt(name.slice(at, at + 2), 16));
         const places = [];
         for (let at = 0; at < data.length; at += 4)
@@ -107,25 +110,25 @@ const extentOf = (chart) =>
 
 const drawHour = (address) =>
     open(async (page) => {
-        const chart = page.getByRole("figure").filter({ hasText: "Room for data" });
+        const chart = page.getByRole("figure").filter({ hasText: "Storage space" });
         await chart.getByText("free –").waitFor();
         const [from, to] = await extentOf(chart);
         assert.ok(from < 0.3 && to > 0.5 && to < 0.7, `the line goes from ${from} to ${to}`);
-        await chart.locator(".drawing").hover({ position: { x: 100, y: 50 } });
+        await chart.locator(".plot").hover({ position: { x: 100, y: 50 } });
         await chart.getByText("free 5.0 GB").waitFor();
-        await page.getByText("The same in numbers").click();
+        await page.getByText("Show as a table").click();
         const rows = page.getByRole("row");
         assert.equal(await rows.count(), 13);
         assert.match(await rows.nth(1).innerText(), /–\s+–\s+–\s+–\s+–\s+–\s+–$/);
         assert.match(await rows.nth(12).innerText(), /1\s+–\s+–\s+2 ms\s+–\s+5.0 GB\s+7$/);
     }, address);
 
-test("the last hour is drawn and told in numbers, with a gap where the node was down", () => {
-    const meddle = (response) => response.end(JSON.stringify(hourWithGap(240)));
-    return between(here, "/v1/history", meddle, drawHour);
+test("the charts and the table have a gap where the node was down", () => {
+    const intercept = (response) => response.end(JSON.stringify(hourWithGap(240)));
+    return withProxy(here, "/v1/history", intercept, drawHour);
 });
 
-test("what the node measures is in the last hour soon", () =>
+test("the node's own metrics appear in the charts", () =>
     open((page) =>
         page
             .getByRole("figure")
@@ -133,15 +136,15 @@ test("what the node measures is in the last hour soon", () =>
             .waitFor(),
     ));
 
-test("a page whose node does not answer any more says so, and where to go on", () =>
+test("a banner links to the other nodes while the node does not respond", () =>
     open(async (page) => {
         await page.route("**/livez", (route) => route.abort());
-        const said = page.getByRole("alert");
-        await said.getByText(/^This node does not answer. What you see is as it was at /).waitFor();
-        assert.equal(await said.getByRole("link", { name: "Node 2" }).getAttribute("href"), `${nodes[1]}/#/cluster`);
-        assert.equal(await said.getByRole("link", { name: "Node 1" }).count(), 0);
+        const banner = page.getByRole("alert");
+        await banner.getByText(/^This node is not responding. The page shows data from /).waitFor();
+        assert.equal(await banner.getByRole("link", { name: "Node 2" }).getAttribute("href"), `${nodes[1]}/#/cluster`);
+        assert.equal(await banner.getByRole("link", { name: "Node 1" }).count(), 0);
         await page.unroute("**/livez");
-        await said.waitFor({ state: "detached" });
+        await banner.waitFor({ state: "detached" });
     }));
 
 async function isFree(port) {
@@ -153,17 +156,19 @@ async function isFree(port) {
     return free;
 }
 
-/** A port for other nodes, where that for HTTP, which the page derives from it, is free too. */
+/** Returns a free peer port for which the HTTP port that the page derives is also free. */
 async function freePort() {
     let port = 21000;
-    while (!((await isFree(port)) && (await isFree(port - 1000)))) port++;
+    while (!((await isFree(port)) && (await isFree(port - 100)))) port++;
     return port;
 }
 
-test("a node joins by the command that the page shows, comes back by it, and is removed", () =>
+test("a node joins and restarts with the suggested command, and can be removed", () =>
     open(async (page) => {
         await page.getByText("Add a node").click();
-        await page.getByLabel("On another machine").fill(`127.0.0.1:${await freePort()}`);
+        await page.getByText("--http new-machine:5000 --listen new-machine:5100").waitFor();
+        await page.getByText("Other machines cannot join this cluster").waitFor();
+        await page.getByLabel("Peer address").fill(`127.0.0.1:${await freePort()}`);
         const command = (await page.getByText(/^brusiod --data/).innerText()).replaceAll("\\\n", " ").split(/\s+/);
         const start = () =>
             spawn(process.env.BRUSIO_PROGRAM, command.slice(1), { cwd: process.env.BRUSIO_FILES, stdio: "ignore" });
@@ -174,7 +179,7 @@ test("a node joins by the command that the page shows, comes back by it, and is 
             const id = (await added.getAttribute("aria-label")).slice("Remove node ".length);
             await card(page, `Node ${id}`).getByText("up", { exact: true }).waitFor();
             node.kill("SIGKILL");
-            await card(page, `Node ${id}`).getByText("Start it again where it runs").waitFor();
+            await card(page, `Node ${id}`).getByText("Restart the node").waitFor();
             node = start();
             await card(page, `Node ${id}`).getByText("up", { exact: true }).waitFor();
             const ended = once(node, "exit");

@@ -1,11 +1,10 @@
-// What somebody does who has never seen the page: signs in, says something of a link, makes a node fail, reads, and
-// recovers it.
+// A new user signs in, annotates a link and runs a drill. The other tests cover failures while the page loads.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { between } from "./between.mjs";
 import { button, confirm, nodes, token, until, withPage } from "./browser.mjs";
+import { withProxy } from "./proxy.mjs";
 
-test("a first visit needs nothing but the page", () =>
+test("a first visit needs only the page", () =>
     withPage(nodes[0], async (page) => {
         await page.getByLabel("Token").fill("wrong");
         await button(page, "Sign in").click();
@@ -13,20 +12,21 @@ test("a first visit needs nothing but the page", () =>
         await page.getByLabel("Token").fill(token);
         await button(page, "Sign in").click();
 
+        await page.getByRole("banner").getByText("Brusio").waitFor();
         await page.getByLabel("Paste a link").fill("https://example.org/talk?utm_source=mail");
-        await button(page, "Show").click();
-        await page.getByText("Nobody has said anything of this link yet.").waitFor();
-        await page.getByLabel("Your note").fill("Worth <b>an hour</b>.");
+        await button(page, "Search").click();
+        await page.getByText("This link has no annotations yet.").waitFor();
+        await page.getByLabel("Your annotation").fill("Worth <b>an hour</b>.");
         await page.getByLabel("4", { exact: true }).check();
-        await button(page, "Write").click();
+        await button(page, "Post").click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();
-        await page.getByText("4 of 5, 1 vote").waitFor();
-        assert.equal(await page.getByLabel("Your note").inputValue(), "");
+        await page.getByText("4 out of 5, 1 rating").waitFor();
+        assert.equal(await page.getByLabel("Your annotation").inputValue(), "");
 
         await page.getByRole("link", { name: "Cluster" }).click();
         await page.getByText("All 3 nodes are up.").waitFor();
-        await confirm(page, "Fail node 2", "Fail", /take its replicas offline until the drill ends/);
-        await page.getByText("failed", { exact: true }).waitFor();
+        await confirm(page, "Start drill on node 2", "Start drill", /take its replicas offline until the drill ends/);
+        await page.getByText("drilled", { exact: true }).waitFor();
         await page.getByRole("link", { name: "Links" }).click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();
         await page.getByRole("link", { name: "Cluster" }).click();
@@ -34,49 +34,49 @@ test("a first visit needs nothing but the page", () =>
         await page.getByText("All 3 nodes are up.").waitFor();
     }));
 
-test("who loads the page again before its node answers is signed in all the same", () => {
-    let answers = false;
-    const meddle = (response, next) => (answers ? next() : response.destroy());
-    return between(nodes[0], "/v1/session", meddle, (address) =>
+test("the token in the URL survives a reload before the node responds", () => {
+    let responds = false;
+    const intercept = (response, next) => (responds ? next() : response.destroy());
+    return withProxy(nodes[0], "/v1/session", intercept, (address) =>
         withPage(`${address}/#token=${token}`, async (page) => {
-            await page.getByText("This node does not answer.").waitFor();
+            await page.getByText("This node is not responding.").waitFor();
             await page.reload();
-            answers = true;
-            await page.getByRole("heading", { name: "Newest notes" }).waitFor();
+            responds = true;
+            await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
             assert.ok(!page.url().includes(token));
         }),
     );
 });
 
-test("the address with the token signs in where the page asks for one", () =>
+test("pasting a sign-in URL into the open sign-in page signs in", () =>
     withPage(nodes[0], async (page) => {
         await page.getByLabel("Token").waitFor();
         await page.goto(`${nodes[0]}/#token=${token}`);
-        await page.getByRole("heading", { name: "Newest notes" }).waitFor();
+        await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
     }));
 
-test("one may go on before the node has judged the token that the address brought", () => {
+test("the user can navigate while the node checks the token from the URL", () => {
     const held = [];
-    let judges = false;
-    const meddle = (_, next) => (judges ? next() : held.push(next));
-    return between(nodes[0], "/v1/session", meddle, (address) =>
+    let responds = false;
+    const intercept = (_, next) => (responds ? next() : held.push(next));
+    return withProxy(nodes[0], "/v1/session", intercept, (address) =>
         withPage(`${address}/#token=${token}`, async (page) => {
             await page.goto(`${address}/#/cluster`);
             await until(() => held.length > 0);
-            judges = true;
+            responds = true;
             for (const next of held) next();
             await page.getByRole("heading", { name: "Node 1" }).waitFor();
         }),
     );
 });
 
-test("a page of which a part does not come says so, and loads again by itself", () => {
-    let comes = false;
-    const meddle = (response, next) => (comes ? next() : response.writeHead(503).end());
-    return between(nodes[0], "/page/links/links.js", meddle, (address) =>
+test("the page reports a module that failed to load, and reloads itself", () => {
+    let loads = false;
+    const intercept = (response, next) => (loads ? next() : response.writeHead(503).end());
+    return withProxy(nodes[0], "/page/links/links.js", intercept, (address) =>
         withPage(address, async (page) => {
-            await page.getByText("A part of this page did not come.").waitFor();
-            comes = true;
+            await page.getByText("Part of this page failed to load.").waitFor();
+            loads = true;
             await page.getByLabel("Token").waitFor();
         }),
     );

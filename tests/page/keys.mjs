@@ -1,34 +1,34 @@
-// Keys: by prefix, in three forms, changed only over what was read.
+// The Keys view: prefix search, value formats, conditional writes, TTLs and drafts.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { ask, button, nodes, token, withSession } from "./browser.mjs";
+import { button, nodes, request, token, until, withSession } from "./browser.mjs";
 
 const [here, other] = nodes;
 
 async function put(path, body) {
-    const answer = await fetch(`${other}/v1/kv/${path}`, {
+    const response = await fetch(`${other}/v1/kv/${path}`, {
         method: "PUT",
         body,
         headers: { Authorization: `Bearer ${token}` },
     });
-    assert.ok(answer.ok);
+    assert.ok(response.ok);
 }
 
 async function read(path) {
-    const answer = await fetch(`${other}/v1/kv/${path}`, { headers: { Authorization: `Bearer ${token}` } });
-    return answer.ok ? Buffer.from(await answer.arrayBuffer()) : null;
+    const response = await fetch(`${other}/v1/kv/${path}`, { headers: { Authorization: `Bearer ${token}` } });
+    return response.ok ? Buffer.from(await response.arrayBuffer()) : null;
 }
 
 const value = (page) => page.getByLabel("Value");
 const open = (page, name) => page.getByRole("link", { name, exact: true }).click();
 
-test("keys are found by how they begin, and shown as text, JSON and hexadecimal", () =>
+test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =>
     withSession(`${here}`, async (page) => {
         await put("default/user%2F1", '{"big":12345678901234567890}');
         await put("default/user%2F2", "two");
         await put("default/other%FF", Buffer.from([0, 255]));
         await page.getByRole("link", { name: "Keys" }).click();
-        await page.getByLabel("Begins with").fill("user/");
+        await page.getByLabel("Prefix").fill("user/");
         await open(page, "user/1");
         await value(page).waitFor();
         assert.equal(await value(page).inputValue(), '{\n  "big": 12345678901234567890\n}');
@@ -38,7 +38,7 @@ test("keys are found by how they begin, and shown as text, JSON and hexadecimal"
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
         assert.equal(String(await read("default/user%2F1")), '{"big":12345678901234567890}');
-        await page.getByLabel("Begins with").fill("other");
+        await page.getByLabel("Prefix").fill("other");
         await open(page, "0x6f74686572ff");
         await page.getByRole("heading", { name: "0x6f74686572ff" }).waitFor();
         await value(page).waitFor();
@@ -49,7 +49,7 @@ test("keys are found by how they begin, and shown as text, JSON and hexadecimal"
         assert.deepEqual(await read("default/other%FF"), Buffer.from([0, 254, 13]));
     }));
 
-test("a change that somebody else made is not overwritten", () =>
+test("another client's change is not overwritten unseen", () =>
     withSession(here, async (page) => {
         await put("default/shared", "old");
         await page.getByRole("link", { name: "Keys" }).click();
@@ -71,36 +71,85 @@ test("a change that somebody else made is not overwritten", () =>
         assert.equal(await read("default/shared"), null);
     }));
 
-const readLiving = {
+const readWithExpiry = {
     default: async (key) => {
-        const answer = await fetch(`${here}/v1/kv/default/${key}`, { headers: { Authorization: `Bearer ${token}` } });
-        return { value: await answer.text(), expires: answer.headers.get("Brusio-Expires") };
+        const response = await fetch(`${here}/v1/kv/default/${key}`, { headers: { Authorization: `Bearer ${token}` } });
+        return { value: await response.text(), expires: response.headers.get("Brusio-Expires") };
     },
-    notes: (key) => ask(here, "GET", `/v1/kv/notes/${key}?format=json`),
+    notes: (key) => request(here, "GET", `/v1/kv/notes/${key}?format=json`),
 };
 
-const testLifetime = (keyspace) =>
+const testTtl = (keyspace) =>
     withSession(here, async (page) => {
         await page.getByRole("link", { name: "Keys" }).click();
         await page.getByLabel("Keyspace").selectOption(keyspace);
         await open(page, "New key");
         await page.getByRole("textbox", { name: "Key" }).fill("code ü/1");
         await value(page).fill("4711");
-        await page.getByLabel("Keep it for").selectOption("an hour");
+        await page.getByLabel("Expires").selectOption("In 1 hour");
         await button(page, "Save").click();
-        await page.getByText(/ends in/).waitFor();
+        await page.getByText(/expires in/).waitFor();
         await value(page).fill("4712");
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
-        const told = await readLiving[keyspace]("code%20%C3%BC%2F1");
-        assert.equal(told.value, "4712");
-        const minutes = (new Date(told.expires).getTime() - Date.now()) / 60000;
+        const stored = await readWithExpiry[keyspace]("code%20%C3%BC%2F1");
+        assert.equal(stored.value, "4712");
+        const minutes = (new Date(stored.expires).getTime() - Date.now()) / 60000;
         assert.ok(minutes > 50 && minutes <= 60.1, `${minutes} minutes are left`);
     });
 
-test("a lifetime is set, and outlives a change of the value", () => testLifetime("default"));
+test("a TTL in a strong keyspace survives an edit", () => testTtl("default"));
 
-test("the same in an optimistic keyspace", async () => {
-    await ask(here, "POST", "/v1/keyspaces", { name: "notes", mode: "optimistic" });
-    await testLifetime("notes");
+test("a TTL in an optimistic keyspace survives an edit", async () => {
+    await request(here, "POST", "/v1/keyspaces", { name: "notes", mode: "optimistic" });
+    await testTtl("notes");
 });
+
+test("a draft survives opening another key, and does not overwrite a change made in the meantime", () =>
+    withSession(here, async (page) => {
+        await put("default/draft-a", "a");
+        await put("default/draft-b", "b");
+        const select = async (name) => {
+            await open(page, name);
+            await page.getByRole("region", { name }).getByLabel("Value").waitFor();
+        };
+        await page.getByRole("link", { name: "Keys" }).click();
+        await select("draft-a");
+        await value(page).fill("mine");
+        await page.getByLabel("Hexadecimal").check();
+        await select("draft-b");
+        assert.equal(await value(page).inputValue(), "b");
+        await put("default/draft-a", "theirs");
+        await select("draft-a");
+        assert.equal(await value(page).inputValue(), "6d 69 6e 65");
+        await button(page, "Save").click();
+        await page.getByText("Another client has changed this key").waitFor();
+        assert.equal(String(await read("default/draft-a")), "theirs");
+        await button(page, "Save").click();
+        await page.getByText("Saved.", { exact: true }).waitFor();
+        assert.equal(String(await read("default/draft-a")), "mine");
+        await select("draft-b");
+        await value(page).fill("discarded");
+        await button(page, "Revert").click();
+        await until(async () => (await value(page).inputValue()) === "b");
+        await select("draft-a");
+        assert.equal(await value(page).inputValue(), "mine");
+        assert.equal(await page.getByText("Your unsaved changes were restored.").count(), 0);
+    }));
+
+test("the editor opens on screen at the end of a long list", () =>
+    withSession(here, async (page) => {
+        await Promise.all(Array.from({ length: 60 }, (_, i) => put(`default/z-${100 + i}`, "value")));
+        await page.getByRole("link", { name: "Keys" }).click();
+        const keys = page.getByRole("list", { name: "Keys" }).getByRole("link", { name: "z-" });
+        await keys.nth(59).waitFor();
+        for (const width of [1280, 360]) {
+            const name = await keys.nth(width === 360 ? 58 : 59).innerText();
+            await page.setViewportSize({ width, height: 720 });
+            await open(page, name);
+            const field = page.getByRole("region", { name }).getByLabel("Value");
+            await field.waitFor();
+            const { y } = await field.boundingBox();
+            assert.ok(y >= 0 && y < 600, `the editor is at ${y} in a window of width ${width}`);
+        }
+    }));

@@ -1,24 +1,24 @@
-// The page of a roaming peer: notes as everywhere, and nothing that only members can do.
+// A roaming peer's page shows annotations, but not the actions that only members support.
 import assert from "node:assert/strict";
 import test from "node:test";
 
-import { ask, button, nodes, until, withSession } from "./browser.mjs";
+import { button, nodes, request, until, withSession } from "./browser.mjs";
 
 const [member] = nodes;
 const peer = nodes.at(-1);
 
-test("a roaming peer shows what it keeps, and whom it exchanges with", async () => {
+test("a roaming peer shows its channels and its peers", async () => {
     const note = { channel: "afar", link: "https://example.org/afar", text: "from a member" };
-    await ask(member, "POST", "/v1/annotations", note);
-    await ask(member, "POST", "/v1/keyspaces", { name: "drawer", mode: "optimistic" });
-    await until(async () => (await ask(peer, "GET", "/v1/channels")).nearby?.includes("afar"));
+    await request(member, "POST", "/v1/annotations", note);
+    await request(member, "POST", "/v1/keyspaces", { name: "drawer", mode: "optimistic" });
+    await until(async () => (await request(peer, "GET", "/v1/channels")).nearby?.includes("afar"));
     await withSession(peer, async (page) => {
         await page.getByRole("listitem").filter({ hasText: "afar" }).getByRole("button", { name: "Subscribe" }).click();
         await page.getByText("from a member").waitFor();
         await page.getByRole("link", { name: "Cluster" }).click();
-        await page.getByText("This is a roaming peer").waitFor();
+        await page.getByText("This node is a roaming peer").waitFor();
         await page.getByRole("list", { name: "Peers" }).getByRole("link", { name: "Node 1" }).waitFor();
-        assert.equal(await button(page, "Fail node 1").count(), 0);
+        assert.equal(await button(page, "Start drill on node 1").count(), 0);
         await page
             .getByRole("figure")
             .getByText(/^reads [\d.]+$/)

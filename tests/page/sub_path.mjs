@@ -3,14 +3,14 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, request as send } from "node:http";
 import test from "node:test";
-import { ask, nodes, token, until, withSession } from "./browser.mjs";
+import { nodes, request, token, until, withSession } from "./browser.mjs";
 
 const PREFIX = "/brusio";
 
 /** Returns a proxy for the first node that adds the path of each request to `paths`. */
 function createProxy(paths) {
-    return createServer((request, response) => {
-        const { method, headers, url } = request;
+    return createServer((incoming, response) => {
+        const { method, headers, url } = incoming;
         paths.push(url);
         if (!url.startsWith(`${PREFIX}/`)) {
             response.writeHead(404).end();
@@ -21,14 +21,18 @@ function createProxy(paths) {
         );
         upstream.on("error", () => response.destroy());
         response.on("close", () => upstream.destroy());
-        request.pipe(upstream);
+        incoming.pipe(upstream);
     });
 }
 
 async function visitEveryTab(page, root, paths) {
     await until(() => paths.includes(`${PREFIX}/v1/events`));
     assert.ok(page.url().startsWith(root) && !page.url().includes(token), page.url());
-    await ask(nodes[0], "POST", "/v1/annotations", { channel: "c", link: "https://example.org/", text: "live note" });
+    await request(nodes[0], "POST", "/v1/annotations", {
+        channel: "c",
+        link: "https://example.org/",
+        text: "live note",
+    });
     await page.getByText("live note").waitFor();
     assert.ok((await page.locator('a[href^="javascript:"]').getAttribute("href")).includes(`"${root}#/`));
 

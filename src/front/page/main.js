@@ -1,56 +1,67 @@
-// The page: who is signed in, and which of its parts is shown.
-import { later } from "./base/later.js";
+// The entry point. Renders the sign-in form, or the header and the view that the URL selects.
+import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
-import { Lost } from "./base/lost.js";
-import { placeOf, usePlace } from "./base/place.js";
-import { Beginning, SignIn, useSession } from "./base/session.js";
+import { OfflineBanner } from "./base/offline.js";
+import { hrefOf, useRoute } from "./base/route.js";
+import { Connecting, SignIn, useSession } from "./base/session.js";
 import { Links } from "./links/links.js";
 
-const PARTS = [
-    { name: "links", title: "Links", shows: Links },
-    { name: "cluster", title: "Cluster", shows: later(async () => (await import("./cluster/cluster.js")).Cluster) },
-    { name: "keys", title: "Keys", shows: later(async () => (await import("./keys/keys.js")).Keys) },
+const VIEWS = [
+    { name: "links", title: "Links", View: Links },
+    { name: "cluster", title: "Cluster", View: lazy(async () => (await import("./cluster/cluster.js")).Cluster) },
+    { name: "keys", title: "Keys", View: lazy(async () => (await import("./keys/keys.js")).Keys) },
 ];
 
 function Page() {
-    const place = usePlace();
+    const route = useRoute();
     const session = useSession();
-    const part = PARTS.find((each) => each.name === place[0]) ?? PARTS[0];
+    const view = VIEWS.find((each) => each.name === route[0]) ?? VIEWS[0];
     useEffect(() => {
-        document.title = `${part.title} · brusio`;
-    }, [part]);
-    useNewPlace(place, session.signedIn);
-    if (session.signedIn === null) return html`<${Beginning} problem=${session.problem} />`;
+        document.title = `${view.title} · Brusio`;
+    }, [view]);
+    useScrollReset(route, session.signedIn);
+    if (session.signedIn === null) return html`<${Connecting} error=${session.error} />`;
     if (!session.signedIn) return html`<${SignIn} onSignedIn=${session.onSignedIn} />`;
-    const link = ({ name, title }) =>
-        html`<a href=${placeOf(name)} aria-current=${name === part.name ? "page" : undefined}>${title}</a>`;
+    const tabs = VIEWS.map(
+        ({ name, title }) =>
+            html`<a href=${hrefOf(name)} aria-current=${name === view.name ? "page" : undefined}>${title}</a>`,
+    );
     return html`
-        <a class="skip" href="#content" onClick=${skip}>To the content</a>
+        <a class="skip" href="#content" onClick=${skipToContent}>Skip to content</a>
         <header>
-            <nav aria-label="Parts">${PARTS.map(link)}</nav>
+            <strong class="brand">Brusio</strong>
+            <nav aria-label="Main">${tabs}</nav>
             <button type="button" class="plain" onClick=${session.signOut}>Sign out</button>
         </header>
-        <${Lost} />
-        <main id="content" tabindex="-1"><${part.shows} place=${place.slice(1)} /></main>`;
+        <${OfflineBanner} />
+        <main id="content" tabindex="-1"><${view.View} route=${route.slice(1)} /></main>`;
 }
 
-/** Another place begins at its top, for eyes and for screen readers. Keys open beside their list, which stays. */
-function useNewPlace(place, signedIn) {
-    const name = place[0] === "keys" ? "keys" : place.join("/");
-    const old = useRef(null);
+/**
+ * Moves the scroll position and the focus to the top after navigation. Selecting a key does not count as navigation,
+ * because the editor opens beside the list.
+ * @param {string[]} route
+ * @param {boolean | null} signedIn
+ */
+function useScrollReset(route, signedIn) {
+    const name = route[0] === "keys" ? "keys" : route.join("/");
+    const previous = useRef(/** @type {string | null} */ (null));
     useEffect(() => {
-        if (signedIn && old.current !== null && old.current !== name) {
+        if (signedIn && previous.current !== null && previous.current !== name) {
             scrollTo(0, 0);
-            document.getElementById("content").focus({ preventScroll: true });
+            document.getElementById("content")?.focus({ preventScroll: true });
         }
-        if (signedIn) old.current = name;
+        if (signedIn) previous.current = name;
     }, [name, signedIn]);
 }
 
-// The address says where one is, so it cannot also say what is to be seen.
-function skip(event) {
+/**
+ * The URL fragment holds the route, so the skip link moves the focus without changing the fragment.
+ * @param {Event} event
+ */
+function skipToContent(event) {
     event.preventDefault();
-    document.getElementById("content").focus();
+    document.getElementById("content")?.focus();
 }
 
 render(html`<${Page} />`, document.body);

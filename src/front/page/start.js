@@ -1,19 +1,19 @@
-// Before the modules: a page of which one does not come would stay empty. So it says so, and loads again when the node
-// answers.
-const AGAIN_MS = 1000;
+// Runs before the modules. If a module fails to load, the page would stay blank, so this script shows a message and
+// reloads the page once the node responds.
+const RETRY_MS = 1000;
 
-async function loadAgain() {
-    const answers = await fetch("livez").then(
+async function reloadWhenReachable() {
+    const isReachable = await fetch("livez").then(
         (response) => response.ok,
         () => false,
     );
-    if (answers) location.reload();
-    else setTimeout(loadAgain, AGAIN_MS);
+    if (isReachable) location.reload();
+    else setTimeout(reloadWhenReachable, RETRY_MS);
 }
 
-function onLost() {
-    document.body?.append("A part of this page did not come. It is loaded again as soon as this node answers.");
-    setTimeout(loadAgain, AGAIN_MS);
+function onLoadError() {
+    document.body?.append("Part of this page failed to load. The page will reload when the node responds.");
+    setTimeout(reloadWhenReachable, RETRY_MS);
 }
 
-addEventListener("error", (event) => event.target instanceof HTMLScriptElement && onLost(), true);
+addEventListener("error", (event) => event.target instanceof HTMLScriptElement && onLoadError(), true);

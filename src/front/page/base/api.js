@@ -1,144 +1,193 @@
-// Requests to the node that serves the page. docs/openapi.json says what they answer.
+// Requests to the node that serves the page. docs/openapi.json describes the responses.
 import { useCallback, useEffect, useRef, useState } from "./library.js";
 import { urlOf } from "./url.js";
 
-/** A request that was refused, or got no answer (status 0); its message is for people. */
-export class Refusal extends Error {
-    constructor(status, name, message) {
+/** A failed request. The message is shown to the user. */
+export class ApiError extends Error {
+    /**
+     * @param {number} status the HTTP status, or 0 if there was no response
+     * @param {string} message
+     */
+    constructor(status, message) {
         super(message);
         this.status = status;
-        this.name = name;
     }
 }
 
 const UNREACHABLE =
-    "This node does not answer. It may be stopped, or starting: try again, or open the page of another node.";
+    "This node is not responding. It may be stopped or still starting. Try again, or open another node's page.";
 
-let tellSignedOut = () => {};
+let notifySignedOut = () => {};
 
-/** Calls `listener` whenever the session turns out to have ended. */
+/**
+ * Sets the function to call when a request shows that the session has ended.
+ * @param {() => void} listener
+ */
 export function onSignedOut(listener) {
-    tellSignedOut = listener;
+    notifySignedOut = listener;
 }
 
-async function refusalOf(answer) {
-    const said = await answer.json().catch(() => ({}));
-    return new Refusal(answer.status, said.error || "unknown", said.message || `The node answers ${answer.status}.`);
+/** @param {Response} response */
+async function errorOf(response) {
+    /** @type {{message?: string}} */
+    const body = await response.json().catch(() => ({}));
+    return new ApiError(response.status, body.message || `The request failed with HTTP status ${response.status}.`);
 }
 
 /**
- * Sends a request and gives the answer if it is a good one; throws a Refusal for all others.
+ * Sends a request and returns the response. Throws an ApiError unless the status is 2xx.
  * @param {string} method
  * @param {string} path
- * @param {{fields?: object, body?: BodyInit, headers?: Record<string, string>, signal?: AbortSignal}} [options]
+ * @param {{json?: object, body?: BodyInit, headers?: Record<string, string>, signal?: AbortSignal}} [options]
  */
-export async function ask(method, path, { fields, body, headers, signal } = {}) {
-    // No other site can send this header, so none can change anything here.
-    const sent = { "X-Brusio-Page": "1", ...headers };
-    if (fields !== undefined) sent["Content-Type"] = "application/json";
-    const content = fields ? JSON.stringify(fields) : body;
-    let answer;
+export async function request(method, path, { json, body, headers, signal } = {}) {
+    // Other sites cannot send this header, so it protects against cross-site request forgery.
+    /** @type {Record<string, string>} */
+    const allHeaders = { "X-Brusio-Page": "1", ...headers };
+    if (json !== undefined) allHeaders["Content-Type"] = "application/json";
+    const content = json ? JSON.stringify(json) : body;
+    let response;
     try {
-        answer = await fetch(urlOf(path), { method, headers: sent, signal, body: content });
+        response = await fetch(urlOf(path), { method, headers: allHeaders, signal, body: content });
     } catch (error) {
         if (signal?.aborted) throw error;
-        throw new Refusal(0, "unreachable", UNREACHABLE);
+        throw new ApiError(0, UNREACHABLE);
     }
-    if (answer.ok) return answer;
-    if (answer.status === 401 && path !== "/v1/session") tellSignedOut();
-    throw await refusalOf(answer);
+    if (response.ok) return response;
+    if (response.status === 401 && path !== "/v1/session") notifySignedOut();
+    throw await errorOf(response);
 }
-
-/** The JSON at a path. */
-export async function get(path, signal) {
-    return (await ask("GET", path, { signal })).json();
-}
-
-/** A path with arguments; those that are empty are left out. */
-export function withArguments(path, given) {
-    const kept = Object.entries(given).filter(([, value]) => value !== undefined && value !== null && value !== "");
-    return kept.length === 0 ? path : `${path}?${new URLSearchParams(kept)}`;
-}
-
-const PACE_MS = 300;
-const pause = () => new Promise((resolve) => setTimeout(resolve, PACE_MS));
 
 /**
- * The JSON at a path (null: none yet), read again by `again()`. The old one stays until the new one is there. However
- * often it is asked for, one request is under way, and the last one began after the last call.
+ * @template T
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<T>}
  */
-export function useAnswer(path) {
-    const [found, setFound] = useState({ path: null, value: null, problem: null });
-    const reader = useRef(() => {});
+export async function getJson(path, signal) {
+    return (await request("GET", path, { signal })).json();
+}
+
+/**
+ * Appends a query string to a path. Parameters without a value are omitted.
+ * @param {string} path
+ * @param {Query} query
+ */
+export function withQuery(path, query) {
+    const parameters = Object.entries(query)
+        .map(([name, value]) => [name, String(value ?? "")])
+        .filter(([, value]) => value !== "");
+    return parameters.length === 0 ? path : `${path}?${new URLSearchParams(parameters)}`;
+}
+
+const THROTTLE_MS = 300;
+const throttle = () => new Promise((resolve) => setTimeout(resolve, THROTTLE_MS));
+
+/**
+ * @template T
+ * @typedef {{value: T | null, error: ApiError | null, reload: () => void}} Resource
+ */
+
+/**
+ * Fetches the JSON at a path. `value` is null until the first response, and keeps its old content during a reload.
+ * Calls to `reload` are coalesced: at most one request is in flight, and the last request starts after the last call.
+ * @template T
+ * @param {string} path
+ * @returns {Resource<T>}
+ */
+export function useResource(path) {
+    const [state, setState] = useState(
+        /** @type {{path?: string, value: T | null, error: ApiError | null}} */ ({ value: null, error: null }),
+    );
+    const loader = useRef(() => {});
     useEffect(() => {
-        if (path === null) return undefined;
-        const stop = new AbortController();
+        const controller = new AbortController();
+        const { signal } = controller;
         let isBusy = false;
         let isStale = false;
-        const read = async () => {
+        const load = async () => {
             isStale = true;
             if (isBusy) return;
             isBusy = true;
-            while (isStale && !stop.signal.aborted) {
+            while (isStale && !signal.aborted) {
                 isStale = false;
-                const next = await get(path, stop.signal).then(
-                    (value) => ({ path, value, problem: null }),
-                    (problem) => ({ path, problem }),
+                const next = await getJson(path, signal).then(
+                    (/** @type {T} */ value) => ({ path, value, error: null }),
+                    (/** @type {ApiError} */ error) => ({ path, error }),
                 );
-                if (!stop.signal.aborted) setFound((old) => ({ value: old.path === path ? old.value : null, ...next }));
-                if (isStale) await pause();
+                if (!signal.aborted) setState((old) => ({ value: old.path === path ? old.value : null, ...next }));
+                if (isStale) await throttle();
             }
             isBusy = false;
         };
-        reader.current = read;
-        read();
-        return () => stop.abort();
+        loader.current = load;
+        load();
+        return () => controller.abort();
     }, [path]);
-    const again = useCallback(() => reader.current(), []);
-    const isThis = found.path === path;
-    return { value: isThis ? found.value : null, problem: isThis ? found.problem : null, again };
+    const reload = useCallback(() => loader.current(), []);
+    return state.path === path
+        ? { value: state.value, error: state.error, reload }
+        : { value: null, error: null, reload };
 }
 
-const FIRST_ONLY = { path: null, first: null, items: [], cursor: null, problem: null };
+/**
+ * `loadMore` is null on the last page.
+ * @template Item
+ * @typedef {{items: Item[] | null, error: ApiError | null, loadMore: (() => Promise<void>) | null,
+ *     isFirstPage: boolean, reload: () => void}} Listing
+ */
 
 /**
- * A listing that comes in pages, whose items are under `name`: `more` is null on the last one. `again()` reads the
- * first page anew; what was read of others goes with it, and stays as it is until then.
+ * Fetches a paginated listing. Once a second page is loaded, the items stay fixed until `reload`, which goes back to
+ * the first page.
+ * @template Item
+ * @template {string} Name
+ * @param {string} path
+ * @param {Name} name the field of the response that holds the items
+ * @returns {Listing<Item>}
  */
-export function usePages(path, name) {
-    const newest = useAnswer(path);
-    const [kept, setKept] = useState(FIRST_ONLY);
-    const goesOn = kept.path === path;
-    const first = goesOn ? kept.first : newest.value;
-    const rest = goesOn ? kept : { ...FIRST_ONLY, path, first, cursor: first?.cursor ?? null };
-    const next = async () => {
+export function useListing(path, name) {
+    /** @typedef {{path: string, items: Item[] | null, cursor: string | null, error: ApiError | null}} Pages */
+    /** @type {Resource<ListingPage<Name, Item>>} */
+    const first = useResource(path);
+    const [extended, setExtended] = useState(/** @type {Pages | null} */ (null));
+    /** @type {Pages} */
+    const pages =
+        extended?.path === path
+            ? extended
+            : { path, items: first.value?.[name] ?? null, cursor: first.value?.cursor ?? null, error: null };
+    const loadMore = async () => {
         const url = new URL(path, location.href);
-        let page = { [name]: [], cursor: rest.cursor };
+        let { cursor } = pages;
+        /** @type {Item[]} */
+        let added = [];
         try {
-            // A page may be empty although others follow.
-            while (page[name].length === 0 && page.cursor !== null) {
-                url.searchParams.set("cursor", page.cursor);
-                page = await get(url.pathname + url.search);
+            // The server may return an empty page that is not the last one.
+            while (added.length === 0 && cursor !== null) {
+                url.searchParams.set("cursor", cursor);
+                /** @type {ListingPage<Name, Item>} */
+                const page = await getJson(url.pathname + url.search);
+                added = page[name];
+                cursor = page.cursor;
             }
-            setKept({ ...rest, items: [...rest.items, ...page[name]], cursor: page.cursor, problem: null });
-        } catch (problem) {
-            setKept({ ...rest, problem });
+            setExtended({ path, items: [...(pages.items ?? []), ...added], cursor, error: null });
+        } catch (error) {
+            setExtended({ ...pages, error });
         }
     };
-    const items = first ? [...first[name], ...rest.items] : null;
-    const isEmptySoFar = items?.length === 0 && rest.cursor !== null && !rest.problem;
+    const isEmptySoFar = pages.items?.length === 0 && pages.cursor !== null && !pages.error;
     useEffect(() => {
-        if (isEmptySoFar) next();
-    }, [isEmptySoFar, first]);
-    const again = () => {
-        setKept(FIRST_ONLY);
-        newest.again();
+        if (isEmptySoFar) loadMore();
+    }, [isEmptySoFar, pages.items]);
+    const reload = () => {
+        setExtended(null);
+        first.reload();
     };
     return {
-        items,
-        problem: newest.problem || rest.problem,
-        more: rest.cursor === null ? null : next,
-        isFirst: !goesOn,
-        again,
+        items: pages.items,
+        error: first.error ?? pages.error,
+        loadMore: pages.cursor === null ? null : loadMore,
+        isFirstPage: pages !== extended,
+        reload,
     };
 }

@@ -1,4 +1,4 @@
-// What all parts of the page are made with: `html` makes elements of a template. Texts in it stay text.
+// Re-exports Preact, and defines the `html` template tag. Interpolated strings become text nodes, never markup.
 import htm from "../vendor/htm.js";
 import { h } from "../vendor/preact.js";
 
@@ -14,5 +14,5 @@ export {
 } from "../vendor/hooks.js";
 export { createContext, render } from "../vendor/preact.js";
 
-/** @type {(texts: TemplateStringsArray, ...values: any[]) => any} */
+/** @type {(strings: TemplateStringsArray, ...values: TemplateValue[]) => Children} */
 export const html = htm.bind(h);

@@ -1,19 +1,26 @@
-// One stream for all tabs of a browser, which opens only six connections to a host.
-import { follow } from "./stream.js";
+// A shared worker that gives all tabs one event stream, because a browser opens at most six connections to a host.
+import { openEventStream } from "./stream.js";
 
+/** @type {Set<MessagePort>} */
 const ports = new Set();
-let cluster = null; // the newest word on it, for tabs that come later
 
-follow((type, data) => {
+/**
+ * The latest cluster state, which is sent to each tab that connects.
+ * @type {unknown}
+ */
+let cluster = null;
+
+openEventStream((type, data) => {
     if (type === "cluster") cluster = data;
     for (const port of ports) port.postMessage({ type, data });
 });
 
-self.addEventListener("connect", (/** @type {any} */ { ports: [port] }) => {
+self.addEventListener("connect", (event) => {
+    const [port] = /** @type {MessageEvent} */ (event).ports;
     ports.add(port);
-    port.addEventListener("message", () => ports.delete(port)); // the tab says good-bye
+    port.addEventListener("message", () => ports.delete(port)); // A tab sends a message only when it closes.
     port.start();
     if (cluster) port.postMessage({ type: "cluster", data: cluster });
-    // It may have read something before it stood here, and then missed what came in between.
+    // The tab may have missed events between fetching its data and connecting to this worker.
     port.postMessage({ type: "lagged", data: {} });
 });

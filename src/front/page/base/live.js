@@ -1,39 +1,50 @@
-// What happens, for whichever part of the page wants to know.
+// Delivers server-sent events to the components that subscribe to them.
 import { useEffect, useRef } from "./library.js";
-import { follow } from "./stream.js";
+import { openEventStream } from "./stream.js";
 import { urlOf } from "./url.js";
 
-const listeners = new Map();
-let begun = false;
+/** @type {Set<ServerEventListener>} */
+const listeners = new Set();
+let isConnected = false;
 
-function tell(type, data) {
-    for (const listener of listeners.get(type) ?? []) listener(data);
-}
+/** @type {ServerEventListener} */
+const dispatch = (type, data) => {
+    for (const listener of listeners) listener(type, data);
+};
 
-/** Some browsers, on telephones most of all, have no workers that tabs share: then each tab has a stream. */
-function begin() {
-    if (begun) return;
-    begun = true;
+/** Connects to the shared worker. Some mobile browsers lack shared workers, and there each tab opens its own stream. */
+function connect() {
+    if (isConnected) return;
+    isConnected = true;
     if (!("SharedWorker" in window)) {
-        follow(tell);
+        openEventStream(dispatch);
         return;
     }
     const { port } = new SharedWorker(urlOf("/page/base/live-worker.js"), { type: "module", name: "brusio" });
-    port.addEventListener("message", ({ data }) => tell(data.type, data.data));
+    port.addEventListener("message", ({ data }) => dispatch(data.type, data.data));
     port.start();
-    addEventListener("pagehide", () => port.postMessage("bye"));
+    addEventListener("pagehide", () => port.postMessage("close"));
     addEventListener("pageshow", (event) => event.persisted && location.reload());
 }
 
-/** Calls the newest `listener` for each event of a type, as long as it is shown. */
+/**
+ * Calls `listener` for each event of a type while the component is mounted.
+ * @template {keyof ServerEvents} Type
+ * @param {Type} type
+ * @param {(data: ServerEvents[Type]) => void} listener
+ */
 export function useEvent(type, listener) {
-    const newest = useRef(listener);
-    newest.current = listener;
+    const latest = useRef(listener);
+    latest.current = listener;
     useEffect(() => {
-        const call = (data) => newest.current(data);
-        if (!listeners.has(type)) listeners.set(type, new Set());
-        listeners.get(type).add(call);
-        begin();
-        return () => listeners.get(type).delete(call);
+        /** @type {ServerEventListener} */
+        const filter = (received, data) => {
+            if (received === type) latest.current(/** @type {ServerEvents[Type]} */ (data));
+        };
+        listeners.add(filter);
+        connect();
+        return () => {
+            listeners.delete(filter);
+        };
     }, [type]);
 }

@@ -1,99 +1,117 @@
-// Signing in: the token is asked for once, and a cookie that no script can read stands for it from then on.
-import { ask, get, onSignedOut } from "./api.js";
+// Signing in. The page sends the token once, and the node replies with an HttpOnly session cookie.
+import { getJson, onSignedOut, request } from "./api.js";
+import { Form, fieldOf, Pending } from "./components.js";
+import { drafts } from "./drafts.js";
 import { html, useEffect, useState } from "./library.js";
-import { Form, Waiting } from "./parts.js";
-import { decoded } from "./place.js";
+import { decodeSegment } from "./route.js";
 
 const RETRY_MS = 1000;
 
-const signIn = (token) => ask("POST", "/v1/session", { fields: { token } });
+/** @param {string} token */
+const signIn = (token) => request("POST", "/v1/session", { json: { token } });
 
 /**
- * The token that the address brings behind its #, as `make run` prints it; it stays neither there nor in the history.
- * Until the node has judged it, it is kept with the place, so that one may load the page again.
+ * Takes the token from a "#token=..." fragment, as printed by `make run`, and removes it from the URL. The token stays
+ * in the history entry's state until the node has checked it, so that it survives a reload.
+ * @returns {string | null}
  */
-function broughtToken() {
-    const found = /^#token=(.+)$/.exec(location.hash);
-    if (found) history.replaceState({ token: decoded(found[1]) }, "", location.pathname);
+function takeUrlToken() {
+    const match = /^#token=(.+)$/.exec(location.hash);
+    if (match) history.replaceState({ token: decodeSegment(match[1]) }, "", location.pathname);
     return history.state?.token ?? null;
 }
 
-// Read at once: one may go on to another place before the page is shown.
-let brought = broughtToken();
+// The token is read at load time, because the user may navigate before the first render.
+let urlToken = takeUrlToken();
 
-async function begin() {
-    if (brought === null) return (await get("/v1/session")).signed_in;
-    const isRight = await signIn(brought).then(
+/**
+ * Signs in with the token from the URL, if there is one. Returns whether the browser has a session.
+ * @returns {Promise<boolean>}
+ */
+async function checkSession() {
+    if (urlToken === null) {
+        /** @type {{signed_in: boolean}} */
+        const session = await getJson("/v1/session");
+        return session.signed_in;
+    }
+    const isAccepted = await signIn(urlToken).then(
         () => true,
-        (refusal) => {
-            if (refusal.status !== 401) throw refusal;
+        (error) => {
+            if (error.status !== 401) throw error;
             return false;
         },
     );
-    brought = null;
+    urlToken = null;
     history.replaceState(null, "");
-    // With a wrong one somebody may be signed in all the same.
-    return isRight || begin();
+    // If the token is wrong, an earlier session may still be valid.
+    return isAccepted || checkSession();
 }
 
-/** Whether somebody is signed in, null until that is known; and what to call when that has changed. */
+/** Tracks the session. `signedIn` is null until the node has responded. */
 export function useSession() {
-    const [signedIn, setSignedIn] = useState(null);
-    const [problem, setProblem] = useState(null);
+    const [signedIn, setSignedIn] = useState(/** @type {boolean | null} */ (null));
+    const [error, setError] = useState(/** @type {Error | null} */ (null));
     useEffect(() => {
         onSignedOut(() => setSignedIn(false));
-        let timer;
-        // A node that starts knows no cluster yet, and says so.
-        const look = () =>
-            begin().then(
-                (found) => {
-                    setProblem(null);
-                    setSignedIn(found);
+        let timer = 0;
+        // A node returns an error while it is starting, so the check is retried.
+        const check = () => {
+            checkSession().then(
+                (hasSession) => {
+                    setError(null);
+                    setSignedIn(hasSession);
                 },
-                (refusal) => {
-                    setProblem(refusal);
-                    timer = setTimeout(look, RETRY_MS);
+                (thrown) => {
+                    setError(thrown);
+                    timer = setTimeout(check, RETRY_MS);
                 },
             );
-        // Somebody may paste that address where the page is open already.
-        const onAddress = () => {
-            const token = broughtToken();
-            if (token === null) return;
-            brought = token;
-            look();
         };
-        look();
-        addEventListener("hashchange", onAddress);
+        // Pasting a sign-in URL into an open tab changes only the fragment and does not reload the page.
+        const onHashChange = () => {
+            const token = takeUrlToken();
+            if (token === null) return;
+            urlToken = token;
+            check();
+        };
+        check();
+        addEventListener("hashchange", onHashChange);
         return () => {
             clearTimeout(timer);
-            removeEventListener("hashchange", onAddress);
+            removeEventListener("hashchange", onHashChange);
         };
     }, []);
     const signOut = async () => {
-        await ask("DELETE", "/v1/session");
+        if (drafts.size > 0 && !confirm("Sign out and discard your unsaved changes?")) return;
+        await request("DELETE", "/v1/session");
+        drafts.clear();
         setSignedIn(false);
     };
-    return { signedIn, problem, signOut, onSignedIn: () => setSignedIn(true) };
+    return { signedIn, error, signOut, onSignedIn: () => setSignedIn(true) };
 }
 
+/** @param {{onSignedIn: () => void}} props */
 export function SignIn({ onSignedIn }) {
+    /** @param {FormData} data */
     const submit = async (data) => {
-        await signIn(data.get("token").trim());
+        await signIn(fieldOf(data, "token").trim());
         onSignedIn();
     };
     return html`<main class="narrow">
-        <h1>Sign in</h1>
-        <p>This page belongs to a brusio cluster, and asks for its token once in this browser.</p>
+        <h1>Sign in to Brusio</h1>
+        <p>Enter a token for this cluster. This browser will stay signed in.</p>
         <${Form} submit=${submit}>
             <label>Token <input name="token" type="password" required autofocus autocomplete="current-password" /></label>
-            <p class="quiet">It is in the file <code>token</code> in the directory of the cluster:
-                after <code>make run</code>, <code>cat run/token</code> prints it.</p>
-            <p><button class="first">Sign in</button></p>
+            <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation.</p>
+            <p><button class="primary">Sign in</button></p>
         <//>
     </main>`;
 }
 
-/** Until it is known who is there. */
-export function Beginning({ problem }) {
-    return html`<main class="narrow">${problem ? html`<p role="status">${problem.message}</p>` : html`<${Waiting} />`}</main>`;
+/**
+ * Shown until the node has reported whether the browser has a session.
+ * @param {{error: Error | null}} props
+ */
+export function Connecting({ error }) {
+    return html`<main class="narrow">${error ? html`<p class="sentence" role="status">${error.message}</p>` : html`<${Pending} />`}</main>`;
 }

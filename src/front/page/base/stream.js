@@ -1,20 +1,24 @@
-// What happens, as the node tells it: one stream of events, opened again whenever it ends.
+// The node's stream of server-sent events.
 import { urlOf } from "./url.js";
 
-const ADDRESS = urlOf("/v1/events");
+const PATH = "/v1/events";
 const RETRY_MS = 3000;
+
+/** @type {(keyof ServerEvents)[]} */
 const TYPES = ["annotation", "cluster", "event", "lagged"];
 
-/** Calls `tell(type, data)` for each event, for good. What came before a stream was open was missed: "lagged". */
-export function follow(tell) {
-    const open = () => {
-        const source = new EventSource(ADDRESS);
-        for (const type of TYPES) source.addEventListener(type, (event) => tell(type, JSON.parse(event.data)));
-        source.addEventListener("open", () => tell("lagged", {}));
-        // A browser comes back by itself, unless the node refused: then nobody was signed in, or it had just begun.
-        source.addEventListener("error", () => {
-            if (source.readyState === EventSource.CLOSED) setTimeout(open, RETRY_MS);
-        });
-    };
-    open();
+/**
+ * Calls `listener` for each event, and reconnects whenever the stream ends. Each connection begins with a "lagged"
+ * event, because events from before the connection are not replayed.
+ * @param {ServerEventListener} listener
+ */
+export function openEventStream(listener) {
+    const source = new EventSource(urlOf(PATH));
+    for (const type of TYPES) source.addEventListener(type, (event) => listener(type, JSON.parse(event.data)));
+    source.addEventListener("open", () => listener("lagged", {}));
+    // The browser reconnects after a network error, but not after an error status. A node returns one if the user is
+    // not signed in or if it is still starting.
+    source.addEventListener("error", () => {
+        if (source.readyState === EventSource.CLOSED) setTimeout(() => openEventStream(listener), RETRY_MS);
+    });
 }

@@ -1,43 +1,63 @@
-// Lines over the last hour, in the colours of the page. What they show stands beside them as text, too.
+// A line chart in the page's colours. The legend shows the values as text.
 import { html, useEffect, useRef, useState } from "../base/library.js";
 import UPlot from "../vendor/uplot.js";
 
+/**
+ * `times` are in seconds since the Unix epoch. `format` converts a value to text.
+ * @typedef {{times: number[], lines: {name: string, values: Samples}[], format: (value: number) => string}} ChartData
+ */
+
 const HEIGHT = 130;
-const SPACE_ABOVE = 1.1;
-const LETTERS = "11px system-ui, sans-serif";
-const AXIS_WIDTH = 62;
-const TIMES_HEIGHT = 24;
-const TICKS_APART = 70;
-const COLOURS = ["--strong", "--wary", "--bad"];
+const HEADROOM = 1.1;
+const FONT = "11px system-ui, sans-serif";
+const Y_AXIS_WIDTH = 62;
+const X_AXIS_HEIGHT = 24;
+const X_TICK_SPACING = 70;
+const COLOURS = ["--accent", "--caution", "--bad"];
 const DASHES = [[], [6, 3], [2, 3]];
 
+/** @param {number} seconds */
 const clock = (seconds) => new Date(seconds * 1000).toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
 
-/** The values that have none beside them: no line shows these. */
-function alone(plot, series) {
+/**
+ * Returns the indexes of samples that have a gap on both sides. A line cannot show them, so they are drawn as points.
+ * @param {UPlot} plot
+ * @param {number} series
+ */
+function isolatedSamples(plot, series) {
     const values = plot.data[series];
-    const isThere = (at) => (values[at] ?? null) !== null;
-    return [...values.keys()].filter((at) => isThere(at) && !isThere(at - 1) && !isThere(at + 1));
+    /** @param {number} at */
+    const exists = (at) => (values[at] ?? null) !== null;
+    return [...values.keys()].filter((at) => exists(at) && !exists(at - 1) && !exists(at + 1));
 }
 
-function optionsFor(place, lines, write, onPoint) {
-    // Asked at each drawing, so that the lines follow the page into the dark.
-    const colour = (name) => () => getComputedStyle(place).getPropertyValue(name);
+/**
+ * @param {HTMLElement} container
+ * @param {ChartData} data
+ * @param {(index: number | null) => void} onHover
+ * @returns {UPlot.Options}
+ */
+function plotOptions(container, { lines, format }, onHover) {
+    /**
+     * Colours are looked up on every redraw, so that they follow a switch to dark mode.
+     * @param {string} name
+     */
+    const colour = (name) => () => getComputedStyle(container).getPropertyValue(name);
     const axis = {
         stroke: colour("--quiet"),
         grid: { stroke: colour("--line"), width: 1 },
         ticks: { show: false },
-        font: LETTERS,
+        font: FONT,
     };
     return {
-        width: place.clientWidth,
+        width: container.clientWidth,
         height: HEIGHT,
         legend: { show: false },
-        cursor: { y: false, drag: { x: false, y: false }, sync: { key: "last hour" } },
-        scales: { y: { range: (_, _least, most) => [0, most > 0 ? most * SPACE_ABOVE : 1] } },
+        cursor: { y: false, drag: { x: false, y: false }, sync: { key: "metrics" } },
+        scales: { y: { range: (_, _min, max) => [0, max > 0 ? max * HEADROOM : 1] } },
         axes: [
-            { ...axis, size: TIMES_HEIGHT, space: TICKS_APART, values: (_, ticks) => ticks.map(clock) },
-            { ...axis, size: AXIS_WIDTH, space: 35, values: (_, ticks) => ticks.map(write) },
+            { ...axis, size: X_AXIS_HEIGHT, space: X_TICK_SPACING, values: (_, ticks) => ticks.map(clock) },
+            { ...axis, size: Y_AXIS_WIDTH, space: 35, values: (_, ticks) => ticks.map(format) },
         ],
         series: [
             {},
@@ -45,48 +65,56 @@ function optionsFor(place, lines, write, onPoint) {
                 stroke: colour(COLOURS[at]),
                 width: 2,
                 dash: DASHES[at],
-                points: { show: false, size: 4, fill: colour(COLOURS[at]), filter: alone },
+                points: { show: false, size: 4, fill: colour(COLOURS[at]), filter: isolatedSamples },
             })),
         ],
-        hooks: { setCursor: [(plot) => onPoint(plot.cursor.idx ?? null)] },
+        hooks: { setCursor: [(plot) => onHover(plot.cursor.idx ?? null)] },
     };
 }
 
-/** A drawing that is made once, and then takes new numbers, widths and colours. */
-function useDrawing(times, lines, write, onPoint) {
-    const place = useRef(null);
-    const plot = useRef(null);
+/**
+ * Creates the plot once, and updates it when the data, the width or the colour scheme changes. Returns the ref for
+ * the plot's container.
+ * @param {ChartData} data
+ * @param {(index: number | null) => void} onHover
+ */
+function usePlot(data, onHover) {
+    const ref = useRef(/** @type {HTMLElement | null} */ (null));
+    const plot = useRef(/** @type {UPlot | null} */ (null));
     useEffect(() => {
-        const parent = place.current;
-        const drawn = new UPlot(optionsFor(parent, lines, write, onPoint), [[]], parent);
-        const widths = new ResizeObserver(() => drawn.setSize({ width: parent.clientWidth, height: HEIGHT }));
-        const colours = matchMedia("(prefers-color-scheme: dark)");
-        const redraw = () => drawn.redraw();
-        plot.current = drawn;
-        widths.observe(parent);
-        colours.addEventListener("change", redraw);
+        const container = ref.current;
+        if (!container) return undefined;
+        const created = new UPlot(plotOptions(container, data, onHover), [[]], container);
+        const observer = new ResizeObserver(() => created.setSize({ width: container.clientWidth, height: HEIGHT }));
+        const darkMode = matchMedia("(prefers-color-scheme: dark)");
+        const redraw = () => created.redraw();
+        plot.current = created;
+        observer.observe(container);
+        darkMode.addEventListener("change", redraw);
         return () => {
-            widths.disconnect();
-            colours.removeEventListener("change", redraw);
-            drawn.destroy();
+            observer.disconnect();
+            darkMode.removeEventListener("change", redraw);
+            created.destroy();
         };
     }, []);
-    useEffect(() => plot.current.setData([times, ...lines.map((line) => line.values)]), [times]);
-    return place;
+    useEffect(() => plot.current?.setData([data.times, ...data.lines.map((line) => line.values)]), [data.times]);
+    return ref;
 }
 
-/** `lines` are {name, values}, with null where there is none; `write` says a value in words. */
-export function Chart({ title, times, lines, write }) {
-    const [point, setPoint] = useState(null);
-    const place = useDrawing(times, lines, write, setPoint);
-    const at = point ?? times.length - 1;
-    const value = ({ name, values }, index) => html`<li key=${name}>
-        <svg class=${`sample line-${index}`} viewBox="0 0 20 4" aria-hidden="true"><path d="M0 2h20" /></svg>
-        ${name} <strong>${values[at] === null ? "–" : write(values[at])}</strong></li>`;
+/** @param {ChartData & {title: string}} props */
+export function Chart({ title, times, lines, format }) {
+    const [hovered, setHovered] = useState(/** @type {number | null} */ (null));
+    const ref = usePlot({ times, lines, format }, setHovered);
+    const legend = lines.map(({ name, values }, index) => {
+        const value = values[hovered ?? times.length - 1];
+        return html`<li key=${name}>
+            <svg class=${`swatch line-${index}`} viewBox="0 0 20 4" aria-hidden="true"><path d="M0 2h20" /></svg>
+            ${name} <strong>${value === null ? "–" : format(value)}</strong></li>`;
+    });
     return html`<figure class="card">
         <figcaption><h3>${title}</h3></figcaption>
-        <ul class="row">${lines.map(value)}
-            ${point !== null && html`<li class="quiet">at ${clock(times[point])}</li>`}</ul>
-        <div ref=${place} class="drawing" aria-hidden="true"></div>
+        <ul class="row">${legend}
+            ${hovered !== null && html`<li class="quiet">at ${clock(times[hovered])}</li>`}</ul>
+        <div ref=${ref} class="plot" aria-hidden="true"></div>
     </figure>`;
 }

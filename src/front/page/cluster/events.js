@@ -1,21 +1,24 @@
-// What has happened in the cluster, the newest first.
-import { useAnswer } from "../base/api.js";
+// The cluster's event log, newest first.
+/** @import {Resource} from "../base/api.js" */
+import { useResource } from "../base/api.js";
+import { Pending, ShowMore } from "../base/components.js";
+import { Timestamp } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
-import { More, Problem, Waiting } from "../base/parts.js";
-import { Moment } from "../base/words.js";
 
-const AT_ONCE = 20;
+const PAGE_SIZE = 20;
 
 export function Events() {
-    const { value, problem, again } = useAnswer("/v1/cluster/events");
-    const [most, setMost] = useState(AT_ONCE);
-    useEvent("event", again);
-    useEvent("lagged", again);
-    if (!value) return problem ? html`<${Problem} problem=${problem} again=${again} />` : html`<${Waiting} />`;
+    /** @type {Resource<{events: ClusterEvent[]}>} */
+    const { value, error, reload } = useResource("/v1/cluster/events");
+    const [limit, setLimit] = useState(PAGE_SIZE);
+    useEvent("event", reload);
+    useEvent("lagged", reload);
+    if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
+    const rows = value.events
+        .slice(0, limit)
+        .map((event) => html`<li key=${event.number}><${Timestamp} time=${event.time} /> ${event.sentence}</li>`);
     return html`
-        <ol class="events" aria-label="Events">${value.events
-            .slice(0, most)
-            .map((event) => html`<li key=${event.number}><${Moment} time=${event.time} /> ${event.sentence}</li>`)}</ol>
-        <${More} more=${most < value.events.length ? () => setMost(most + AT_ONCE) : null} />`;
+        <ol class="events" aria-label="Events">${rows}</ol>
+        <${ShowMore} load=${limit < value.events.length ? () => setLimit(limit + PAGE_SIZE) : null} />`;
 }

@@ -1,24 +1,41 @@
-// A new node: it comes in when somebody starts it, so this says how.
+// Instructions for adding a node. The page cannot start a process, so it shows the command to run.
 import { html, useState } from "../base/library.js";
 
-const HTTP_FROM_PEER = -1000;
+// The default ports of a package installation.
+const HTTP_PORT = 5000;
+const PEER_PORT = 5100;
 
-function commandFor(listen, through) {
-    const [, host, port] = /^(.*):(\d+)$/.exec(listen) ?? [null, listen, "6000"];
-    return `brusiod --data brusio-data --http ${host}:${Number(port) + HTTP_FROM_PEER} --listen ${host}:${port} \\
-    --token-file token --key-file key --join ${through}`;
+const LOOPBACK = /^(127\.|localhost:|\[::1\])/;
+
+/**
+ * @param {string} listen the new node's peer address, with or without a port
+ * @param {string} member the peer address of an existing member
+ */
+function joinCommand(listen, member) {
+    const [, host, port] = /^(.*):(\d+)$/.exec(listen) ?? [null, listen, PEER_PORT];
+    // The HTTP port moves with the peer port, so that two nodes on one host do not collide.
+    const shifted = Number(port) - PEER_PORT + HTTP_PORT;
+    const httpPort = shifted > 0 ? shifted : HTTP_PORT;
+    return `brusiod --data brusio-data --http ${host}:${httpPort} --listen ${host}:${port} \\
+    --token-file token --key-file key --join ${member}`;
 }
 
+/** @param {{nodes: ClusterNode[]}} props */
 export function Join({ nodes }) {
-    const [listen, setListen] = useState("new-machine:6000");
-    const through = nodes.find((node) => node.state === "up" && !node.leaving)?.peer_address;
+    const [listen, setListen] = useState(`new-machine:${PEER_PORT}`);
+    const member = nodes.find((node) => node.state === "up")?.peer_address ?? "HOST:PORT";
     return html`<details class="card"><summary>Add a node</summary>
-        <p>A node joins when it is started. It then copies its part of the data, while reads and writes go on, and shows up here.</p>
-        <p>In a cluster on this machine, as <code>make run</code> makes it:</p>
+        <p>A new node joins the cluster when you start it. It copies its share of the data while reads and writes continue.</p>
+        <p>For a local cluster that was started with <code>make run</code>, run:</p>
         <pre class="mono">build/brusio --dir run cluster add</pre>
-        <label>On another machine, which the others reach at
+        <p>For another machine, copy this cluster's <code>token</code> and <code>key</code> files to it and run the command below there.</p>
+        <label>Peer address of the new node
             <input value=${listen} onInput=${(event) => setListen(event.currentTarget.value.trim())} spellcheck=${false} /></label>
-        <pre class="mono">${commandFor(listen, through ?? "host:port")}</pre>
-        <p class="quiet">The files <code>token</code> and <code>key</code> are those of this cluster: copy them there first.</p>
+        <pre class="mono">${joinCommand(listen, member)}</pre>
+        ${
+            LOOPBACK.test(member) &&
+            !LOOPBACK.test(listen) &&
+            html`<p class="warning">Other machines cannot join this cluster, because its members have loopback addresses such as ${member}. Restart the members with a <code>--listen</code> address that the new node can reach.</p>`
+        }
     </details>`;
 }

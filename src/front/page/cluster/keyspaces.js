@@ -1,49 +1,86 @@
-// The keyspaces: how many nodes may fail for each, and where the copies are to be.
-import { ask, useAnswer } from "../base/api.js";
+// The keyspace cards, which show each keyspace's failure tolerance, and the dialog that changes the placement.
+/** @import {Resource} from "../base/api.js" */
+import { request, useResource } from "../base/api.js";
+import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
-import { Planned } from "./plan.js";
+import { ConfirmPlan } from "./plan.js";
 
-function Keyspace({ keyspace, change }) {
-    const { name, mode, may_fail: more, reason } = keyspace;
-    const kind = more === 0 ? "wary" : "good";
+/** @param {number} failures */
+const tolerance = (failures) =>
+    failures === 0 ? "cannot tolerate a node failure" : `can tolerate ${count(failures, "node failure")}`;
+
+/**
+ * A drilled node still votes, so a drill can leave a higher tolerance than a crash of the same node. In that case,
+ * this component shows the tolerance after a crash.
+ * @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[]}} props
+ */
+function DrillNotice({ keyspace, nodes }) {
+    const drilled = nodes.filter((node) => node.state === "failed").length;
+    if (drilled === 0 || !keyspace.served) return null;
+    if (keyspace.mode === "optimistic") return html`<p class="quiet">This includes the copies on drilled nodes.</p>`;
+    const voters = nodes.filter((node) => node.voter);
+    const votes = voters.filter((node) => node.state !== "failed" && node.state !== "down").length;
+    const spareVotes = votes - (Math.floor(voters.length / 2) + 1);
+    if (spareVotes >= keyspace.may_fail) return null;
+    const premise = drilled === 1 ? "The drilled node still votes. If it" : "The drilled nodes still vote. If they";
+    const outcome = spareVotes < 0 ? "be unavailable" : `tolerate ${count(spareVotes, "more failure")}`;
+    return html`<p class="caution">${premise} had crashed, this keyspace would ${outcome}.</p>`;
+}
+
+/** @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[], onEdit: () => void}} props */
+function KeyspaceCard({ keyspace, nodes, onEdit }) {
+    const { name, mode, served, may_fail: failures, reason } = keyspace;
+    const severity = failures === 0 ? "caution" : "good";
+    // The part of the reason after the semicolon repeats the tolerance. It adds a cause only if the tolerance is 0.
+    const details = failures === 0 ? reason : reason.split(";")[0];
     return html`<li class="card">
-        <h3>${name}</h3>
-        <p class=${`bears ${kind}`}><strong>${more}</strong> more ${more === 1 ? "node" : "nodes"} may fail</p>
-        <p class="sentence">${reason.split(";")[0]}.</p>
-        ${mode === "strong" && html`<p><button type="button" aria-label=${`Change the copies of ${name}`} onClick=${() => change(name)}>Change</button></p>`}
+        <h3>${name} <span class="state quiet">${mode}</span></h3>
+        <p class=${`tolerance sentence ${served ? severity : "bad"}`}>${served ? tolerance(failures) : "not fully available"}</p>
+        <p class="sentence">${details}.</p>
+        <${DrillNotice} keyspace=${keyspace} nodes=${nodes} />
+        ${mode === "strong" && html`<p><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button></p>`}
     </li>`;
 }
 
-const MOST_COPIES = 3;
+const REPLICATION_FACTOR_MAX = 3;
 
-/** Where the copies are to be: as they are until something else is chosen. */
-function ChangeCopies({ name, close }) {
-    const { value } = useAnswer(`/v1/keyspaces/${encodeURIComponent(name)}`);
-    const [chosen, setChosen] = useState({});
+/** @param {{name: string, onClose: () => void}} props */
+function PlacementDialog({ name, onClose }) {
+    const path = `/v1/keyspaces/${encodeURIComponent(name)}`;
+    /** @type {Resource<{keyspace: Placement}>} */
+    const { value } = useResource(path);
+    const [edits, setEdits] = useState(/** @type {Partial<Placement>} */ ({}));
     if (!value) return null;
-    const now = value.keyspace;
-    const strategy = chosen.strategy ?? now.strategy;
-    const copies = chosen.copies ?? now.replication_factor;
-    const fields = strategy === "full" ? { strategy } : { strategy, replication_factor: copies };
-    const send = () => ask("PATCH", `/v1/keyspaces/${encodeURIComponent(name)}`, { fields });
-    const choice = (each, words) => html`<label><input type="radio" name="strategy" checked=${strategy === each}
-        onChange=${() => setChosen({ ...chosen, strategy: each })} /> ${words}</label>`;
-    return html`<${Planned} title=${`Where are the copies of ${name} to be?`} verb="Change" plan=${{ keyspace: name, ...fields }} act=${send} close=${close}>
+    const { strategy, replication_factor: factor, copies } = { ...value.keyspace, ...edits };
+    const json = strategy === "full" ? { strategy } : { strategy, replication_factor: factor };
+    /**
+     * @param {Placement["strategy"]} option
+     * @param {string} label
+     */
+    const choice = (option, label) => html`<label><input type="radio" name="strategy" checked=${strategy === option}
+        onChange=${() => setEdits({ ...edits, strategy: option })} /> ${label}</label>`;
+    return html`<${ConfirmPlan} title=${`Change the placement of ${name}`} verb="Apply" plan=${{ keyspace: name, ...json }}
+        action=${() => request("PATCH", path, { json })} onClose=${onClose}>
         <fieldset class="plain"><legend class="hidden">Strategy</legend>
-            ${choice("full", "on every node")}
-            ${choice("consistent", "on some nodes, which differ from key to key")}
+            ${choice("full", "Full: every member stores every key")}
+            ${choice("consistent", "Consistent hashing: a fixed number of members store each key")}
         </fieldset>
         ${
             strategy === "consistent" &&
-            html`<label>Copies of each key <input type="number" min="1" max=${Math.max(MOST_COPIES, now.copies)} required value=${copies}
-                onInput=${(event) => setChosen({ ...chosen, copies: event.currentTarget.valueAsNumber || 1 })} /></label>`
+            html`<label>Replication factor <input type="number" min="1" max=${Math.max(REPLICATION_FACTOR_MAX, copies)} required value=${factor}
+                onInput=${(event) => setEdits({ ...edits, replication_factor: event.currentTarget.valueAsNumber || 1 })} /></label>`
         }
     <//>`;
 }
 
-export function Keyspaces({ keyspaces }) {
-    const [changed, setChanged] = useState(null);
+/** @param {{cluster: ClusterState}} props */
+export function Keyspaces({ cluster }) {
+    const [editing, setEditing] = useState(/** @type {string | null} */ (null));
+    const cards = cluster.keyspaces.map(
+        (keyspace) => html`<${KeyspaceCard} key=${keyspace.name} keyspace=${keyspace} nodes=${cluster.nodes}
+            onEdit=${() => setEditing(keyspace.name)} />`,
+    );
     return html`
-        <ul class="beside" aria-label="Keyspaces">${keyspaces.map((keyspace) => html`<${Keyspace} key=${keyspace.name} keyspace=${keyspace} change=${setChanged} />`)}</ul>
-        ${changed && html`<${ChangeCopies} name=${changed} close=${() => setChanged(null)} />`}`;
+        <ul class="cards" aria-label="Keyspaces">${cards}</ul>
+        ${editing && html`<${PlacementDialog} name=${editing} onClose=${() => setEditing(null)} />`}`;
 }

@@ -1,53 +1,68 @@
-// The nodes: how each is, and why; and making one fail, come back or leave.
-import { ask } from "../base/api.js";
+// The node cards, which show each node's state and have buttons to drill, recover or remove the node.
+import { request } from "../base/api.js";
 import { html, useState } from "../base/library.js";
-import { Planned } from "./plan.js";
+import { ConfirmPlan } from "./plan.js";
 
-const KINDS = { up: "good", syncing: "wary", leaving: "wary", unheard: "wary", down: "bad", failed: "bad" };
-
-const ACTS = {
-    fail: {
-        verb: "Fail",
-        title: (id) => `Make node ${id} fail, as a drill?`,
-        send: (id) => ask("POST", `/fail/${id}`),
-    },
-    recover: { verb: "Recover", title: (id) => `Recover node ${id}?`, send: (id) => ask("POST", `/recover/${id}`) },
-    remove: { verb: "Remove", title: (id) => `Remove node ${id}?`, send: (id) => ask("DELETE", `/v1/nodes/${id}`) },
+/** The keys are the parameter names of /v1/cluster/plan. The node id is appended to `label` and `path`. */
+const ACTIONS = {
+    fail: { verb: "Start drill", label: "Start drill on node", method: "POST", path: "/fail/" },
+    recover: { verb: "Recover", label: "Recover node", method: "POST", path: "/recover/" },
+    remove: { verb: "Remove", label: "Remove node", method: "DELETE", path: "/v1/nodes/" },
 };
 
-const ACTS_OF = { failed: ["recover"], leaving: [], down: ["remove"] };
+/** @typedef {{action: keyof typeof ACTIONS, id: number}} NodeChange */
 
-/** What brings it back no page can do: somebody has to start its process. */
-function HowToStart({ id }) {
-    return html`<p class="quiet">Start it again where it runs: it then fetches what it lacks.
-        After <code>make run</code>, <code>build/brusio --dir run cluster restart ${id}</code> does so.</p>`;
+/** @type {Record<ClusterNode["state"], {label: string, severity: string, actions: NodeChange["action"][]}>} */
+const STATES = {
+    up: { label: "up", severity: "good", actions: ["fail", "remove"] },
+    syncing: { label: "catching up", severity: "caution", actions: ["fail", "remove"] },
+    unheard: { label: "unreachable", severity: "caution", actions: ["fail", "remove"] },
+    leaving: { label: "leaving", severity: "caution", actions: [] },
+    down: { label: "down", severity: "bad", actions: ["remove"] },
+    failed: { label: "drilled", severity: "bad", actions: ["recover"] },
+};
+
+/**
+ * The page cannot restart a process, so it explains how to.
+ * @param {{id: number}} props
+ */
+function RestartHint({ id }) {
+    return html`<p class="quiet">Restart the node, and it will catch up automatically. After <code>make run</code>, use <code>build/brusio --dir run cluster restart ${id}</code>.</p>`;
 }
 
-function Node({ node, isThis, begin }) {
+/** @param {{node: ClusterNode, servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
+function NodeCard({ node, servesPage, onSelect }) {
     const { node_id: id, slots_target: target, slots_awaited: awaited } = node;
-    const button = (act) => html`<button type="button" key=${act} aria-label=${`${ACTS[act].verb} node ${id}`}
-        onClick=${() => begin({ act, id })}>${ACTS[act].verb}</button>`;
+    const { label, severity, actions } = STATES[node.state];
+    const buttons = actions.map(
+        (action) => html`<button type="button" key=${action} aria-label=${`${ACTIONS[action].label} ${id}`}
+            onClick=${() => onSelect({ action, id })}>${ACTIONS[action].verb}</button>`,
+    );
     return html`<li class="card">
-        <h3>Node ${id} <span class=${`state ${KINDS[node.state]}`}>${node.state}</span></h3>
+        <h3>Node ${id} <span class=${`state ${severity}`}>${label}</span></h3>
         <p class="sentence">${node.reason}.</p>
-        ${node.state === "down" && html`<${HowToStart} id=${id} />`}
-        ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`What node ${id} has of its data`} />`}
-        <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${isThis && " (this page)"}</p>
-        <p class="row">${(ACTS_OF[node.state] ?? ["fail", "remove"]).map(button)}</p>
+        ${node.state === "down" && html`<${RestartHint} id=${id} />`}
+        ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
+        <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${servesPage && " (this page)"}</p>
+        <p class="row">${buttons}</p>
     </li>`;
 }
 
+/** @param {NodeChange & {onClose: () => void}} props */
+function NodeDialog({ action, id, onClose }) {
+    const { verb, label, method, path } = ACTIONS[action];
+    return html`<${ConfirmPlan} title=${`${label} ${id}?`} verb=${verb} danger=${action !== "recover"}
+        plan=${{ [action]: id }} action=${() => request(method, path + id)} onClose=${onClose} />`;
+}
+
+/** @param {{cluster: ClusterState}} props */
 export function Nodes({ cluster }) {
-    const [begun, setBegun] = useState(null);
-    const act = begun && ACTS[begun.act];
+    const [change, setChange] = useState(/** @type {NodeChange | null} */ (null));
+    const cards = cluster.nodes.map(
+        (node) =>
+            html`<${NodeCard} key=${node.node_id} node=${node} servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
+    );
     return html`
-        <ul class="beside" aria-label="Nodes">${cluster.nodes.map(
-            (node) =>
-                html`<${Node} key=${node.node_id} node=${node} isThis=${node.node_id === cluster.answered_by} begin=${setBegun} />`,
-        )}</ul>
-        ${
-            begun &&
-            html`<${Planned} title=${act.title(begun.id)} verb=${act.verb} danger=${begun.act !== "recover"}
-                plan=${{ [begun.act]: begun.id }} act=${() => act.send(begun.id)} close=${() => setBegun(null)} />`
-        }`;
+        <ul class="cards" aria-label="Nodes">${cards}</ul>
+        ${change && html`<${NodeDialog} ...${change} onClose=${() => setChange(null)} />`}`;
 }

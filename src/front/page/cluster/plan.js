@@ -1,14 +1,19 @@
-// A change of the cluster, whose consequences the node tells before it is made.
-import { useAnswer, withArguments } from "../base/api.js";
+// A confirmation dialog for a cluster change. It shows the result of a dry run before the change is made.
+/** @import {Resource} from "../base/api.js" */
+/** @import {ConfirmProps} from "../base/components.js" */
+import { useResource, withQuery } from "../base/api.js";
+import { Confirm, Pending } from "../base/components.js";
 import { html } from "../base/library.js";
-import { Confirm, Problem, Waiting } from "../base/parts.js";
 
-/** `plan` has the arguments that say what is to be done. */
-export function Planned({ title, verb, danger, plan, act, close, children }) {
-    const { value, problem } = useAnswer(withArguments("/v1/cluster/plan", plan));
-    return html`<${Confirm} title=${title} verb=${verb} danger=${danger} disabled=${!value?.possible} act=${act} close=${close}>
+/**
+ * `plan` holds the query parameters for /v1/cluster/plan.
+ * @param {ConfirmProps & {plan: Query}} props
+ */
+export function ConfirmPlan({ plan, children, ...dialog }) {
+    /** @type {Resource<{possible: boolean, sentence: string}>} */
+    const { value, error } = useResource(withQuery("/v1/cluster/plan", plan));
+    return html`<${Confirm} ...${dialog} disabled=${!value?.possible}>
         ${children}
-        <${Problem} problem=${problem} />
-        ${value ? html`<p role="status">${value.sentence}</p>` : !problem && html`<${Waiting} />`}
+        ${value ? html`<p role="status">${value.sentence}</p>` : html`<${Pending} error=${error} />`}
     <//>`;
 }

@@ -1,20 +1,37 @@
-// The ring: which node holds how much, and how much is still on its way. Numbers stand in the list of nodes.
+// A ring chart of each node's share of the slots. Angles are measured in turns, clockwise from the top.
 import { html } from "../base/library.js";
 
 const RADIUS = 40;
-const GAP = 1.5;
+const LABEL_RADIUS = 26;
+const GAP = 0.015;
 
-const point = (turn, radius) =>
-    `${(50 + radius * Math.sin(turn * 2 * Math.PI)).toFixed(2)} ${(50 - radius * Math.cos(turn * 2 * Math.PI)).toFixed(2)}`;
+/**
+ * @param {number} angle
+ * @param {number} radius
+ */
+function point(angle, radius) {
+    const radians = angle * 2 * Math.PI;
+    return [(50 + radius * Math.sin(radians)).toFixed(2), (50 - radius * Math.cos(radians)).toFixed(2)];
+}
 
+/**
+ * @param {number} from
+ * @param {number} to
+ */
 function arc(from, to) {
+    // SVG draws nothing for an arc that ends where it starts.
     const end = Math.min(to, from + 0.9999);
     return `M${point(from, RADIUS)}A${RADIUS} ${RADIUS} 0 ${end - from > 0.5 ? 1 : 0} 1 ${point(end, RADIUS)}`;
 }
 
-/** Each node's arc is as long as its part of the data; what is there already is drawn strongly. */
+/** @param {ClusterNode} node */
+const share = (node) => Math.max(node.slots_target, node.slots_in_sync);
+
+/**
+ * Each node has an arc in proportion to its slots. The slots that are not yet in sync are drawn faintly.
+ * @param {{nodes: ClusterNode[]}} props
+ */
 export function Ring({ nodes }) {
-    const share = (node) => Math.max(node.slots_target, node.slots_in_sync);
     const total = nodes.reduce((sum, node) => sum + share(node), 0);
     if (total === 0) return null;
     let at = 0;
@@ -24,13 +41,14 @@ export function Ring({ nodes }) {
             const from = at;
             const length = share(node) / total;
             at += length;
-            const inner = Math.max(length - GAP / 100, length / 2);
-            const there = inner * Math.min(1, node.slots_in_sync / share(node));
+            const drawn = Math.max(length - GAP, length / 2);
+            const inSync = drawn * Math.min(1, node.slots_in_sync / share(node));
+            const [x, y] = point(from + drawn / 2, LABEL_RADIUS);
             return html`<g key=${node.node_id} class=${node.state}>
-            <path class="awaited" d=${arc(from, from + inner)} />
-            ${there > 0 && html`<path class="there" d=${arc(from, from + there)} />`}
-            <text x=${point(from + inner / 2, RADIUS - 14).split(" ")[0]} y=${point(from + inner / 2, RADIUS - 14).split(" ")[1]}>${node.node_id}</text>
+            <path class="awaited" d=${arc(from, from + drawn)} />
+            ${inSync > 0 && html`<path d=${arc(from, from + inSync)} />`}
+            <text x=${x} y=${y}>${node.node_id}</text>
         </g>`;
         });
-    return html`<svg class="ring" viewBox="0 0 100 100" role="img" aria-label="Each node's part of the data">${arcs}</svg>`;
+    return html`<svg class="ring" viewBox="0 0 100 100" role="img" aria-label="Each node's share of the data">${arcs}</svg>`;
 }

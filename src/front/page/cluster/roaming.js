@@ -1,28 +1,33 @@
-// What a roaming peer tells instead: whom it exchanges with. How the cluster is, its members know.
-import { useAnswer } from "../base/api.js";
+// The Cluster view of a roaming peer. Only members know the cluster's health, so this view lists the known peers.
+/** @import {Resource} from "../base/api.js" */
+import { useResource } from "../base/api.js";
+import { relativeTime } from "../base/format.js";
 import { html } from "../base/library.js";
-import { ago } from "../base/words.js";
-import { LastHour } from "./hour.js";
+import { Metrics } from "./metrics.js";
 
-const PEERS_SHOWN = 100;
+const PEERS_MAX = 100;
 
-function Peer({ peer, pages }) {
-    const { node_id: id, address, heard_ms: heard, store_id: store } = peer;
+/** @param {{peer: Peer, nodes: ClusterNode[]}} props */
+function PeerRow({ peer, nodes }) {
+    const { node_id: id, address, heard_ms: silenceMs, store_id: store } = peer;
     const name = id === null ? `Peer ${store.slice(0, 4)}` : `Node ${id}`;
-    const page = pages.get(id);
+    const page = nodes.find((node) => node.node_id === id)?.http_address;
     return html`<li><strong>${page ? html`<a href=${`${location.protocol}//${page}/`}>${name}</a>` : name}</strong>
-        <span class="quiet"> ${address} · ${heard === null ? "not heard yet" : `heard ${ago(Date.now() - heard)}`}</span></li>`;
+        <span class="quiet"> ${address} · ${silenceMs === null ? "no contact yet" : `last seen ${relativeTime(Date.now() - silenceMs)}`}</span></li>`;
 }
 
-/** `nodes` are the members, as this peer last heard of them. */
+/**
+ * `nodes` are the members in this peer's copy of the cluster map.
+ * @param {{nodes: ClusterNode[]}} props
+ */
 export function Roaming({ nodes }) {
-    const { value } = useAnswer(`/v1/peers?limit=${PEERS_SHOWN}`);
-    const pages = new Map(nodes.map((node) => [node.node_id, node.http_address]));
+    /** @type {Resource<PeerList>} */
+    const { value } = useResource(`/v1/peers?limit=${PEERS_MAX}`);
     return html`
         <h1>Cluster</h1>
-        <p class="health">This is a roaming peer: it reads and writes what it keeps also while it reaches nobody.</p>
-        <p>How the cluster is, and what one does about it, stands on the pages of its nodes.</p>
-        <h2>Exchanges with</h2>
-        <ul class="events" aria-label="Peers">${value?.peers.map((peer) => html`<${Peer} key=${peer.store_id} peer=${peer} pages=${pages} />`)}</ul>
-        <${LastHour} />`;
+        <p class="health">This node is a roaming peer. It can read and write its local data even while it is offline.</p>
+        <p>To check the cluster's health or manage its nodes, open a member's page.</p>
+        <h2>Peers</h2>
+        <ul class="events" aria-label="Peers">${value?.peers.map((peer) => html`<${PeerRow} key=${peer.store_id} peer=${peer} nodes=${nodes} />`)}</ul>
+        <${Metrics} />`;
 }

@@ -1,187 +1,256 @@
-// The value of a key: read, changed only over the version that was read, deleted.
-import { html, useCallback, useEffect, useState } from "../base/library.js";
-import { Action, Confirm, Form, Problem, Waiting } from "../base/parts.js";
-import { go } from "../base/place.js";
-import { count, size, When } from "../base/words.js";
+// The editor for one key. Saving and deleting are conditional on the version that the user has seen.
+import { ActionButton, Confirm, ErrorMessage, Form, fieldOf, Pending } from "../base/components.js";
+import { drafts } from "../base/drafts.js";
+import { count, RelativeTime, size } from "../base/format.js";
+import { html, useCallback, useEffect, useLayoutEffect, useRef, useState } from "../base/library.js";
+import { navigate } from "../base/route.js";
 import { urlOf } from "../base/url.js";
-import { encode, fromText, keyName } from "./bytes.js";
-import { bestForm, FORMS } from "./forms.js";
-import { pathOf, read, readIfThere, remove, write } from "./record.js";
+import { fromText, keyName, percentEncode } from "./bytes.js";
+import { display, FORMATS } from "./formats.js";
+import { pathOf, read, readIfExists, remove, write } from "./record.js";
 
-const MISMATCH = 412;
+/**
+ * `name` is the percent-encoded key.
+ * @typedef {{keyspace: Keyspace, name: string, onChanged: () => void}} EditorProps
+ */
+
+const PRECONDITION_FAILED = 412;
 const MINUTE = 60;
-const LIFETIMES = [
-    [MINUTE, "a minute"],
-    [60 * MINUTE, "an hour"],
-    [24 * 60 * MINUTE, "a day"],
-    [30 * 24 * 60 * MINUTE, "30 days"],
+const TTLS = [
+    [MINUTE, "In 1 minute"],
+    [60 * MINUTE, "In 1 hour"],
+    [24 * 60 * MINUTE, "In 1 day"],
+    [30 * 24 * 60 * MINUTE, "In 30 days"],
 ];
 
-/** What the key has stays, unless another one is chosen. */
-function Lifetime({ expires }) {
-    return html`<label>Keep it for
-        <select name="lifetime">
-            ${expires && html`<option value="same">as long as before, until ${new Date(expires).toLocaleString()}</option>`}
-            <option value="">good</option>
-            ${LIFETIMES.map(([seconds, words]) => html`<option value=${seconds}>${words}</option>`)}
+/**
+ * Selects a TTL. The default is to keep the key's current expiry time.
+ * @param {{expires?: string | null}} props
+ */
+function ExpiryField({ expires }) {
+    return html`<label>Expires
+        <select name="ttl">
+            ${expires && html`<option value="unchanged">${new Date(expires).toLocaleString()} (unchanged)</option>`}
+            <option value="">Never</option>
+            ${TTLS.map(([seconds, label]) => html`<option value=${seconds}>${label}</option>`)}
         </select>
     </label>`;
 }
 
-function secondsOf(choice, expires) {
-    if (choice === "same") return Math.max(1, Math.ceil((new Date(expires).getTime() - Date.now()) / 1000));
+/** @param {string | null} [expires] */
+function remainingTtl(expires) {
+    return expires ? Math.max(1, Math.ceil((new Date(expires).getTime() - Date.now()) / 1000)) : null;
+}
+
+/**
+ * @param {FormData} data
+ * @param {string | null} [expires] the key's current expiry time
+ */
+function ttlOf(data, expires) {
+    const choice = fieldOf(data, "ttl");
+    if (choice === "unchanged") return remainingTtl(expires);
     return choice ? Number(choice) : null;
 }
 
-/** What was typed as bytes: those that were there, to the last one, where their text was not changed. */
-function typed(form, text, bytes) {
-    return text === FORMS[form].show(bytes) ? bytes : FORMS[form].read(text);
+/** @param {FormData} data */
+const inputOf = (data) => ({ format: fieldOf(data, "format"), text: fieldOf(data, "value") });
+
+/**
+ * Converts the editor's text to bytes. Unedited text yields the original bytes, so saving does not reformat JSON.
+ * @param {{format: string, text: string}} input
+ * @param {Bytes} original
+ */
+function bytesOf({ format, text }, original) {
+    return text === FORMATS[format].print(original) ? original : FORMATS[format].parse(text);
 }
 
-/** A field for bytes in a form that one chooses; changing the form keeps what was typed. */
-function Value({ bytes, onForm }) {
-    const [form, setForm] = useState(() => bestForm(bytes));
-    const [text, setText] = useState(() => FORMS[form].show(bytes));
-    const [problem, setProblem] = useState(null);
-    const turn = (next) => {
+/**
+ * A text area with a format selector. Switching the format converts the text.
+ * @param {{bytes: Bytes, draftId: string, onFormatChange?: () => void}} props
+ */
+function ValueField({ bytes, draftId, onFormatChange }) {
+    const [input, setInput] = useState(() => {
+        const draft = drafts.get(draftId);
+        return draft ? inputOf(draft) : display(bytes);
+    });
+    const [error, setError] = useState(/** @type {Error | null} */ (null));
+    /** @param {string} format */
+    const switchTo = (format) => {
         try {
-            const shown = FORMS[next].show(typed(form, text, bytes));
-            if (shown === null) throw new Error(`These bytes cannot be shown as ${FORMS[next].name}.`);
-            setForm(next);
-            setText(shown);
-            onForm(next);
-            setProblem(null);
-        } catch (error) {
-            setProblem(error);
+            const text = FORMATS[format].print(bytesOf(input, bytes));
+            if (text === null) throw new Error(`This value cannot be displayed as ${FORMATS[format].label}.`);
+            setInput({ format, text });
+            onFormatChange?.();
+            setError(null);
+        } catch (thrown) {
+            setError(thrown);
         }
     };
-    const choice = ([name, each]) => html`<label>
-        <input type="radio" name="form" value=${name} checked=${name === form} onChange=${() => turn(name)} /> ${each.name}</label>`;
+    const choices = Object.entries(FORMATS).map(
+        ([format, { label }]) => html`<label><input type="radio" name="format" value=${format}
+            checked=${format === input.format} onChange=${() => switchTo(format)} /> ${label}</label>`,
+    );
+    // Switching the format is not an edit, so the selector's input events must not create a draft.
     return html`
-        <fieldset class="choice"><legend>Shown as</legend>${Object.entries(FORMS).map(choice)}</fieldset>
-        <${Problem} problem=${problem} />
-        <label>Value <textarea name="value" class="mono" rows="10" spellcheck=${false} value=${text}
-            onInput=${(event) => setText(event.currentTarget.value)}></textarea></label>`;
+        <fieldset class="choice" onInput=${(event) => event.stopPropagation()}><legend>Format</legend>${choices}</fieldset>
+        <${ErrorMessage} error=${error} />
+        <label>Value <textarea name="value" class="mono" rows="10" spellcheck=${false} value=${input.text}
+            onInput=${(event) => setInput({ ...input, text: event.currentTarget.value })}></textarea></label>`;
 }
 
-function typedIn(data, bytes) {
-    return typed(data.get("form"), data.get("value"), bytes);
-}
-
+/** @param {{record: LoadedRecord, keep: (version: ValueVersion) => Promise<void>}} props */
 function Conflicts({ record, keep }) {
     if (record.conflicts.length === 0) return null;
-    const version = (each) => {
-        const form = bestForm(each.bytes);
-        return html`<li class="card"><pre>${FORMS[form].show(each.bytes)}</pre>
-            <${Action} act=${() => keep(each)}>Keep this one<//></li>`;
-    };
+    const versions = [record, ...record.conflicts].map(
+        (version) => html`<li class="card"><pre>${display(version.bytes).text}</pre>
+            <${ActionButton} action=${() => keep(version)}>Keep this version<//></li>`,
+    );
     return html`<section class="versions">
-        <p><strong>${count(record.conflicts.length + 1, "version")}</strong>, written at different places without knowing of
-            each other. Keep one, or save another value in place of all:</p>
-        <ul class="beside">${[record, ...record.conflicts].map(version)}</ul>
+        <p>This key has <strong>${count(versions.length, "conflicting version")}</strong>. Keep one, or save a new value to replace them all.</p>
+        <ul class="cards">${versions}</ul>
     </section>`;
 }
 
-function Newer({ record }) {
-    const form = record.bytes && bestForm(record.bytes);
-    return html`<div class="card" role="status"><p><strong>There now:</strong> ${record.tag === null && "nothing, it was deleted"}</p>
-        ${form && html`<pre>${FORMS[form].show(record.bytes)}</pre>`}</div>`;
+/**
+ * Shows the value that another client wrote while the user was editing.
+ * @param {{record: KeyRecord}} props
+ */
+function CurrentValue({ record }) {
+    const reason = record.etag === null ? "none, because the key was deleted" : "too large to display";
+    return html`<div class="card" role="status"><p><strong>Current value:</strong> ${!record.bytes && reason}</p>
+        ${record.bytes && html`<pre>${display(record.bytes).text}</pre>`}</div>`;
 }
 
-function Change({ keyspace, name, record, again, changed }) {
-    const [removing, setRemoving] = useState(false);
-    const [said, setSaid] = useState(null);
-    const [newer, setNewer] = useState(null);
-    // What somebody else has written meanwhile is shown first, and replaced only by whoever has seen it.
-    const put = async (bytes, seconds) => {
-        try {
-            await write(keyspace, name, bytes, (newer ?? record).tag, seconds);
-        } catch (error) {
-            if (error.status !== MISMATCH) throw error;
-            setNewer(await readIfThere(keyspace, name));
-            throw new Error("Somebody has changed it since you read it. Saving again replaces what is there now.");
-        }
+/** @param {EditorProps & {record: LoadedRecord, reload: () => void}} props */
+function EditForm({ keyspace, name, record, reload, onChanged }) {
+    const draftId = `key ${keyspace.name} ${name}`;
+    const [isDeleting, setDeleting] = useState(false);
+    const [isSaved, setSaved] = useState(false);
+    const [reverts, setReverts] = useState(0);
+    const [newer, setNewer] = useState(/** @type {KeyRecord | null} */ (null));
+    // A restored draft keeps the ETag that it was based on, so it cannot overwrite a write that the user has not seen.
+    const [draftEtag, setDraftEtag] = useState(() => drafts.get(draftId)?.get("etag")?.toString());
+    const etag = newer ? newer.etag : (draftEtag ?? record.etag);
+    const reset = () => {
+        drafts.delete(draftId);
+        setDraftEtag(undefined);
         setNewer(null);
-        setSaid("Saved.");
-        again();
-        changed();
+        reload();
     };
-    const submit = (data) => put(typedIn(data, record.bytes), secondsOf(data.get("lifetime"), record.expires));
-    const keep = (version) => put(version.bytes, secondsOf(version.expires ? "same" : "", version.expires));
-    const drop = async () => {
-        await remove(keyspace, name, (newer ?? record).tag);
-        changed();
-        go("keys", keyspace.name);
+    /**
+     * If another client has changed the key, the write fails and the form shows the newer value. The next attempt
+     * overwrites that value.
+     * @param {Bytes} bytes
+     * @param {number | null} ttl
+     */
+    const save = async (bytes, ttl) => {
+        try {
+            await write(keyspace, name, bytes, etag, ttl);
+        } catch (error) {
+            if (error.status !== PRECONDITION_FAILED) throw error;
+            setNewer(await readIfExists(keyspace, name));
+            throw new Error("Another client has changed this key since you opened it. Save again to overwrite it.");
+        }
+        reset();
+        setSaved(true);
+        onChanged();
     };
+    /** @param {FormData} data */
+    const submit = (data) => save(bytesOf(inputOf(data), record.bytes), ttlOf(data, record.expires));
+    /** @param {ValueVersion} version */
+    const keep = (version) => save(version.bytes, remainingTtl(version.expires));
+    const revert = () => {
+        reset();
+        setReverts(reverts + 1);
+    };
+    const deleteKey = async () => {
+        if (etag !== null) await remove(keyspace, name, etag);
+        drafts.delete(draftId);
+        onChanged();
+        navigate("keys", keyspace.name);
+    };
+    const status = isSaved ? "Saved." : draftEtag !== undefined && "Your unsaved changes were restored.";
     return html`
+        <p class="quiet">${size(record.bytes.length)}${record.state && ` · ${record.state}`}
+            ${record.expires && html` · expires <${RelativeTime} time=${record.expires} />`}</p>
         <${Conflicts} record=${record} keep=${keep} />
-        <${Form} key=${record.tag} submit=${submit}>
-            <${Value} bytes=${record.bytes} onForm=${() => setSaid(null)} />
-            <${Lifetime} expires=${record.expires} />
-            ${newer && html`<${Newer} record=${newer} />`}
-            <p class="row"><button class="first">Save</button>
-                <button type="button" onClick=${() => setRemoving(true)}>Delete</button>
-                <a href=${urlOf(pathOf(keyspace.name, name))} download=${keyName(name)}>Download</a>
-                <span role="status">${said}</span></p>
+        <${Form} key=${`${record.etag} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>
+            <input type="hidden" name="etag" value=${draftEtag ?? record.etag} />
+            <${ValueField} bytes=${record.bytes} draftId=${draftId} onFormatChange=${() => setSaved(false)} />
+            <${ExpiryField} expires=${record.expires} />
+            ${newer && html`<${CurrentValue} record=${newer} />`}
+            <p class="row"><button class="primary">Save</button>
+                <button type="button" onClick=${revert}>Revert</button>
+                <button type="button" onClick=${() => setDeleting(true)}>Delete</button>
+                <a href=${urlOf(pathOf(keyspace, name))} download=${keyName(name)}>Download</a>
+                <span role="status">${status}</span></p>
         <//>
         ${
-            removing &&
-            html`<${Confirm} title="Delete this key?" verb="Delete" danger act=${drop} close=${() => setRemoving(false)}>
-            <p>${keyName(name)} goes from every copy of ${keyspace.name}, unless somebody has changed it since you read it.</p>
+            isDeleting &&
+            html`<${Confirm} title="Delete this key?" verb="Delete" danger action=${deleteKey} onClose=${() => setDeleting(false)}>
+            <p>The key ${keyName(name)} will be deleted from the keyspace ${keyspace.name}, unless another client has changed it since you opened it.</p>
         <//>`
         }`;
 }
 
-/** Too large for a field. */
-function Large({ keyspace, name, record }) {
-    return html`<p>The value has ${size(record.size)}, which is too much to show.${" "}
-        <a href=${urlOf(pathOf(keyspace.name, name))} download=${keyName(name)}>Download it</a></p>`;
+/**
+ * The panel that holds the editor. On a narrow screen it is above the list, so it scrolls into view when it opens.
+ * @param {{title: string, children: Children}} props
+ */
+function Panel({ title, children }) {
+    const heading = useRef(/** @type {HTMLElement | null} */ (null));
+    useLayoutEffect(() => {
+        heading.current?.scrollIntoView({ block: "nearest" });
+    }, []);
+    return html`<section class="editor" aria-labelledby="key"><h2 id="key" ref=${heading}>${title}</h2>${children}</section>`;
 }
 
-export function Editor({ keyspace, name, changed }) {
-    const [record, setRecord] = useState(null);
-    const [problem, setProblem] = useState(null);
+/** @param {EditorProps} props */
+export function Editor({ keyspace, name, onChanged }) {
+    const [record, setRecord] = useState(/** @type {KeyRecord | null} */ (null));
+    const [error, setError] = useState(/** @type {Error | null} */ (null));
     const load = useCallback(() => {
-        read(keyspace, name).then(
-            (found) => {
-                setRecord(found);
-                setProblem(null);
-            },
-            (refusal) => setProblem(refusal),
-        );
+        read(keyspace, name).then((loaded) => {
+            setRecord(loaded);
+            setError(null);
+        }, setError);
     }, [keyspace.name, name]);
     useEffect(load, [load]);
-    const Shown = record?.bytes ? Change : Large;
-    return html`<section aria-labelledby="key">
-        <h2 id="key">${keyName(name)}</h2>
-        <${Problem} problem=${problem} again=${load} />
-        ${record === null && !problem && html`<${Waiting} />`}
+    return html`<${Panel} title=${keyName(name)}>
+        ${(error || !record) && html`<${Pending} error=${error} retry=${load} />`}
+        ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} />`}
         ${
-            record?.bytes &&
-            html`<p class="quiet">${size(record.bytes.length)}${record.state && ` · ${record.state}`}
-            ${record.expires && html` · ends <${When} time=${record.expires} />`}</p>`
+            record?.bytes === null &&
+            html`<p>This value is too large to display (${size(record.size)}). <a href=${urlOf(pathOf(keyspace, name))} download=${keyName(name)}>Download it</a></p>`
         }
-        ${record && html`<${Shown} keyspace=${keyspace} name=${name} record=${record} again=${load} changed=${changed} />`}
-    </section>`;
+    <//>`;
 }
 
-const NOTHING = new Uint8Array();
+const EMPTY = new Uint8Array();
 
-/** A key that is not there yet. */
-export function NewKey({ keyspace, changed }) {
+/**
+ * The form that creates a key. It fails if the key already exists.
+ * @param {Omit<EditorProps, "name">} props
+ */
+export function NewKey({ keyspace, onChanged }) {
+    const draftId = `new key ${keyspace.name}`;
+    /** @param {FormData} data */
     const submit = async (data) => {
-        const key = encode(fromText(data.get("key")));
-        await write(keyspace, key, typedIn(data, NOTHING), null, secondsOf(data.get("lifetime")));
-        changed();
-        go("keys", keyspace.name, key);
+        const key = percentEncode(fromText(fieldOf(data, "key")));
+        await write(keyspace, key, bytesOf(inputOf(data), EMPTY), null, ttlOf(data));
+        onChanged();
+        navigate("keys", keyspace.name, key);
     };
-    return html`<section aria-labelledby="key">
-        <h2 id="key">New key in ${keyspace.name}</h2>
-        <${Form} submit=${submit}>
+    const cancel = () => {
+        drafts.delete(draftId);
+        navigate("keys", keyspace.name);
+    };
+    return html`<${Panel} title=${`New key in ${keyspace.name}`}>
+        <${Form} draftId=${draftId} submit=${submit}>
             <label>Key <input name="key" required autofocus autocomplete="off" /></label>
-            <${Value} bytes=${NOTHING} onForm=${() => {}} />
-            <${Lifetime} />
-            <p><button class="first">Save</button></p>
+            <${ValueField} bytes=${EMPTY} draftId=${draftId} />
+            <${ExpiryField} />
+            <p class="row"><button class="primary">Save</button><button type="button" onClick=${cancel}>Cancel</button></p>
         <//>
-    </section>`;
+    <//>`;
 }

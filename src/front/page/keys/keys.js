@@ -1,85 +1,101 @@
-// Keys and values of every keyspace that holds any.
-import { get, useAnswer, usePages, withArguments } from "../base/api.js";
+// The Keys view: a keyspace selector, the list of keys and the editor.
+/** @import {Listing, Resource} from "../base/api.js" */
+import { getJson, useListing, useResource, withQuery } from "../base/api.js";
+import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+import { size } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
-import { More, Problem, Waiting } from "../base/parts.js";
-import { go, placeOf } from "../base/place.js";
-import { size } from "../base/words.js";
-import { encode, fromBase64, fromText, keyName } from "./bytes.js";
+import { hrefOf, navigate } from "../base/route.js";
+import { fromBase64, fromText, keyName, percentEncode } from "./bytes.js";
 import { Editor, NewKey } from "./editor.js";
 
-const AT_ONCE = 100;
+const PAGE_SIZE = 100;
 
-/** A family holds channels, each of which is a keyspace. What is signed is written by its authors only: see Links. */
-async function keyspacesWithKeys(keyspaces) {
-    const found = [];
+/**
+ * Replaces each family with its channels. Signed keyspaces are omitted, because only a key's author can write to it.
+ * @param {Keyspace[]} keyspaces
+ */
+async function editableKeyspaces(keyspaces) {
+    const editable = [];
     for (const keyspace of keyspaces.filter((each) => !each.signed)) {
         if (!keyspace.family) {
-            found.push(keyspace);
+            editable.push(keyspace);
             continue;
         }
-        const { channels } = (await get(`/v1/keyspaces/${encodeURIComponent(keyspace.name)}`)).keyspace;
-        found.push(...channels.map((channel) => ({ ...keyspace, name: `${keyspace.name}/${channel}` })));
+        /** @type {{keyspace: {channels: string[]}}} */
+        const family = await getJson(`/v1/keyspaces/${encodeURIComponent(keyspace.name)}`);
+        for (const channel of family.keyspace.channels)
+            editable.push({ ...keyspace, name: `${keyspace.name}/${channel}` });
     }
-    return found;
+    return editable;
 }
 
 function useKeyspaces() {
-    const { value, problem, again } = useAnswer("/v1/keyspaces");
-    const self = useAnswer("/v1/peers?limit=1").value?.self;
-    const [found, setFound] = useState({ keyspaces: null, problem: null });
+    /** @type {Resource<{keyspaces: Keyspace[]}>} */
+    const { value, error, reload } = useResource("/v1/keyspaces");
+    /** @type {Resource<PeerList>} */
+    const peers = useResource("/v1/peers?limit=1");
+    const self = peers.value?.self;
+    const [result, setResult] = useState(/** @type {{keyspaces?: Keyspace[], error?: Error}} */ ({}));
     useEffect(() => {
         if (!value || !self) return;
-        // A roaming peer has no part in strong ones.
-        const here = value.keyspaces.filter((keyspace) => self.node_id !== null || keyspace.mode === "optimistic");
-        keyspacesWithKeys(here).then(
-            (keyspaces) => setFound({ keyspaces, problem: null }),
-            (refusal) => setFound({ keyspaces: null, problem: refusal }),
+        // A roaming peer has no node id and cannot serve strong keyspaces.
+        const served = value.keyspaces.filter((keyspace) => self.node_id !== null || keyspace.mode === "optimistic");
+        editableKeyspaces(served).then(
+            (keyspaces) => setResult({ keyspaces }),
+            (thrown) => setResult({ error: thrown }),
         );
     }, [value, self]);
-    return { keyspaces: found.keyspaces, problem: problem ?? found.problem, again };
+    return { keyspaces: result.keyspaces, error: error ?? result.error, reload };
 }
 
-const nameOf = (item) => encode(item.key === undefined ? fromBase64(item.key_base64) : fromText(item.key));
-
-function List({ keyspace, prefix, present, turn }) {
-    const path = withArguments(`/v1/kv/${encodeURIComponent(keyspace.name)}`, { prefix, limit: AT_ONCE });
-    const { items, problem, more, again } = usePages(path, "keys");
+/**
+ * The list reloads whenever `revision` changes.
+ * @param {{keyspace: Keyspace, prefix: string, selected?: string, revision: number}} props
+ */
+function KeyList({ keyspace, prefix, selected, revision }) {
+    const path = withQuery(`/v1/kv/${encodeURIComponent(keyspace.name)}`, { prefix, limit: PAGE_SIZE });
+    /** @type {Listing<ListedKey>} */
+    const { items, error, loadMore, reload } = useListing(path, "keys");
     useEffect(() => {
-        if (turn > 0) again();
-    }, [turn]);
-    if (!items) return problem ? html`<${Problem} problem=${problem} again=${again} />` : html`<${Waiting} />`;
-    const row = (item) => {
-        const name = nameOf(item);
-        return html`<li key=${name}><a href=${placeOf("keys", keyspace.name, name)} aria-current=${name === present ? "true" : undefined}>${keyName(name)}</a>
+        if (revision > 0) reload();
+    }, [revision]);
+    if (!items) return html`<${Pending} error=${error} retry=${reload} />`;
+    const rows = items.map((item) => {
+        const name = percentEncode("key" in item ? fromText(item.key) : fromBase64(item.key_base64));
+        return html`<li key=${name}><a href=${hrefOf("keys", keyspace.name, name)} aria-current=${name === selected ? "true" : undefined}>${keyName(name)}</a>
             <small class="quiet">${size(item.size)}</small></li>`;
-    };
+    });
     return html`
-        ${items.length === 0 && !more && html`<p>${prefix ? "No key begins so." : "There is no key here yet."}</p>`}
-        <ul class="keys" aria-label="Keys">${items.map(row)}</ul>
-        <${Problem} problem=${problem} />
-        <${More} more=${more} />`;
+        ${items.length === 0 && !loadMore && html`<p>${prefix ? "No keys have this prefix." : "This keyspace is empty."}</p>`}
+        <ul class="keys" aria-label="Keys">${rows}</ul>
+        <${ErrorMessage} error=${error} />
+        <${ShowMore} load=${loadMore} />`;
 }
 
-export function Keys({ place: [wanted, name] }) {
-    const { keyspaces, problem, again } = useKeyspaces();
+/**
+ * The route holds the keyspace and the selected key. An empty key opens the form for a new key.
+ * @param {ViewProps} props
+ */
+export function Keys({ route: [keyspaceName, name] }) {
+    const { keyspaces, error, reload } = useKeyspaces();
     const [prefix, setPrefix] = useState("");
-    const [turn, setTurn] = useState(0);
-    if (!keyspaces) return problem ? html`<${Problem} problem=${problem} again=${again} />` : html`<${Waiting} />`;
-    const keyspace = keyspaces.find((each) => each.name === wanted) ?? keyspaces[0];
+    const [revision, setRevision] = useState(0);
+    if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
+    const keyspace = keyspaces.find((each) => each.name === keyspaceName) ?? keyspaces[0];
     if (!keyspace)
-        return html`<h1>Keys</h1><p>This roaming peer keeps no keyspace with keys. The pages of the cluster's nodes show them all.</p>`;
-    const changed = () => setTurn((old) => old + 1);
+        return html`<h1>Keys</h1><p>This node has no keyspaces that you can edit. A roaming peer stores only optimistic keyspaces. To browse strong keyspaces, open a member's page.</p>`;
+    const onChanged = () => setRevision((old) => old + 1);
     return html`
         <h1>Keys</h1>
         <div class="row fields">
-            <label>Keyspace <select value=${keyspace.name} onChange=${(event) => go("keys", event.currentTarget.value)}>
+            <label>Keyspace <select value=${keyspace.name} onChange=${(event) => navigate("keys", event.currentTarget.value)}>
                 ${keyspaces.map((each) => html`<option key=${each.name}>${each.name}</option>`)}</select></label>
-            <label>Begins with <input value=${prefix} onInput=${(event) => setPrefix(event.currentTarget.value)} /></label>
-            <a class="button" href=${placeOf("keys", keyspace.name, "", "new")}>New key</a>
+            <label>Prefix <input value=${prefix} onInput=${(event) => setPrefix(event.currentTarget.value)} /></label>
+            <a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>
         </div>
-        <div class="sides even">
-            <div><${List} keyspace=${keyspace} prefix=${prefix} present=${name} turn=${turn} /></div>
-            ${name && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} changed=${changed} />`}
-            ${name === "" && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} changed=${changed} />`}
+        <div class="columns even">
+            <div><${KeyList} keyspace=${keyspace} prefix=${prefix} selected=${name} revision=${revision} /></div>
+            ${name && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
+            ${name === "" && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
         </div>`;
 }

@@ -1,58 +1,90 @@
-// One key with its value, as the cluster has it: what a change has to know so that it loses nothing.
-import { ask } from "../base/api.js";
+// Reads and writes one key. A record includes the ETag, the expiry time and the conflicts, so that an edit can
+// preserve them.
+import { request } from "../base/api.js";
 import { fromBase64, fromText } from "./bytes.js";
 
-// More than this is for a file, not for a field.
-const SHOWN_BYTES_MAX = 1 << 20;
+// Larger values are offered as a download instead of being shown in the editor.
+const EDITABLE_BYTES_MAX = 1 << 20;
 
-export const pathOf = (keyspace, key) => `/v1/kv/${encodeURIComponent(keyspace)}/${key}`;
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} key percent-encoded, as in all functions of this module
+ */
+export const pathOf = (keyspace, key) => `/v1/kv/${encodeURIComponent(keyspace.name)}/${key}`;
 
-const bytesOf = (version) =>
-    version.value_base64 === undefined ? fromText(version.value) : fromBase64(version.value_base64);
+/** @param {VersionJson} json */
+function versionOf(json) {
+    const bytes = "value_base64" in json ? fromBase64(json.value_base64) : fromText(json.value);
+    return { bytes, state: json.state, expires: json.expires };
+}
 
+/** @param {string} path */
 async function readOptimistic(path) {
-    const answer = await ask("GET", `${path}?format=json`);
-    const told = await answer.json();
-    const versions = [told, ...told.conflicts].map((each) => ({ ...each, bytes: bytesOf(each) }));
-    const [{ bytes, state, expires }, ...conflicts] = versions;
-    return { bytes, state, expires, conflicts, tag: answer.headers.get("ETag") };
+    const response = await request("GET", `${path}?format=json`);
+    /** @type {VersionJson & {conflicts: VersionJson[]}} */
+    const json = await response.json();
+    return { ...versionOf(json), conflicts: json.conflicts.map(versionOf), etag: response.headers.get("ETag") };
 }
 
+/** @param {string} path */
 async function readStrong(path) {
-    const answer = await ask("GET", path);
-    const bytes = new Uint8Array(await answer.arrayBuffer());
-    const expires = answer.headers.get("Brusio-Expires");
-    return { bytes, expires, conflicts: [], tag: answer.headers.get("ETag") };
+    const response = await request("GET", path);
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    const expires = response.headers.get("Brusio-Expires");
+    return { bytes, expires, conflicts: [], etag: response.headers.get("ETag") };
 }
 
-/** Of a value that is too large to be shown only the size and the tag are read. */
+/**
+ * Returns only the size and the ETag if the value is too large for the editor.
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @returns {Promise<KeyRecord>}
+ */
 export async function read(keyspace, key) {
-    const path = pathOf(keyspace.name, key);
-    const head = await ask("HEAD", path);
+    const path = pathOf(keyspace, key);
+    const head = await request("HEAD", path);
     const size = Number(head.headers.get("Content-Length"));
-    if (size > SHOWN_BYTES_MAX) return { bytes: null, size, conflicts: [], tag: head.headers.get("ETag") };
+    if (size > EDITABLE_BYTES_MAX) return { bytes: null, size, etag: head.headers.get("ETag") };
     return keyspace.mode === "optimistic" ? readOptimistic(path) : readStrong(path);
 }
 
-/** The same, without a tag where there is no such key. */
-export async function readIfThere(keyspace, key) {
+/**
+ * Like `read`, but returns a record without an ETag if the key does not exist.
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @returns {Promise<KeyRecord>}
+ */
+export async function readIfExists(keyspace, key) {
     try {
         return await read(keyspace, key);
     } catch (error) {
         if (error.status !== 404) throw error;
-        return { bytes: null, conflicts: [], tag: null };
+        return { bytes: null, size: 0, etag: null };
     }
 }
 
-/** `tag` null: only if there is no such key. `seconds`: how long it is to stay, null for good. Gives the new tag. */
-export async function write(keyspace, key, bytes, tag, seconds) {
-    const path = pathOf(keyspace.name, key) + (seconds === null ? "" : `?ttl=${seconds}`);
-    const answer = await ask("PUT", path, {
-        body: bytes,
-        headers: tag === null ? { "If-None-Match": "*" } : { "If-Match": tag },
-    });
-    return answer.headers.get("ETag");
+/**
+ * @param {string | null} etag the version that the key must have, or null if the key must not exist
+ * @returns {Record<string, string>}
+ */
+const precondition = (etag) => (etag === null ? { "If-None-Match": "*" } : { "If-Match": etag });
+
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @param {Bytes} bytes
+ * @param {string | null} etag
+ * @param {number | null} ttl in seconds, or null if the key never expires
+ */
+export function write(keyspace, key, bytes, etag, ttl) {
+    const path = pathOf(keyspace, key) + (ttl === null ? "" : `?ttl=${ttl}`);
+    return request("PUT", path, { body: bytes, headers: precondition(etag) });
 }
 
-export const remove = (keyspace, key, tag) =>
-    ask("DELETE", pathOf(keyspace.name, key), { headers: { "If-Match": tag } });
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @param {string} etag
+ */
+export const remove = (keyspace, key, etag) =>
+    request("DELETE", pathOf(keyspace, key), { headers: precondition(etag) });

@@ -1,22 +1,27 @@
-// What people pasted as a link: shown as text, and clickable only where a browser or an eMule client opens it.
+// Displays links that users have entered. A link is clickable only if a browser or an eMule client can open it.
 import { html } from "../base/library.js";
 
-const OPENED = /^(https?:\/\/|ed2k:|magnet:\?)/i;
-const OTHER_SCHEME = /^[a-z][a-z0-9+.-]*:(?!\d)/i;
+const ALLOWED_SCHEME = /^(https?:\/\/|ed2k:|magnet:\?)/i;
+const ANY_SCHEME = /^[a-z][a-z0-9+.-]*:(?!\d)/i;
 
-/** What to open for a link as it was written ("example.org/page" is a page); null if that is for no browser. */
-export function openable(text) {
-    if (OPENED.test(text)) return text;
-    return OTHER_SCHEME.test(text) ? null : `https://${text}`;
+/**
+ * Returns the URL to open, or null if the scheme is not allowed. A link without a scheme gets "https://".
+ * @param {string} text
+ */
+function targetOf(text) {
+    if (ALLOWED_SCHEME.test(text)) return text;
+    return ANY_SCHEME.test(text) ? null : `https://${text}`;
 }
 
-function pageName(text) {
+/** @param {string} text */
+function shortUrl(text) {
     const url = URL.canParse(text) ? new URL(text) : null;
     if (!url?.host) return null;
     const path = decodeSafely(url.pathname + url.search).replace(/\/$/, "");
     return url.host.replace(/^www\./, "") + path;
 }
 
+/** @param {string} text */
 function decodeSafely(text) {
     try {
         return decodeURI(text);
@@ -25,16 +30,36 @@ function decodeSafely(text) {
     }
 }
 
-/** What a link is called: the file's name, or the address without what says nothing. */
+/**
+ * Returns a link's display name: the file name if it has one, or else the URL without its scheme and "www.".
+ * @param {Link} link
+ */
 export function nameOf(link) {
     if (link.name) return link.name;
     const magnet = /^magnet:\?/i.test(link.original) ? new URLSearchParams(link.original.slice(8)).get("dn") : null;
-    return magnet || pageName(link.identity) || link.original;
+    return magnet || shortUrl(link.identity) || link.original;
 }
 
-/** Opens what the link names, in another tab that learns nothing of this one. */
-export function Open({ link, children }) {
-    const target = openable(link.original);
+/**
+ * Opens a link in a new tab, which gets no referrer and no access to this page.
+ * @param {{url: string, children: Children}} props
+ */
+export function ExternalLink({ url, children }) {
+    const target = targetOf(url);
     if (target === null) return html`<span>${children}</span>`;
     return html`<a href=${target} target="_blank" rel="noopener noreferrer external">${children}</a>`;
+}
+
+// A URL in running text. It may contain balanced parentheses, and it does not end with a punctuation mark.
+const URL_IN_TEXT = /\b(https?:\/\/(?:[^\s<>"()]|\([^\s<>"()]*\))*(?:[^\s<>"().,;:!?'\]”’]|\([^\s<>"()]*\)))/i;
+
+/**
+ * Makes the HTTP and HTTPS URLs in a text clickable.
+ * @param {string} text
+ */
+export function linkify(text) {
+    // split() puts the captured URLs at the odd indexes.
+    return text
+        .split(URL_IN_TEXT)
+        .map((part, at) => (at % 2 === 1 ? html`<${ExternalLink} url=${part}>${part}<//>` : part));
 }

@@ -1,13 +1,12 @@
-// A bookmark that opens the thread of the page that one is reading.
+// A bookmarklet that opens the annotations on the page that the user is reading.
 import { html } from "../base/library.js";
-import { placeOf } from "../base/place.js";
+import { hrefOf } from "../base/route.js";
 import { urlOf } from "../base/url.js";
 
-const START = placeOf("links", "thread", "");
+const THREAD_PREFIX = hrefOf("links", "thread", "");
 
 export function Bookmarklet() {
-    const script = `javascript:void open(${JSON.stringify(urlOf(`/${START}`))}+encodeURIComponent(location.href))`;
-    const stay = (event) => event.preventDefault();
-    return html`<p class="quiet bookmark">Drag this to your bookmarks: <a class="button" href=${script} onClick=${stay}>What do they say?</a>
-        On any page, it opens what people say of it.</p>`;
+    const script = `javascript:void open(${JSON.stringify(urlOf(`/${THREAD_PREFIX}`))}+encodeURIComponent(location.href))`;
+    return html`<p class="quiet bookmark">Drag this button to your bookmarks bar: <a class="button" href=${script} onClick=${(event) => event.preventDefault()}>View in Brusio</a>
+        It opens the annotations on the page that you are reading.</p>`;
 }

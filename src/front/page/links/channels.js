@@ -1,37 +1,43 @@
-// The channels that this node keeps, and those that its neighbours do.
-import { ask } from "../base/api.js";
+// The channel list: the channels that this node stores, followed by those that only its peers store.
+import { request } from "../base/api.js";
+import { ActionButton, Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
-import { Action, Form } from "../base/parts.js";
-import { placeOf } from "../base/place.js";
-import { useShared } from "./shared.js";
+import { hrefOf } from "../base/route.js";
+import { useLinksContext } from "./context.js";
 
-const subscribe = (name) => ask("POST", "/v1/channels", { fields: { name } });
+/** The attributes that validate a channel name in an input field. */
+export const CHANNEL_NAME = {
+    required: true,
+    maxlength: 64,
+    pattern: "[a-z0-9]([a-z0-9_.\\-]*[a-z0-9])?",
+    title: "Use lowercase letters, digits, and the characters _ . - and start and end with a letter or a digit.",
+};
 
-export function Channels({ present }) {
-    const { channels, nearby, again } = useShared();
-    const submit = async (data) => {
-        await subscribe(data.get("name"));
-        again();
-    };
+/** @param {{selected: string | null}} props */
+export function Channels({ selected }) {
+    const { channels, nearby, reload } = useLinksContext();
+    /** @param {string} name */
+    const subscribe = (name) => request("POST", "/v1/channels", { json: { name } }).then(reload);
+    /** @param {FormData} data */
+    const submit = (data) => subscribe(fieldOf(data, "name"));
     const sorted = [...channels].sort((a, b) => a.name.localeCompare(b.name));
     return html`<nav aria-labelledby="channels">
         <h2 id="channels">Channels</h2>
         <ul>
             ${sorted.map(
                 ({ name, annotations }) => html`<li key=${name}>
-                <a href=${placeOf("links", "channel", name)} aria-current=${present === name ? "page" : undefined}>${name}</a>
+                <a href=${hrefOf("links", "channel", name)} aria-current=${selected === name ? "page" : undefined}>${name}</a>
                 <small>${annotations}</small></li>`,
             )}
             ${nearby.map(
                 (name) => html`<li key=${name}>${name}
-                <${Action} class="plain" act=${() => subscribe(name).then(again)}>Subscribe<//></li>`,
+                <${ActionButton} class="plain" action=${() => subscribe(name)}>Subscribe<//></li>`,
             )}
         </ul>
         <details><summary>New channel</summary>
             <${Form} submit=${submit}>
-                <label>Name <input name="name" required maxlength="64" pattern="[a-z0-9]([a-z0-9_.\\-]*[a-z0-9])?"
-                    title="Small letters, digits, and _ . - between them" /></label>
-                <p><button>Make</button></p>
+                <label>Name <input name="name" ...${CHANNEL_NAME} /></label>
+                <p><button>Create</button></p>
             <//>
         </details>
     </nav>`;

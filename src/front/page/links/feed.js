@@ -1,11 +1,16 @@
-// An Atom feed for feed readers: its address has a key that reads this feed and nothing else.
-import { useAnswer, withArguments } from "../base/api.js";
+// A link to an Atom feed. The feed's URL contains a key that can read only that feed.
+/** @import {Resource} from "../base/api.js" */
+import { useResource, withQuery } from "../base/api.js";
 import { html } from "../base/library.js";
 import { urlOf } from "../base/url.js";
 
-/** `of` names a channel, a link, an author, or whom the answers are for. */
-export function Feed({ of }) {
-    const { value } = useAnswer(withArguments("/v1/atom", of));
+/**
+ * `filter` has one of the fields channel, link, author and answers_to.
+ * @param {{filter: Query}} props
+ */
+export function Feed({ filter }) {
+    /** @type {Resource<{address: string}>} */
+    const { value } = useResource(withQuery("/v1/atom", filter));
     if (!value) return null;
     return html`<p><a class="quiet" href=${urlOf(value.address)} type="application/atom+xml">Atom feed</a></p>`;
 }

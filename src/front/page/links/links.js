@@ -1,128 +1,149 @@
-// Links and what people say of them.
-import { ask, useAnswer, withArguments } from "../base/api.js";
+// The Links view, for reading and writing annotations. The code in this folder calls an annotation a note.
+/** @import {Resource} from "../base/api.js" */
+import { request, useResource, withQuery } from "../base/api.js";
+import { ActionButton, Pending } from "../base/components.js";
 import { html, useLayoutEffect, useRef } from "../base/library.js";
-import { Action, Problem, Waiting } from "../base/parts.js";
-import { go, placeOf } from "../base/place.js";
+import { hrefOf, navigate } from "../base/route.js";
+import { Author } from "./author.js";
 import { Bookmarklet } from "./bookmarklet.js";
 import { Channels } from "./channels.js";
+import { LinksProvider, useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
-import { OwnName } from "./name.js";
-import { Entries, Notes } from "./notes.js";
-import { Person } from "./person.js";
-import { useShared, WithShared } from "./shared.js";
+import { NameForm } from "./name.js";
+import { NoteList, Notes } from "./notes.js";
 import { Thread } from "./thread.js";
 
-/** One line for both: a link opens its thread, anything else is looked for. */
-const LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
+const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
 
-function Ask({ words }) {
-    const field = useRef(null);
+/**
+ * Opens the thread if the input is a link, and searches for it otherwise. The "/" key focuses the field.
+ * @param {{query: string}} props
+ */
+function SearchBox({ query }) {
+    const field = useRef(/** @type {HTMLInputElement | null} */ (null));
     useLayoutEffect(() => {
-        const press = (event) => {
-            if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.closest("input, textarea, select"))
-                return;
+        /** @param {KeyboardEvent} event */
+        const onKeyDown = (event) => {
+            const isTyping = event.target instanceof Element && event.target.closest("input, textarea, select");
+            if (event.key !== "/" || event.ctrlKey || event.metaKey || isTyping) return;
             event.preventDefault();
-            field.current.select();
+            field.current?.select();
         };
-        addEventListener("keydown", press);
-        return () => removeEventListener("keydown", press);
+        addEventListener("keydown", onKeyDown);
+        return () => removeEventListener("keydown", onKeyDown);
     }, []);
+    /** @param {Event & {currentTarget: HTMLFormElement}} event */
     const submit = (event) => {
         event.preventDefault();
         const text = String(new FormData(event.currentTarget).get("text")).trim();
-        if (text !== "") go("links", LINK.test(text) ? "thread" : "search", text);
+        if (text !== "") navigate("links", LOOKS_LIKE_LINK.test(text) ? "thread" : "search", text);
     };
-    return html`<form role="search" class="ask" onSubmit=${submit}>
-        <label for="ask">Paste a link to see what people say of it, or type words to look for</label>
-        <p class="row"><input id="ask" ref=${field} aria-keyshortcuts="/" name="text" key=${words} defaultValue=${words} placeholder="https://…  ed2k://…  magnet:…" />
-            <button class="first">Show</button></p>
+    return html`<form role="search" class="search" onSubmit=${submit}>
+        <label for="search">Paste a link to see its annotations, or enter text to search for</label>
+        <p class="row"><input id="search" ref=${field} aria-keyshortcuts="/" name="text" key=${query} defaultValue=${query} placeholder="https://…  ed2k://…  magnet:…" />
+            <button class="primary">Search</button></p>
     </form>`;
 }
 
-/** Whom one muted is left out of lists here, and found again by their key, or under "Muted". */
-function Mute({ author }) {
-    const { value, again } = useAnswer("/v1/authors/muted");
+/** @returns {Resource<{authors: string[]}>} */
+const useMutedAuthors = () => useResource("/v1/authors/muted");
+
+/** @param {{author: string}} props */
+function MuteButton({ author }) {
+    const { value, reload } = useMutedAuthors();
     if (!value) return null;
     const isMuted = value.authors.includes(author);
-    const change = () => ask(isMuted ? "DELETE" : "PUT", `/v1/authors/${author}/mute`).then(again);
-    return html`<p class="row"><${Action} act=${change}>${isMuted ? "Unmute" : "Mute"}<//>
-        <span class="quiet">${isMuted ? "You see nothing of what they write." : ""}</span></p>`;
+    const toggle = () => request(isMuted ? "DELETE" : "PUT", `/v1/authors/${author}/mute`).then(reload);
+    return html`<p class="row"><${ActionButton} action=${toggle}>${isMuted ? "Unmute" : "Mute"}<//>
+        <span class="quiet">${isMuted ? "This author's annotations are hidden from lists and threads." : ""}</span></p>`;
 }
 
-function Muted() {
-    const { value, problem, again } = useAnswer("/v1/authors/muted");
-    if (!value) return problem ? html`<${Problem} problem=${problem} again=${again} />` : html`<${Waiting} />`;
-    return html`<h1>Muted</h1>
-        ${value.authors.length === 0 && html`<p>You muted nobody.</p>`}
-        <ul>${value.authors.map((author) => html`<li key=${author}><${Person} author=${author} /></li>`)}</ul>`;
+function MutedAuthors() {
+    const { value, error, reload } = useMutedAuthors();
+    if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
+    return html`<h1>Muted authors</h1>
+        ${value.authors.length === 0 && html`<p>You have not muted anyone.</p>`}
+        <ul>${value.authors.map((author) => html`<li key=${author}><${Author} author=${author} /></li>`)}</ul>`;
 }
 
 function Unread() {
-    const { unread, markRead } = useShared();
-    return html`<h1>New to you</h1>
+    const { unread, markRead } = useLinksContext();
+    return html`<h1>Unread annotations</h1>
         ${
             unread.length === 0
-                ? html`<p>You have seen everything.</p>`
-                : html`<p><button type="button" onClick=${() => markRead(unread)}>I have seen all</button></p>`
+                ? html`<p>You have no unread annotations.</p>`
+                : html`<p><button type="button" onClick=${() => markRead(unread)}>Mark all as read</button></p>`
         }
-        <${Entries} notes=${unread} />`;
+        <${NoteList} notes=${unread} />`;
 }
 
-function Answers() {
-    const { me } = useShared();
-    return html`<h1>Answers to you</h1><${Feed} of=${{ answers_to: me }} /><${Notes} filter=${{ answers_to: me }} empty="Nobody has answered you yet." />`;
+function Replies() {
+    const filter = { answers_to: useLinksContext().me };
+    return html`<h1>Replies to you</h1><${Feed} filter=${filter} /><${Notes} filter=${filter} empty="You have no replies yet." />`;
 }
 
-function Author({ author }) {
-    const { me, myName } = useShared();
-    const { value } = useAnswer(withArguments("/v1/annotations", { author, muted: "show", limit: 1 }));
+/** @param {{author: string}} props */
+function Profile({ author }) {
+    const { me, myName } = useLinksContext();
+    /** @type {Resource<AnnotationList>} */
+    const { value } = useResource(withQuery("/v1/annotations", { author, muted: "show", limit: 1 }));
     const name = author === me ? myName : value?.annotations[0]?.author_name;
-    return html`<h1><${Person} author=${author} name=${name} isMe=${author === me} /></h1>
+    return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
-        <${Feed} of=${{ author }} />
-        ${author === me ? html`<${OwnName} />` : html`<${Mute} author=${author} />`}
-        <${Notes} filter=${{ author, muted: "show" }} empty="Nothing by this author is here." />`;
+        <${Feed} filter=${{ author }} />
+        ${author === me ? html`<${NameForm} />` : html`<${MuteButton} author=${author} />`}
+        <${Notes} filter=${{ author, muted: "show" }} empty="This node has no annotations by this author." />`;
 }
 
-const VIEWS = {
+/**
+ * The first segment of the route selects the tab, and the rest is its argument.
+ * @type {Record<string, (argument: string) => Children>}
+ */
+const TABS = {
     thread: (link) => html`<${Thread} key=${link} link=${link} />`,
     channel: (channel) =>
-        html`<h1>${channel}</h1><${Feed} of=${{ channel }} /><${Notes} filter=${{ channel }} empty="Nothing is in this channel yet." />`,
+        html`<h1>${channel}</h1><${Feed} filter=${{ channel }} /><${Notes} filter=${{ channel }} empty="This channel has no annotations yet." />`,
     unread: () => html`<${Unread} />`,
-    answers: () => html`<${Answers} />`,
-    muted: () => html`<${Muted} />`,
-    author: (author) => html`<${Author} author=${author} />`,
+    answers: () => html`<${Replies} />`,
+    muted: () => html`<${MutedAuthors} />`,
+    author: (author) => html`<${Profile} author=${author} />`,
     search: (q) =>
-        html`<h1>Notes with “${q}”</h1><${Notes} filter=${{ q }} empty="No note has this in its text or as a tag." />`,
+        html`<h1>Results for “${q}”</h1><${Notes} filter=${{ q }} empty="No annotation contains this in its text or tags." />`,
 };
 
 const newest = () =>
-    html`<h1>Newest notes</h1><${Notes} filter=${{}} empty="There is nothing here yet. Paste a link above and be the first, or subscribe to a channel." />`;
+    html`<h1>Newest annotations</h1><${Notes} filter=${{}} empty="There are no annotations yet. Paste a link above to write one, or subscribe to a channel." />`;
 
-function Views({ present }) {
-    const { me, myName, unread } = useShared();
-    // A note's id begins with its author.
-    const answers = unread.filter((note) => note.replies_to?.startsWith(me)).length;
-    const link = (title, ...view) =>
-        html`<li><a href=${placeOf("links", ...view)} aria-current=${present === view[0] ? "page" : undefined}>${title}</a></li>`;
-    return html`<nav class="views" aria-label="Notes"><ul class="row">
+/** @param {{selected?: string}} props */
+function TabBar({ selected }) {
+    const { me, myName, unread } = useLinksContext();
+    // A note's id starts with its author's id.
+    const replies = unread.filter((note) => me && note.replies_to?.startsWith(me)).length;
+    /**
+     * @param {string} title
+     * @param {string[]} tab
+     */
+    const link = (title, ...tab) =>
+        html`<li><a href=${hrefOf("links", ...tab)} aria-current=${selected === tab[0] ? "page" : undefined}>${title}</a></li>`;
+    return html`<nav class="tabs" aria-label="Annotations"><ul class="row">
         ${link("Newest")}
         ${link(unread.length > 0 ? `Unread (${unread.length})` : "Unread", "unread")}
-        ${link(answers > 0 ? `Answers to you (${answers})` : "Answers to you", "answers")}
+        ${link(replies > 0 ? `Replies to you (${replies})` : "Replies to you", "answers")}
         ${link("Muted", "muted")}
-        ${me && html`<li><${Person} author=${me} name=${myName} isMe /></li>`}
+        ${me && html`<li><${Author} author=${me} name=${myName} isMe /></li>`}
     </ul></nav>`;
 }
 
-export function Links({ place: [view, ...rest] }) {
-    const about = rest.join("/");
-    return html`<${WithShared}>
-        <${Ask} words=${view === "search" || view === "thread" ? about : ""} />
-        <${Views} present=${view} />
-        <div class="sides">
-            <div>${(VIEWS[view] ?? newest)(about)}</div>
-            <div class="side">
-                <${Channels} present=${view === "channel" ? about : null} />
+/** @param {ViewProps} props */
+export function Links({ route: [tab, ...rest] }) {
+    const argument = rest.join("/");
+    return html`<${LinksProvider}>
+        <${SearchBox} query=${tab === "search" || tab === "thread" ? argument : ""} />
+        <${TabBar} selected=${tab} />
+        <div class="columns">
+            <div>${(TABS[tab] ?? newest)(argument)}</div>
+            <div class="sidebar">
+                <${Channels} selected=${tab === "channel" ? argument : null} />
                 <${Bookmarklet} />
             </div>
         </div>

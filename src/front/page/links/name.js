@@ -1,30 +1,30 @@
-// What one is called: a name that is signed like a note, so that nobody else can give it.
-import { ask } from "../base/api.js";
+// The user's display name. It is signed like a note, so only its author can set it.
+import { request } from "../base/api.js";
+import { Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
-import { Form } from "../base/parts.js";
-import { placeOf } from "../base/place.js";
-import { shortKey } from "./person.js";
-import { useShared } from "./shared.js";
+import { hrefOf } from "../base/route.js";
+import { shortId } from "./author.js";
+import { useLinksContext } from "./context.js";
 
 const PATH = "/v1/authors/name";
 
-export function OwnName() {
-    const { myName, again } = useShared();
+export function NameForm() {
+    const { myName, reload } = useLinksContext();
+    /** @param {FormData} data */
     const submit = async (data) => {
-        const name = data.get("name").trim();
-        await (name === "" ? ask("DELETE", PATH) : ask("PUT", PATH, { fields: { name } }));
-        again();
+        const name = fieldOf(data, "name").trim();
+        await (name === "" ? request("DELETE", PATH) : request("PUT", PATH, { json: { name } }));
+        reload();
     };
     return html`<${Form} class="row" submit=${submit}>
-        <label>Your name, as others see it <input name="name" maxlength="64" autocomplete="nickname" defaultValue=${myName ?? ""} /></label>
-        <button class="first">Save</button>
+        <label>Your display name <input name="name" maxlength="64" autocomplete="nickname" defaultValue=${myName ?? ""} /></label>
+        <button class="primary">Save</button>
     <//>`;
 }
 
-/** Beside what one writes, until one has a name. */
-export function Nameless() {
-    const { me, myName } = useShared();
+/** Suggests setting a display name, if the user has none. */
+export function NameHint() {
+    const { me, myName } = useLinksContext();
     if (myName || !me) return null;
-    return html`<p class="quiet">Others see you as ${shortKey(me)}.${" "}
-        <a href=${placeOf("links", "author", me)}>Give yourself a name</a></p>`;
+    return html`<p class="quiet">Others see you as ${shortId(me)}. <a href=${hrefOf("links", "author", me)}>Set a display name</a></p>`;
 }

@@ -1,80 +1,83 @@
-// One note, as it stands in a thread or a list.
-import { ask } from "../base/api.js";
+// One note in a thread, with its actions.
+import { request } from "../base/api.js";
+import { ActionButton, Confirm } from "../base/components.js";
+import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
-import { Action, Confirm } from "../base/parts.js";
-import { placeOf } from "../base/place.js";
-import { When } from "../base/words.js";
-import { Person } from "./person.js";
-import { Said } from "./said.js";
-import { useShared } from "./shared.js";
+import { hrefOf } from "../base/route.js";
+import { Author } from "./author.js";
+import { Content } from "./content.js";
+import { useLinksContext } from "./context.js";
 import { Versions } from "./versions.js";
-import { EditNote, WriteAnswer } from "./write.js";
+import { EditForm, formWithDraft, ReplyForm } from "./write.js";
 
-const STATES = {
-    tentative: "Written, and on its way: the cluster's primary does not have it yet",
-    stable: "The cluster's primary has it: it stays in this order for everybody",
+/** @typedef {{note: Annotation, onChanged: () => void}} NoteProps */
+
+const STATE_TOOLTIPS = {
+    tentative: "Saved, but not yet confirmed by the keyspace's primary",
+    stable: "Confirmed by the keyspace's primary",
 };
 
-export function State({ state }) {
-    return html`<span class=${`state ${state}`} title=${STATES[state]}>${state}</span>`;
-}
-
+/**
+ * Shows where an imported note came from.
+ * @param {{note: Annotation}} props
+ */
 function Origin({ note }) {
     if (!note.via && !note.signed_by) return null;
-    const words = note.signed_by
-        ? `said in another cluster, as its author's signature proves`
-        : `taken over from elsewhere`;
-    return html`<small class="quiet">${words}${note.via && ` (${note.via})`}</small>`;
+    const text = note.signed_by ? "Written in another cluster and signed by its author" : "Imported";
+    return html`<small class="quiet">${text}${note.via && ` (${note.via})`}</small>`;
 }
 
-function Mine({ note, onChanged, edit }) {
-    const [removing, setRemoving] = useState(false);
+/** @param {NoteProps & {onEdit: () => void}} props */
+function OwnerActions({ note, onChanged, onEdit }) {
+    const [isDeleting, setDeleting] = useState(false);
     const remove = async () => {
-        await ask("DELETE", `/v1/annotations/${note.id}?channel=${note.channel}`);
+        await request("DELETE", `/v1/annotations/${note.id}?channel=${note.channel}`);
         onChanged();
     };
     return html`
-        <button type="button" class="plain" onClick=${edit}>Change</button>
-        <button type="button" class="plain" onClick=${() => setRemoving(true)}>Delete</button>
+        <button type="button" class="plain" onClick=${onEdit}>Edit</button>
+        <button type="button" class="plain" onClick=${() => setDeleting(true)}>Delete</button>
         ${
-            removing &&
-            html`<${Confirm} title="Delete your note?" verb="Delete" danger act=${remove} close=${() => setRemoving(false)}>
-            <p>It goes from every copy of the channel, and does not come back. Answers to it stay.</p>
+            isDeleting &&
+            html`<${Confirm} title="Delete your annotation?" verb="Delete" danger action=${remove} onClose=${() => setDeleting(false)}>
+            <p>The annotation will be permanently deleted from every node. Replies to it will remain.</p>
         <//>`
         }`;
 }
 
-function Theirs({ note, onChanged }) {
-    const mute = async () => {
-        await ask("PUT", `/v1/authors/${note.author}/mute`);
-        onChanged();
-    };
-    return html`<${Action} class="plain" act=${mute} title="Leave out what they write, here and at this node only">Mute<//>`;
+/** @param {NoteProps} props */
+function MuteAction({ note, onChanged }) {
+    const mute = () => request("PUT", `/v1/authors/${note.author}/mute`).then(onChanged);
+    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's annotations on this node">Mute<//>`;
 }
 
-/** In a thread: with what can be done about it. */
+/**
+ * `children` are the replies.
+ * @param {NoteProps & {children: Children}} props
+ */
 export function Note({ note, onChanged, children }) {
-    const { me } = useShared();
-    const [doing, setDoing] = useState(null);
+    const { me } = useLinksContext();
+    const [openForm, setOpenForm] = useState(() => formWithDraft(note));
     const isMine = note.author === me;
-    const done = () => {
-        setDoing(null);
+    const onClose = () => setOpenForm(null);
+    const onSaved = () => {
+        onClose();
         onChanged();
     };
-    const stop = () => setDoing(null);
     return html`<li>
         <article class="note" id=${note.id}>
-            <p class="row by"><${Person} author=${note.author} name=${note.author_name} isMe=${isMine} />
-                <${When} time=${note.modified} /><${State} state=${note.state} />
-                <a class="channel" href=${placeOf("links", "channel", note.channel)}>${note.channel}</a></p>
-            ${doing === "edit" ? html`<${EditNote} note=${note} onWritten=${done} close=${stop} />` : html`<${Said} note=${note} />`}
+            <p class="row byline"><${Author} author=${note.author} name=${note.author_name} isMe=${isMine} />
+                <${RelativeTime} time=${note.modified} />
+                <span class=${`state ${note.state}`} title=${STATE_TOOLTIPS[note.state]}>${note.state}</span>
+                <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a></p>
+            ${openForm === "edit" ? html`<${EditForm} ...${{ note, onSaved, onClose }} />` : html`<${Content} note=${note} />`}
             <${Origin} note=${note} />
             <${Versions} note=${note} isMine=${isMine} onChanged=${onChanged} />
             <p class="row">
-                <button type="button" class="plain" onClick=${() => setDoing("answer")}>Answer</button>
-                ${isMine ? html`<${Mine} note=${note} onChanged=${onChanged} edit=${() => setDoing("edit")} />` : html`<${Theirs} note=${note} onChanged=${onChanged} />`}
+                <button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>
+                ${isMine ? html`<${OwnerActions} note=${note} onChanged=${onChanged} onEdit=${() => setOpenForm("edit")} />` : html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
             </p>
-            ${doing === "answer" && html`<${WriteAnswer} note=${note} onWritten=${done} close=${stop} />`}
+            ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onSaved, onClose }} />`}
         </article>
         ${children}
     </li>`;

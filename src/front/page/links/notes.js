@@ -1,55 +1,62 @@
-// Notes on many links, the newest first: of everybody, a channel, an author, or with some words in them.
-import { usePages, withArguments } from "../base/api.js";
+// Lists of notes across links, newest first. A list can be filtered by channel, author or search text.
+/** @import {Listing} from "../base/api.js" */
+import { useListing, withQuery } from "../base/api.js";
+import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
-import { More, Problem, Waiting } from "../base/parts.js";
-import { placeOf } from "../base/place.js";
-import { When } from "../base/words.js";
+import { hrefOf } from "../base/route.js";
 import { nameOf } from "./address.js";
-import { Person } from "./person.js";
-import { Said } from "./said.js";
-import { useShared } from "./shared.js";
+import { Author } from "./author.js";
+import { Content } from "./content.js";
+import { useLinksContext } from "./context.js";
 
-const AT_ONCE = 30;
+const PAGE_SIZE = 30;
 
+/** @param {{note: Annotation}} props */
 function Entry({ note }) {
-    const { me, unread } = useShared();
-    const isNew = unread.some((each) => each.id === note.id);
+    const { me, unread } = useLinksContext();
+    const isUnread = unread.some((each) => each.id === note.id);
     return html`<li class="note">
-        <h2 class="title"><a href=${placeOf("links", "thread", note.link.original)}>${nameOf(note.link)}</a>
-            ${isNew && html`<span class="state good">new</span>`}</h2>
-        <${Said} note=${note} />
-        <p class="row by"><${Person} author=${note.author} name=${note.author_name} isMe=${note.author === me} />
-            <${When} time=${note.modified} />
-            <a class="channel" href=${placeOf("links", "channel", note.channel)}>${note.channel}</a>
-            ${note.replies_to && html`<span class="quiet">an answer</span>`}</p>
+        <h2 class="title"><a href=${hrefOf("links", "thread", note.link.original)}>${nameOf(note.link)}</a>
+            ${isUnread && html`<span class="state good">new</span>`}</h2>
+        <${Content} note=${note} />
+        <p class="row byline"><${Author} author=${note.author} name=${note.author_name} isMe=${note.author === me} />
+            <${RelativeTime} time=${note.modified} />
+            <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a>
+            ${note.replies_to && html`<span class="quiet">reply</span>`}</p>
     </li>`;
 }
 
-export function Entries({ notes }) {
-    return html`<ol class="talks" aria-label="Notes">${notes.map((note) => html`<${Entry} key=${note.id} note=${note} />`)}</ol>`;
+/** @param {{notes: Annotation[]}} props */
+export function NoteList({ notes }) {
+    return html`<ol class="notes" aria-label="Annotations">${notes.map((note) => html`<${Entry} key=${note.id} note=${note} />`)}</ol>`;
 }
 
-/** `filter` has the arguments of the listing. */
+/**
+ * `filter` holds the query parameters for /v1/annotations. `empty` is the message for an empty list.
+ * @param {{filter: Query, empty: string}} props
+ */
 export function Notes({ filter, empty }) {
-    const { items, problem, more, isFirst, again } = usePages(
-        withArguments("/v1/annotations", { ...filter, limit: AT_ONCE }),
+    /** @type {Listing<Annotation>} */
+    const { items, error, loadMore, isFirstPage, reload } = useListing(
+        withQuery("/v1/annotations", { ...filter, limit: PAGE_SIZE }),
         "annotations",
     );
-    // A list that somebody has gone down is not changed under their eyes.
-    const [hasNews, setHasNews] = useState(false);
+    // After the user has loaded more pages, an automatic reload would lose their position. A button offers it instead.
+    const [isStale, setStale] = useState(false);
     const refresh = () => {
-        setHasNews(false);
-        again();
+        setStale(false);
+        reload();
     };
-    const onNews = () => (isFirst ? refresh() : setHasNews(true));
-    useEvent("annotation", onNews);
-    useEvent("lagged", onNews);
-    if (!items) return problem ? html`<${Problem} problem=${problem} again=${again} />` : html`<${Waiting} />`;
+    const onChange = () => (isFirstPage ? refresh() : setStale(true));
+    useEvent("annotation", onChange);
+    useEvent("lagged", onChange);
+    if (!items) return html`<${Pending} error=${error} retry=${reload} />`;
     return html`
-        ${hasNews && html`<p class="more" role="status"><button type="button" onClick=${refresh}>Show what is new</button></p>`}
+        ${isStale && html`<p class="more" role="status"><button type="button" onClick=${refresh}>Show new annotations</button></p>`}
         ${items.length === 0 && html`<p>${empty}</p>`}
-        <${Entries} notes=${items} />
-        <${Problem} problem=${problem} />
-        <${More} more=${more} />`;
+        <${NoteList} notes=${items} />
+        <${ErrorMessage} error=${error} />
+        <${ShowMore} load=${loadMore} />`;
 }

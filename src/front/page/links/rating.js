@@ -1,40 +1,50 @@
-// Ratings from 0 to 5, in words and as stars.
+// Ratings from 0 to 5: stars, the average of a thread, and the input field.
+import { count } from "../base/format.js";
 import { html } from "../base/library.js";
 
-const MOST = 5;
+const RATING_MAX = 5;
 
-/** What people say together: each author has one vote, that of their newest note with a rating. */
-export function ratingOf(notes) {
-    const votes = new Map();
-    for (const note of notes) {
-        const old = votes.get(note.author);
-        if (note.rating !== null && (!old || old.modified < note.modified)) votes.set(note.author, note);
+/**
+ * Returns one rating per author, taken from the author's newest note that has one.
+ * @param {Annotation[]} notes
+ */
+function latestRatings(notes) {
+    /** @type {Map<string, {rating: number, modified: string}>} */
+    const latest = new Map();
+    for (const { author, rating, modified } of notes) {
+        const previous = latest.get(author);
+        if (rating !== null && (!previous || previous.modified < modified)) latest.set(author, { rating, modified });
     }
-    const sum = [...votes.values()].reduce((total, note) => total + note.rating, 0);
-    return votes.size === 0 ? null : { average: sum / votes.size, votes: votes.size };
+    return [...latest.values()].map(({ rating }) => rating);
 }
 
+/** @param {{rating: number}} props */
 export function Stars({ rating }) {
-    if (rating === null) return null;
-    return html`<span class="stars" role="img" aria-label=${`${rating} of ${MOST}`}>
-        ${"★".repeat(rating)}<span class="faint">${"★".repeat(MOST - rating)}</span>
+    return html`<span class="stars" role="img" aria-label=${`${rating} out of ${RATING_MAX}`}>
+        ${"★".repeat(rating)}<span class="faint">${"★".repeat(RATING_MAX - rating)}</span>
     </span>`;
 }
 
-export function Together({ notes }) {
-    const found = ratingOf(notes);
-    if (!found) return html`<span class="quiet">no rating yet</span>`;
-    const average = found.average.toFixed(1).replace(/\.0$/, "");
-    return html`<strong>${average} of ${MOST}</strong>, ${found.votes} ${found.votes === 1 ? "vote" : "votes"}`;
+/** @param {{notes: Annotation[]}} props */
+export function AverageRating({ notes }) {
+    const ratings = latestRatings(notes);
+    if (ratings.length === 0) return html`<span class="quiet">No ratings yet</span>`;
+    const average = ratings.reduce((sum, rating) => sum + rating, 0) / ratings.length;
+    return html`<strong>${average.toFixed(1).replace(/\.0$/, "")} out of ${RATING_MAX}</strong>, ${count(ratings.length, "rating")}`;
 }
 
-const MEANINGS = ["none", "1: bad, or fake", "2", "3", "4", "5: very good"];
+const TOOLTIPS = ["No rating", "1: bad or fake", "2", "3", "4", "5: excellent"];
 
-/** A choice among no rating and 1 to 5. One of 0, as other programs give, stays unless another one is chosen. */
-export function RatingChoice({ rating = null }) {
-    const choice = (value) => html`<label title=${MEANINGS[value]}>
-        <input type="radio" name="rating" value=${value === 0 ? "" : value} defaultChecked=${(rating || 0) === value} />
-        ${value === 0 ? "none" : value}
-    </label>`;
-    return html`<fieldset class="choice"><legend>Rating</legend>${[0, 1, 2, 3, 4, 5].map(choice)}</fieldset>`;
+/**
+ * Offers "None" and 1 to 5. A rating of 0, which other clients can set, appears as "None".
+ * @param {{rating?: number | null}} props
+ */
+export function RatingField({ rating }) {
+    const choices = TOOLTIPS.map(
+        (tooltip, value) => html`<label title=${tooltip}>
+        <input type="radio" name="rating" value=${value === 0 ? "" : value} defaultChecked=${(rating ?? 0) === value} />
+        ${value === 0 ? "None" : value}
+    </label>`,
+    );
+    return html`<fieldset class="choice"><legend>Rating</legend>${choices}</fieldset>`;
 }

@@ -1,114 +1,135 @@
-// All that is said of one link, and the place to say more.
-import { useAnswer, withArguments } from "../base/api.js";
+// A thread: all notes on one link, followed by the form for a new note.
+/** @import {Resource} from "../base/api.js" */
+import { useResource, withQuery } from "../base/api.js";
+import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+import { count } from "../base/format.js";
 import { html, useEffect, useMemo, useRef, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
-import { More, Problem, Waiting } from "../base/parts.js";
-import { count } from "../base/words.js";
-import { nameOf, Open } from "./address.js";
+import { ExternalLink, nameOf } from "./address.js";
+import { isWarning } from "./content.js";
+import { useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
 import { Note } from "./note.js";
-import { Together } from "./rating.js";
-import { isWarning } from "./said.js";
-import { useShared } from "./shared.js";
-import { WriteNote } from "./write.js";
+import { AverageRating } from "./rating.js";
+import { NewNoteForm } from "./write.js";
 
-// What is read at once, for the rating, and what is shown at once.
-const NOTES_READ = 1000;
-const TALKS_SHOWN = 50;
-const STABILITY_MS = 1000;
-const STABILITY_MS_MAX = 60000;
+// More notes are fetched than displayed, so that the average rating covers them too.
+const FETCH_LIMIT = 1000;
+const PAGE_SIZE = 50;
+const POLL_MS_MIN = 1000;
+const POLL_MS_MAX = 60000;
 
-/** Notes that answer nothing shown, warnings before others, oldest first; and of each the answers. */
-function talksOf(notes) {
-    const answers = new Map(notes.map((note) => [note.id, []]));
-    const first = [];
-    for (const note of notes) (answers.get(note.replies_to) ?? first).push(note);
-    return { first: [...first.filter(isWarning), ...first.filter((note) => !isWarning(note))], answers };
+/**
+ * Arranges notes as a tree. A note is a root if its parent is not among the notes. Roots that warn of a fake file come
+ * first, and otherwise the order is preserved.
+ * @param {Annotation[]} notes
+ */
+function buildTree(notes) {
+    /** @type {Map<string | null, Annotation[]>} */
+    const replies = new Map(notes.map((note) => [note.id, []]));
+    /** @type {Annotation[]} */
+    const roots = [];
+    for (const note of notes) (replies.get(note.replies_to) ?? roots).push(note);
+    return { roots: [...roots.filter(isWarning), ...roots.filter((note) => !isWarning(note))], replies };
 }
 
-function Talk({ note, answers, onChanged }) {
-    const below = answers.get(note.id);
+/**
+ * @param {{note: Annotation, replies: Map<string | null, Annotation[]>, onChanged: () => void}} props
+ * @returns {Children}
+ */
+function Subtree({ note, replies, onChanged }) {
+    const children = (replies.get(note.id) ?? []).map(
+        (reply) => html`<${Subtree} key=${reply.id} note=${reply} replies=${replies} onChanged=${onChanged} />`,
+    );
     return html`<${Note} note=${note} onChanged=${onChanged}>
-        ${
-            below.length > 0 &&
-            html`<ol class="answers" aria-label="Answers">
-            ${below.map((each) => html`<${Talk} key=${each.id} note=${each} answers=${answers} onChanged=${onChanged} />`)}
-        </ol>`
-        }
+        ${children.length > 0 && html`<ol class="replies" aria-label="Replies">${children}</ol>`}
     <//>`;
 }
 
-/** The link itself, above everything that is said of it. */
-function Head({ link, shown, answer }) {
-    const notes = answer.annotations;
-    const fakes = new Set(notes.filter(isWarning).map((note) => note.author)).size;
+/**
+ * `link` is the user's input, and `parsed` is the same link as the node reports it.
+ * @param {{link: string, parsed: Link, list: AnnotationList}} props
+ */
+function Header({ link, parsed, list }) {
+    const notes = list.annotations;
+    const warnings = new Set(notes.filter(isWarning).map((note) => note.author)).size;
     return html`<header class="thread">
-        <h1><${Open} link=${shown}>${nameOf(shown)}<//></h1>
+        <h1><${ExternalLink} url=${parsed.original}>${nameOf(parsed)}<//></h1>
         <p class="address" title=${link}>${link}</p>
-        ${fakes > 0 && html`<p class="warning">${count(fakes, "person says", "people say")} that this is fake or corrupt.</p>`}
-        <p><${Together} notes=${notes} /> · ${count(answer.total, "note")}
-            ${answer.cursor && html` · the newest ${notes.length} are here`}</p>
-        <${Feed} of=${{ link }} />
+        ${warnings > 0 && html`<p class="warning">${count(warnings, "author")} reported this as fake or corrupt.</p>`}
+        <p><${AverageRating} notes=${notes} /> · ${count(list.total, "annotation")}
+            ${list.cursor && html` · showing the newest ${notes.length}`}</p>
+        <${Feed} filter=${{ link }} />
     </header>`;
 }
 
-function Hidden({ answer, show }) {
-    if (!answer.muted) return null;
-    return html`<p class="quiet">${count(answer.muted, "note")} by people whom you muted.
-        <button type="button" class="plain" onClick=${show}>Show</button></p>`;
+/** @param {{hidden: number, onShow: () => void}} props */
+function MutedNotice({ hidden, onShow }) {
+    if (!hidden) return null;
+    return html`<p class="quiet">${count(hidden, "annotation")} by muted authors ${hidden === 1 ? "is" : "are"} hidden.
+        <button type="button" class="plain" onClick=${onShow}>Show</button></p>`;
 }
 
-/** Does what has happened concern these notes? Of a link without notes it is not known what else is the same. */
-function concerns(change, notes) {
+/**
+ * Returns whether a change may affect the thread. The page learns a link's normalized form only from its notes, so any
+ * change may affect an empty thread.
+ * @param {ServerEvents["annotation"]} change
+ * @param {Annotation[]} notes
+ */
+function mayAffect(change, notes) {
     return notes.length === 0 || notes.some((note) => note.id === change.id || note.link.identity === change.link);
 }
 
-/** Reads again while something is on its way to becoming stable, which nobody tells: more and more seldom. */
-function useStability(notes, again) {
-    const wait = useRef(STABILITY_MS);
+/**
+ * Polls with exponential backoff while a note is tentative, because no event reports that a note has become stable.
+ * @param {Annotation[]} notes
+ * @param {() => void} reload
+ */
+function usePollUntilStable(notes, reload) {
+    const delay = useRef(POLL_MS_MIN);
     const isTentative = notes.some((note) => note.state === "tentative");
     useEffect(() => {
         if (!isTentative) {
-            wait.current = STABILITY_MS;
+            delay.current = POLL_MS_MIN;
             return undefined;
         }
-        const timer = setTimeout(again, wait.current);
-        wait.current = Math.min(2 * wait.current, STABILITY_MS_MAX);
+        const timer = setTimeout(reload, delay.current);
+        delay.current = Math.min(2 * delay.current, POLL_MS_MAX);
         return () => clearTimeout(timer);
     }, [notes]);
 }
 
-const NONE = [];
+/** @type {Annotation[]} */
+const NO_NOTES = [];
 
+/** @param {{link: string}} props */
 export function Thread({ link }) {
     const [muted, setMuted] = useState("");
-    const [most, setMost] = useState(TALKS_SHOWN);
-    const path = withArguments("/v1/annotations", { link, muted, sort: "created", limit: NOTES_READ });
-    const { value, problem, again } = useAnswer(path);
-    const notes = value?.annotations ?? NONE;
-    const talks = useMemo(() => talksOf([...notes].reverse()), [notes]);
-    const shown = notes[0]?.link ?? { original: link, identity: link, name: null };
-    useEvent("annotation", (change) => concerns(change, notes) && again());
-    useEvent("lagged", again);
-    useStability(notes, again);
-    const { markRead } = useShared();
+    const [limit, setLimit] = useState(PAGE_SIZE);
+    const path = withQuery("/v1/annotations", { link, muted, sort: "created", limit: FETCH_LIMIT });
+    /** @type {Resource<AnnotationList>} */
+    const { value, error, reload } = useResource(path);
+    const notes = value?.annotations ?? NO_NOTES;
+    const { roots, replies } = useMemo(() => buildTree([...notes].reverse()), [notes]);
+    const parsed = notes[0]?.link ?? { original: link, identity: link, name: null };
+    useEvent("annotation", (change) => mayAffect(change, notes) && reload());
+    useEvent("lagged", reload);
+    usePollUntilStable(notes, reload);
+    const { markRead } = useLinksContext();
     useEffect(() => markRead(notes), [notes, markRead]);
     useEffect(() => {
-        document.title = `${nameOf(shown)} · brusio`;
-    }, [shown.identity]);
-    if (!value)
-        return problem
-            ? html`<${Problem} problem=${problem} again=${problem.status === 400 ? null : again} />`
-            : html`<${Waiting} />`;
+        document.title = `${nameOf(parsed)} · Brusio`;
+    }, [parsed.identity]);
+    if (!value) return html`<${Pending} error=${error} retry=${error?.status === 400 ? null : reload} />`;
     return html`
-        <${Head} link=${link} shown=${shown} answer=${value} />
-        <${Problem} problem=${problem} again=${again} />
-        ${value.total === 0 && html`<p>Nobody has said anything of this link yet.</p>`}
-        <ol class="talks" aria-label="Notes">
-            ${talks.first.slice(0, most).map((note) => html`<${Talk} key=${note.id} note=${note} answers=${talks.answers} onChanged=${again} />`)}
+        <${Header} link=${link} parsed=${parsed} list=${value} />
+        <${ErrorMessage} error=${error} retry=${reload} />
+        ${value.total === 0 && html`<p>This link has no annotations yet.</p>`}
+        <ol class="notes" aria-label="Annotations">
+            ${roots.slice(0, limit).map((note) => html`<${Subtree} key=${note.id} note=${note} replies=${replies} onChanged=${reload} />`)}
         </ol>
-        <${More} more=${most < talks.first.length ? () => setMost(most + TALKS_SHOWN) : null} />
-        <${Hidden} answer=${value} show=${() => setMuted("show")} />
-        <h2>Say something</h2>
-        <${WriteNote} link=${link} channel=${notes[0]?.channel} onWritten=${again} />`;
+        <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
+        <${MutedNotice} hidden=${value.muted} onShow=${() => setMuted("show")} />
+        <h2>Add an annotation</h2>
+        <${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`;
 }

@@ -1,33 +1,46 @@
-// What is new to whoever uses this browser: notes of others, among the newest, whose version was not shown yet. Times
-// would not do: what somebody wrote yesterday, alone, may arrive today.
-import { useAnswer } from "../base/api.js";
+// Tracks unread notes in this browser's local storage. A recent note by another author is unread until its current
+// version has been displayed. A "last read" time would not work, because a note written offline can arrive days later.
+/** @import {Resource} from "../base/api.js" */
+import { useResource } from "../base/api.js";
 import { useCallback, useEffect, useMemo, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
 
-const NEWEST = 200;
-const STORED = "brusio read";
+const TRACKED_NOTES = 200;
+const STORAGE_KEY = "brusio read";
 
-/** {begun, versions}: since when, and of each note the version that was shown. */
+/**
+ * `begun` is the time of the first visit. `versions` maps a note's id to the version that was displayed.
+ * @typedef {{begun: string, versions: Record<string, string>}} ReadState
+ */
+
+/** @returns {ReadState} */
 function load() {
     try {
-        const stored = JSON.parse(localStorage.getItem(STORED));
+        const stored = JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "null");
         if (stored?.begun && stored.versions) return stored;
     } catch {
-        // Somebody else's, or cut off: as if there were none.
+        // An invalid entry is treated as missing.
     }
     return { begun: new Date().toISOString(), versions: {} };
 }
 
-/** Forgets notes that are not among the newest any more. */
+/**
+ * Saves and returns the state, without the notes that are no longer among the newest.
+ * @param {ReadState} read
+ * @param {Annotation[]} newest
+ * @returns {ReadState}
+ */
 function store(read, newest) {
     const kept = newest.filter((note) => note.id in read.versions).map((note) => [note.id, read.versions[note.id]]);
     const next = { ...read, versions: Object.fromEntries(kept) };
-    localStorage.setItem(STORED, JSON.stringify(next));
+    localStorage.setItem(STORAGE_KEY, JSON.stringify(next));
     return next;
 }
 
+/** @param {string | null} [me] the user's author id */
 export function useUnread(me) {
-    const { value, again } = useAnswer(`/v1/annotations?limit=${NEWEST}`);
+    /** @type {Resource<AnnotationList>} */
+    const { value, reload } = useResource(`/v1/annotations?limit=${TRACKED_NOTES}`);
     const [read, setRead] = useState(load);
     const newest = value?.annotations;
     useEffect(() => {
@@ -39,20 +52,22 @@ export function useUnread(me) {
         return () => removeEventListener("storage", onStorage);
     }, []);
 
-    useEvent("annotation", again);
-    useEvent("lagged", again);
+    useEvent("annotation", reload);
+    useEvent("lagged", reload);
 
-    const unread = useMemo(() => {
-        const isNew = (note) =>
-            note.author !== me && note.modified > read.begun && read.versions[note.id] !== note.version;
-        return (newest ?? []).filter(isNew);
-    }, [newest, read, me]);
+    const unread = useMemo(
+        () =>
+            (newest ?? []).filter(
+                (note) => note.author !== me && note.modified > read.begun && read.versions[note.id] !== note.version,
+            ),
+        [newest, read, me],
+    );
 
     const markRead = useCallback(
-        (notes) => {
-            if (newest && notes.some((note) => load().versions[note.id] !== note.version)) {
+        (/** @type {Annotation[]} */ notes) => {
+            const old = load();
+            if (newest && notes.some((note) => old.versions[note.id] !== note.version)) {
                 const versions = Object.fromEntries(notes.map((note) => [note.id, note.version]));
-                const old = load();
                 setRead(store({ ...old, versions: { ...old.versions, ...versions } }, newest));
             }
         },

@@ -1,96 +1,142 @@
-// Writing a note, answering one, and changing one's own.
-import { ask } from "../base/api.js";
+// The forms for writing a note, replying to a note and editing a note.
+import { request } from "../base/api.js";
+import { Form, fieldOf } from "../base/components.js";
+import { drafts } from "../base/drafts.js";
 import { html, useId } from "../base/library.js";
-import { Form } from "../base/parts.js";
-import { Nameless } from "./name.js";
-import { RatingChoice } from "./rating.js";
-import { useShared } from "./shared.js";
+import { CHANNEL_NAME } from "./channels.js";
+import { useLinksContext } from "./context.js";
+import { NameHint } from "./name.js";
+import { RatingField } from "./rating.js";
 
-const FIRST_CHANNEL = "general";
-const LAST_CHANNEL = "brusio channel";
+/** @typedef {{note: Annotation, onSaved: () => void, onClose: () => void}} NoteFormProps */
 
-function tagsOf(text) {
-    return [
-        ...new Set(
-            text
-                .split(",")
-                .map((tag) => tag.trim())
-                .filter(Boolean),
-        ),
-    ];
+const DEFAULT_CHANNEL = "general";
+const LAST_CHANNEL_KEY = "brusio channel";
+
+/**
+ * @param {string} form
+ * @param {Annotation} note
+ */
+const draftIdOf = (form, note) => `${form} ${note.id}`;
+
+/**
+ * Returns "edit" or "reply" if that form has a draft for the note, and null otherwise.
+ * @param {Annotation} note
+ */
+export function formWithDraft(note) {
+    return ["edit", "reply"].find((form) => drafts.has(draftIdOf(form, note))) ?? null;
 }
 
+/** @param {FormData} data */
+function tagsOf(data) {
+    const tags = fieldOf(data, "tags").split(",");
+    return [...new Set(tags.map((tag) => tag.trim()).filter(Boolean))];
+}
+
+/** @param {FormData} data */
 function ratingOf(data) {
     return data.get("rating") ? Number(data.get("rating")) : null;
 }
 
-function Texts({ note, label, focused }) {
+/** @param {{note?: Annotation, autofocus?: boolean}} props */
+function ContentFields({ note, autofocus }) {
     return html`
-        <label>${label} <textarea name="text" rows="3" maxlength="4096" autofocus=${focused} defaultValue=${note?.text ?? ""}></textarea></label>
-        <${RatingChoice} rating=${note?.rating} />
-        <label>Tags <input name="tags" placeholder="with commas between them" defaultValue=${note?.tags.join(", ") ?? ""} /></label>`;
+        <label>Your annotation <textarea name="text" rows="3" maxlength="4096" autofocus=${autofocus} defaultValue=${note?.text ?? ""}></textarea></label>
+        <${RatingField} rating=${note?.rating} />
+        <label>Tags <input name="tags" placeholder="Separate tags with commas" defaultValue=${note?.tags.join(", ") ?? ""} /></label>`;
 }
 
-/** Which channel is meant: that of the newest note on the link, or the one that one wrote to last. */
-function ChannelChoice({ channel }) {
-    const { channels } = useShared();
+/**
+ * The default is `channel` if it is set, or else the channel that the user last wrote to.
+ * @param {{channel?: string}} props
+ */
+function ChannelField({ channel }) {
+    const { channels } = useLinksContext();
     const id = useId();
-    const standard = channel || localStorage.getItem(LAST_CHANNEL) || FIRST_CHANNEL;
+    const initial = channel || localStorage.getItem(LAST_CHANNEL_KEY) || DEFAULT_CHANNEL;
     return html`<label>Channel
-        <input name="channel" required list=${id} defaultValue=${standard} pattern="[a-z0-9]([a-z0-9_.\\-]*[a-z0-9])?" maxlength="64"
-            title="Small letters, digits, and _ . - between them. A new name makes a new channel." />
+        <input name="channel" list=${id} defaultValue=${initial} ...${CHANNEL_NAME}
+            title=${`${CHANNEL_NAME.title} A new name creates a channel.`} />
         <datalist id=${id}>${channels.map(({ name }) => html`<option value=${name} />`)}</datalist>
     </label>`;
 }
 
-/** Below a thread: a note on its link. */
-export function WriteNote({ link, channel, onWritten }) {
-    const { again } = useShared();
-    const submit = async (data) => {
-        const fields = { channel: data.get("channel"), link, text: data.get("text"), tags: tagsOf(data.get("tags")) };
-        if (ratingOf(data) !== null) fields.rating = ratingOf(data);
-        await ask("POST", "/v1/annotations", { fields });
-        localStorage.setItem(LAST_CHANNEL, fields.channel);
-        again();
-        onWritten();
+/** @param {{draftId: string, onClose: () => void}} props */
+function CancelButton({ draftId, onClose }) {
+    const cancel = () => {
+        drafts.delete(draftId);
+        onClose();
     };
-    return html`<${Form} class="card" submit=${submit} aria-label="Write a note">
-        <${Texts} label="Your note" />
-        <${ChannelChoice} channel=${channel} />
-        <${Nameless} />
-        <p><button class="first">Write</button></p>
+    return html`<button type="button" onClick=${cancel}>Cancel</button>`;
+}
+
+/** @param {{link: string, channel?: string, onSaved: () => void}} props */
+export function NewNoteForm({ link, channel, onSaved }) {
+    const { reload } = useLinksContext();
+    /** @param {FormData} data */
+    const submit = async (data) => {
+        const json = {
+            channel: fieldOf(data, "channel"),
+            link,
+            text: fieldOf(data, "text"),
+            tags: tagsOf(data),
+            rating: ratingOf(data) ?? undefined,
+        };
+        await request("POST", "/v1/annotations", { json });
+        localStorage.setItem(LAST_CHANNEL_KEY, json.channel);
+        reload();
+        onSaved();
+    };
+    return html`<${Form} class="card" draftId=${`note ${link}`} submit=${submit} aria-label="New annotation">
+        <${ContentFields} />
+        <${ChannelField} channel=${channel} />
+        <${NameHint} />
+        <p><button class="primary">Post</button></p>
     <//>`;
 }
 
-/** An answer stands in the channel of what it answers. */
-export function WriteAnswer({ note, onWritten, close }) {
+/**
+ * A reply is written to the channel of its parent.
+ * @param {NoteFormProps} props
+ */
+export function ReplyForm({ note, onSaved, onClose }) {
+    const draftId = draftIdOf("reply", note);
+    /** @param {FormData} data */
     const submit = async (data) => {
-        const fields = { channel: note.channel, link: note.link.original, text: data.get("text"), replies_to: note.id };
-        await ask("POST", "/v1/annotations", { fields });
-        onWritten();
+        const json = { channel: note.channel, link: note.link.original, text: data.get("text"), replies_to: note.id };
+        await request("POST", "/v1/annotations", { json });
+        onSaved();
     };
-    return html`<${Form} submit=${submit} aria-label="Answer">
-        <label>Your answer <textarea name="text" rows="2" maxlength="4096" required autofocus></textarea></label>
-        <p class="row"><button class="first">Answer</button><button type="button" onClick=${close}>Cancel</button></p>
+    return html`<${Form} draftId=${draftId} submit=${submit} aria-label="Reply">
+        <label>Your reply <textarea name="text" rows="2" maxlength="4096" required autofocus></textarea></label>
+        <p class="row"><button class="primary">Post reply</button><${CancelButton} draftId=${draftId} onClose=${onClose} /></p>
     <//>`;
 }
 
-/** Sends only what was changed, and only over the version that was shown. */
-export function EditNote({ note, onWritten, close }) {
+/**
+ * Sends only the changed fields, on condition that the note still has the displayed version.
+ * @param {NoteFormProps} props
+ */
+export function EditForm({ note, onSaved, onClose }) {
+    const draftId = draftIdOf("edit", note);
+    /** @param {FormData} data */
     const submit = async (data) => {
-        const fields = {};
-        const tags = tagsOf(data.get("tags"));
-        if (data.get("text") !== note.text) fields.text = data.get("text") || null;
-        if (ratingOf(data) !== (note.rating || null)) fields.rating = ratingOf(data);
-        if (tags.join() !== note.tags.join()) fields.tags = tags;
-        if (Object.keys(fields).length > 0) {
+        /** @type {{text?: string | null, rating?: number | null, tags?: string[]}} */
+        const json = {};
+        const text = fieldOf(data, "text");
+        const tags = tagsOf(data);
+        if (text !== note.text) json.text = text || null;
+        // The field displays a rating of 0 as "None", which must not count as a change.
+        if (ratingOf(data) !== (note.rating || null)) json.rating = ratingOf(data);
+        if (tags.join() !== note.tags.join()) json.tags = tags;
+        if (Object.keys(json).length > 0) {
             const path = `/v1/annotations/${note.id}?channel=${note.channel}`;
-            await ask("PATCH", path, { fields, headers: { "If-Match": `"${note.version}"` } });
+            await request("PATCH", path, { json, headers: { "If-Match": `"${note.version}"` } });
         }
-        onWritten();
+        onSaved();
     };
-    return html`<${Form} submit=${submit} aria-label="Change your note">
-        <${Texts} note=${note} label="Your note" focused />
-        <p class="row"><button class="first">Save</button><button type="button" onClick=${close}>Cancel</button></p>
+    return html`<${Form} draftId=${draftId} submit=${submit} aria-label="Edit annotation">
+        <${ContentFields} note=${note} autofocus />
+        <p class="row"><button class="primary">Save</button><${CancelButton} draftId=${draftId} onClose=${onClose} /></p>
     <//>`;
 }

@@ -1,12 +1,12 @@
-// The page without a mouse, with a screen reader, on a telephone and in the dark: what axe finds wrong with any part.
+// Checks every view with axe in light mode, in dark mode and on a phone, and tests keyboard-only use.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import test from "node:test";
-import { ask, nodes, token, withPage, withSession } from "./browser.mjs";
+import { nodes, request, token, withPage, withSession } from "./browser.mjs";
 
 const [here] = nodes;
 const axe = readFileSync(new URL("../../tools/npm/node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
-const LINK = "https://example.org/everybody";
+const LINK = "https://example.org/accessible";
 const PHONE = { viewport: { width: 360, height: 700 }, isMobile: true, hasTouch: true };
 
 async function expectUsable(page) {
@@ -23,12 +23,12 @@ async function expectUsable(page) {
 }
 
 for (const [name, options] of Object.entries({
-    "in the light": {},
-    "in the dark": { colorScheme: "dark" },
-    "on a telephone": PHONE,
+    "in light mode": {},
+    "in dark mode": { colorScheme: "dark" },
+    "on a phone": PHONE,
 }))
-    test(`every part is usable ${name}`, async () => {
-        await ask(here, "POST", "/v1/annotations", {
+    test(`every view is usable ${name}`, async () => {
+        await request(here, "POST", "/v1/annotations", {
             channel: "general",
             link: LINK,
             text: name,
@@ -48,18 +48,18 @@ for (const [name, options] of Object.entries({
             async (page) => {
                 await page.getByText(name, { exact: true }).first().waitFor();
                 await expectUsable(page);
-                await page.getByRole("link", { name: "example.org/everybody" }).first().click();
-                await page.getByRole("button", { name: "Write" }).waitFor();
+                await page.getByRole("link", { name: "example.org/accessible" }).first().click();
+                await page.getByRole("button", { name: "Post" }).waitFor();
                 await expectUsable(page);
                 await page.getByRole("link", { name: "Cluster" }).click();
                 await page.getByRole("heading", { name: "Node 1" }).waitFor();
-                await page.getByText("The same in numbers").click();
+                await page.getByText("Show as a table").click();
                 await expectUsable(page);
-                await page.getByRole("button", { name: "Fail node 1" }).click();
+                await page.getByRole("button", { name: "Start drill on node 1" }).click();
                 await page.getByRole("dialog").getByText("Node 1 will").waitFor();
                 await expectUsable(page);
                 await page.getByRole("button", { name: "Cancel" }).press("Enter");
-                await page.waitForFunction(() => document.activeElement.ariaLabel === "Fail node 1");
+                await page.waitForFunction(() => document.activeElement.ariaLabel === "Start drill on node 1");
                 await page.getByRole("link", { name: "Keys" }).click();
                 await page.getByRole("link", { name: "New key" }).click();
                 await page.getByLabel("Value").waitFor();
@@ -69,16 +69,16 @@ for (const [name, options] of Object.entries({
         );
     });
 
-test("a note is written with the keyboard alone", () =>
+test("an annotation can be written with only the keyboard", () =>
     withPage(here, async (page) => {
         await page.getByLabel("Token").waitFor();
         await page.keyboard.type(token);
         await page.keyboard.press("Enter");
-        await page.getByRole("heading", { name: "Newest notes" }).waitFor();
+        await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
         await page.keyboard.press("/");
         await page.keyboard.type("https://example.org/keyboard");
         await page.keyboard.press("Enter");
-        await page.getByText("Nobody has said anything").waitFor();
+        await page.getByText("This link has no annotations").waitFor();
         for (let i = 0; i < 20; i++) {
             if (
                 await page.evaluate(
@@ -92,5 +92,5 @@ test("a note is written with the keyboard alone", () =>
         }
         await page.keyboard.type("without a mouse");
         await page.keyboard.press("Control+Enter");
-        await page.getByRole("list", { name: "Notes" }).getByText("without a mouse").waitFor();
+        await page.getByRole("list", { name: "Annotations" }).getByText("without a mouse").waitFor();
     }));

@@ -1,0 +1,141 @@
+// Small components that all views use.
+import { drafts, useDraft } from "./drafts.js";
+import { html, useEffect, useRef, useState } from "./library.js";
+
+/** @typedef {{error: Error | null, retry?: () => void}} ErrorProps */
+
+/**
+ * Shows an error, if there is one. Screen readers announce it when it appears.
+ * @param {ErrorProps} props
+ */
+export function ErrorMessage({ error, retry }) {
+    if (!error) return null;
+    return html`<p class="error sentence" role="alert">
+        ${error.message} ${retry && html`<button type="button" onClick=${retry}>Try again</button>`}
+    </p>`;
+}
+
+/**
+ * A placeholder for data that has not arrived. Shows the error if loading failed.
+ * @param {ErrorProps} props
+ */
+export function Pending({ error, retry }) {
+    if (error) return html`<${ErrorMessage} error=${error} retry=${retry} />`;
+    return html`<p class="quiet" role="status">Loading…</p>`;
+}
+
+/**
+ * The button below a list that has more items.
+ * @param {{load: (() => unknown) | null}} props
+ */
+export function ShowMore({ load }) {
+    const [busy, setBusy] = useState(false);
+    if (!load) return null;
+    const onClick = async () => {
+        setBusy(true);
+        await load();
+        setBusy(false);
+    };
+    return html`<p class="more"><button type="button" disabled=${busy} onClick=${onClick}>Show more</button></p>`;
+}
+
+/** Runs an asynchronous task, and tracks whether it is running and why it failed. */
+function useTask() {
+    const [busy, setBusy] = useState(false);
+    const [error, setError] = useState(/** @type {Error | null} */ (null));
+    /** @param {() => Promise<unknown>} task */
+    const run = async (task) => {
+        if (busy) return;
+        setBusy(true);
+        setError(null);
+        try {
+            await task();
+        } catch (thrown) {
+            setError(thrown);
+        }
+        setBusy(false);
+    };
+    return { busy, error, run };
+}
+
+/**
+ * Returns the text of a form field, or an empty string if the form has no such field.
+ * @param {FormData} data
+ * @param {string} name
+ */
+export const fieldOf = (data, name) => String(data.get(name) ?? "");
+
+/**
+ * A form that allows one submission at a time and shows the error that `submit` throws. With a `draftId`, its contents
+ * are kept until they have been submitted.
+ * @param {{submit: (data: FormData) => Promise<unknown>, draftId?: string, children: Children}} props
+ */
+export function Form({ submit, draftId, children, ...attributes }) {
+    const { busy, error, run } = useTask();
+    const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
+    useDraft(ref, draftId);
+    /** @param {Event & {currentTarget: HTMLFormElement}} event */
+    const onSubmit = (event) => {
+        event.preventDefault();
+        const form = event.currentTarget;
+        run(async () => {
+            await submit(new FormData(form));
+            if (draftId !== undefined) drafts.delete(draftId);
+            form.reset();
+        });
+    };
+    /**
+     * Ctrl+Enter submits the form, even from a text area.
+     * @param {KeyboardEvent} event
+     */
+    const onKeyDown = (event) => {
+        if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) ref.current?.requestSubmit();
+    };
+    return html`<form ...${attributes} ref=${ref} onSubmit=${onSubmit} onKeyDown=${onKeyDown} aria-busy=${busy}>
+        ${children}
+        <${ErrorMessage} error=${error} />
+    </form>`;
+}
+
+/**
+ * A button that runs an asynchronous action and shows the error if the action fails.
+ * @param {{action: () => Promise<unknown>, children: Children}} props
+ */
+export function ActionButton({ action, children, ...attributes }) {
+    const { busy, error, run } = useTask();
+    return html`<button type="button" ...${attributes} disabled=${busy} onClick=${() => run(action)}>${children}</button>
+        <${ErrorMessage} error=${error} />`;
+}
+
+/**
+ * `verb` is the label of the confirmation button.
+ * @typedef {{title: string, verb: string, danger?: boolean, action: () => Promise<unknown>, onClose: () => void,
+ *     children: Children}} ConfirmProps
+ */
+
+/**
+ * A modal dialog that runs `action` after the user confirms. It opens when it is mounted, and Escape closes it.
+ * @param {ConfirmProps & {disabled?: boolean}} props
+ */
+export function Confirm({ title, children, verb, danger, disabled = false, action, onClose }) {
+    const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
+    useEffect(() => {
+        dialog.current?.showModal();
+    }, []);
+    // Closing the dialog before it is unmounted makes the browser restore the previous focus.
+    const close = () => dialog.current?.close();
+    const submit = async () => {
+        await action();
+        close();
+    };
+    return html`<dialog ref=${dialog} aria-labelledby="dialog-title" onClose=${onClose}>
+        <${Form} submit=${submit}>
+            <h2 id="dialog-title">${title}</h2>
+            ${children}
+            <p class="row end">
+                <button type="button" onClick=${close}>Cancel</button>
+                <button type="submit" disabled=${disabled} class=${danger ? "danger" : "primary"}>${verb}</button>
+            </p>
+        <//>
+    </dialog>`;
+}

@@ -1,0 +1,38 @@
+// Lazy loading of views. A view's modules are fetched shortly after the page has loaded, or on first use.
+import { Pending } from "./components.js";
+import { html, useEffect, useState } from "./library.js";
+
+const PREFETCH_DELAY_MS = 500;
+const LOAD_ERROR = new Error("This view failed to load. Reload the page, or open another node's page.");
+
+/** @typedef {(props: ViewProps) => Children} View */
+
+/**
+ * Returns a component that renders the view once `load` has fetched it.
+ * @param {() => Promise<View>} load
+ * @returns {View}
+ */
+export function lazy(load) {
+    /** @type {Promise<View> | null} */
+    let loading = null;
+    /** @type {View | null} */
+    let Loaded = null;
+    const start = async () => {
+        loading ??= load();
+        try {
+            Loaded = await loading;
+        } catch {
+            loading = null; // The next call retries.
+        }
+    };
+    addEventListener("load", () => setTimeout(start, PREFETCH_DELAY_MS));
+    return function Lazy(props) {
+        const [isSettled, setSettled] = useState(false);
+        // The view may arrive between the render and this effect, so the effect always triggers another render.
+        useEffect(() => {
+            start().then(() => setSettled(true));
+        }, []);
+        if (Loaded) return html`<${Loaded} ...${props} />`;
+        return html`<${Pending} error=${isSettled ? LOAD_ERROR : null} />`;
+    };
+}

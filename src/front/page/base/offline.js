@@ -1,0 +1,48 @@
+// A banner that warns of stale data when the node that serves the page stops responding.
+import { html, useEffect, useRef, useState } from "./library.js";
+import { useEvent } from "./live.js";
+import { urlOf } from "./url.js";
+
+const PROBE_INTERVAL_MS = 5000;
+const PROBE_TIMEOUT_MS = 4000;
+
+async function isReachable() {
+    try {
+        // A reverse proxy responds with an error status when the node is down.
+        return (await fetch(urlOf("/livez"), { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
+    } catch {
+        return false;
+    }
+}
+
+/** Returns the time of the last successful probe while the node is unreachable, and null otherwise. */
+function useOfflineSince() {
+    const lastSuccess = useRef(new Date());
+    const [since, setSince] = useState(/** @type {Date | null} */ (null));
+    useEffect(() => {
+        const probe = async () => {
+            if (document.hidden) return;
+            const started = new Date();
+            if (await isReachable()) lastSuccess.current = started;
+            setSince(lastSuccess.current === started ? null : lastSuccess.current);
+        };
+        const timer = setInterval(probe, PROBE_INTERVAL_MS);
+        return () => clearInterval(timer);
+    }, []);
+    return since;
+}
+
+export function OfflineBanner() {
+    const since = useOfflineSince();
+    const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
+    useEvent("cluster", (cluster) => setNodes(cluster.nodes));
+    if (!since) return null;
+    const links = nodes
+        .filter((node) => node.state === "up" && node.http_address !== location.host)
+        .map(
+            ({ node_id: id, http_address: address }) =>
+                html` <a key=${id} href=${`${location.protocol}//${address}/${location.hash}`}>Node ${id}</a>`,
+        );
+    return html`<p class="offline" role="alert">This node is not responding. The page shows data from ${since.toLocaleTimeString()}.
+        ${links.length > 0 && html` Switch to another node:${links}`}</p>`;
+}

@@ -1,0 +1,39 @@
+// Routing by URL fragment. The fragment "#/links/thread/https%3A..." is the route ["links", "thread", "https:..."].
+import { useEffect, useState } from "./library.js";
+
+/**
+ * Percent-decodes a segment. A malformed segment is returned unchanged.
+ * @param {string} segment
+ */
+export function decodeSegment(segment) {
+    try {
+        return decodeURIComponent(segment);
+    } catch {
+        return segment;
+    }
+}
+
+function currentRoute() {
+    return location.hash.replace(/^#\/?/, "").split("/").map(decodeSegment);
+}
+
+/** @param {string[]} route */
+export function hrefOf(...route) {
+    return `#/${route.map(encodeURIComponent).join("/")}`;
+}
+
+/** @param {string[]} route */
+export function navigate(...route) {
+    location.hash = hrefOf(...route);
+}
+
+export function useRoute() {
+    const [route, setRoute] = useState(currentRoute);
+    useEffect(() => {
+        const update = () => setRoute(currentRoute());
+        addEventListener("hashchange", update);
+        update(); // The fragment may have changed before the listener was added.
+        return () => removeEventListener("hashchange", update);
+    }, []);
+    return route;
+}

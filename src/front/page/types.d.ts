@@ -1,0 +1,167 @@
+// Types that the page's modules share. Only tsc reads this file. docs/openapi.json describes the API's fields.
+
+// --- rendering
+
+type Children = import("preact").ComponentChildren;
+type FieldEvent = Event & { currentTarget: HTMLInputElement };
+
+/** A value in an `html` template. The function type gives inline event handlers their parameter type. */
+type TemplateValue = Children | ((event: FieldEvent) => unknown);
+
+/** The props of a top-level view. `route` holds the segments of the URL fragment after the view's name. */
+type ViewProps = { route: string[] };
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
+// --- requests
+
+type Query = Record<string, string | number | null | undefined>;
+
+/** One page of a listing, with its items in the field `Name`. */
+type ListingPage<Name extends string, Item> = Record<Name, Item[]> & { cursor: string | null };
+
+/** The events of /v1/events, by type. "lagged" means that events may have been missed. */
+interface ServerEvents {
+    annotation: { id: string; channel: string; link: string | null };
+    cluster: ClusterState;
+    event: ClusterEvent;
+    lagged: object;
+}
+
+type ServerEventListener = (type: keyof ServerEvents, data: unknown) => void;
+
+// --- cluster
+
+interface ClusterState {
+    state: "healthy" | "degraded" | "critical" | "cut_off";
+    sentence: string;
+    progress: { done: number; total: number } | null;
+    answered_by: number | null;
+    nodes: ClusterNode[];
+    keyspaces: KeyspaceHealth[];
+}
+
+interface ClusterNode {
+    node_id: number;
+    state: "up" | "syncing" | "leaving" | "failed" | "down" | "unheard";
+    reason: string;
+    http_address: string;
+    peer_address: string;
+    voter: boolean;
+    slots_in_sync: number;
+    slots_target: number;
+    slots_awaited: number;
+}
+
+interface KeyspaceHealth {
+    name: string;
+    mode: "strong" | "optimistic";
+    served: boolean;
+    may_fail: number;
+    reason: string;
+}
+
+interface ClusterEvent {
+    number: number;
+    time: string;
+    sentence: string;
+}
+
+interface Placement {
+    strategy: "full" | "consistent";
+    replication_factor: number;
+    copies: number;
+}
+
+interface Peer {
+    store_id: string;
+    node_id: number | null;
+    address: string;
+    heard_ms: number | null;
+}
+
+interface PeerList {
+    self: { node_id: number | null };
+    peers: Peer[];
+}
+
+/** The samples of one metric, oldest first. A sample is null if nothing was measured. */
+type Samples = (number | null)[];
+
+interface MetricsHistory {
+    time: string;
+    step_seconds: number;
+    series: Record<string, Samples>;
+}
+
+// --- keys
+
+interface Keyspace {
+    name: string;
+    mode: "strong" | "optimistic";
+    family?: boolean;
+    signed?: boolean;
+}
+
+type ListedKey = { size: number } & ({ key: string } | { key_base64: string });
+
+type VersionJson = { state: string; expires?: string } & ({ value: string } | { value_base64: string });
+
+interface ValueVersion {
+    bytes: Bytes;
+    state?: string;
+    expires?: string | null;
+}
+
+/** A key with its value. `conflicts` holds the versions other than the winner. */
+type LoadedRecord = ValueVersion & { etag: string | null; conflicts: ValueVersion[] };
+
+/** A key whose value was not downloaded. `etag` is null if the key does not exist. */
+type UnloadedRecord = { bytes: null; size: number; etag: string | null };
+
+type KeyRecord = LoadedRecord | UnloadedRecord;
+
+// --- annotations
+
+interface Link {
+    original: string;
+    identity: string;
+    name: string | null;
+}
+
+interface AnnotationVersion {
+    version: string;
+    modified: string;
+    text: string;
+    rating: number | null;
+    tags: string[];
+}
+
+/** A version in a format that this node cannot decode. */
+interface UnreadableVersion {
+    version: string;
+    modified?: undefined;
+}
+
+interface Annotation extends AnnotationVersion {
+    id: string;
+    channel: string;
+    link: Link;
+    author: string;
+    author_name?: string | null;
+    replies_to: string | null;
+    via?: string | null;
+    signed_by?: string | null;
+    state: "stable" | "tentative";
+    conflicts?: (AnnotationVersion | UnreadableVersion)[];
+    conflicts_total?: number;
+}
+
+type AnnotationList = ListingPage<"annotations", Annotation> & { total: number; muted: number };
+
+interface ChannelList {
+    author: string | null;
+    author_name?: string | null;
+    channels: { name: string; annotations: number }[];
+    nearby?: string[];
+}
