@@ -166,7 +166,7 @@ class DataDirectory(cluster.ClusterTest):
             for node in ("node-1", "node-2"):
                 for more in ((), ("--join", self.join())):
                     message = self.refused(self.arguments(self.path(node), *more))
-                    self.assertIn("belongs to another node", message)
+                    self.assertIn("belong to different nodes", message)
         finally:
             swap()
         self.cluster.start()
