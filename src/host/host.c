@@ -428,6 +428,12 @@ void host_on_beacon(struct host *host, uint64_t store_id, struct slice address)
     run(host, &event);
 }
 
+void host_on_survey(struct host *host, const struct net_survey *survey)
+{
+    struct node_event event = {.kind = NODE_EVENT_SURVEY, .survey = survey};
+    run(host, &event);
+}
+
 void host_on_wake(struct host *host)
 {
     struct node_event event = {.kind = NODE_EVENT_TICK};

@@ -46,6 +46,7 @@ void host_on_voter_done(struct host *host, uint64_t batch, enum err error);
 void host_on_wake(struct host *host);
 // Another node says, or somebody says after it, that it is at `address` ("host:port"; borrowed).
 void host_on_beacon(struct host *host, uint64_t store_id, struct slice address);
+void host_on_survey(struct host *host, const struct net_survey *survey);
 
 // Asks the node to leave in good order: others take over before it goes. host_has_left tells when
 // they have; without a majority of voters they never do.

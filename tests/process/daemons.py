@@ -80,7 +80,7 @@ class Daemons(cluster.Cluster):
             raise AssertionError(f"node {node} ended with {self.processes[node].returncode}:\n{last}")
         client = self.new_client(node)
         try:
-            return client.ask("GET", "/readyz").status == 200
+            return client.ask("GET", "/readyz?check=serving").status == 200
         except OSError:
             return False
         finally:

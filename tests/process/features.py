@@ -294,7 +294,8 @@ class PubSub(Feature):
 class Monitoring(Feature):
     def check(self, site: Site) -> None:
         for node in site.nodes:
-            for path in ("/readyz", "/metrics", "/v1/cluster", "/v1/cluster/events", "/v1/history"):
+            cluster.wait_for(f"node {node} is ready", lambda: site.http(node).ask("GET", "/readyz").status == 200)
+            for path in ("/metrics", "/v1/cluster", "/v1/cluster/events", "/v1/history"):
                 self.test.assertEqual(site.http(node).ask("GET", path).status, 200, path)
 
 

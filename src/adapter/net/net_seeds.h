@@ -1,8 +1,12 @@
 // The seed addresses (--join) at which this node looks for its cluster. Messages to PEER_SEED
 // (port/net.h) go to them.
 //
+// One host name can stand for several nodes. If the owner asks for surveys, each address of a name
+// is therefore a separate endpoint, and the name is resolved again while messages are sent to it.
+// Otherwise a seed has one endpoint, which connects to any address of the name.
+//
 // Invariants
-//  1. Each seed has its own route, which accepts any authenticated node at that address.
+//  1. Each endpoint has its own route, which accepts any authenticated node at that address.
 //  2. `peer` is the node that last authenticated there, or 0 if none has.
 //
 // This module does not choose which messages are sent.
@@ -11,27 +15,50 @@
 
 #include "adapter/net/net_route.h"
 
-struct net_seed {
+struct net_endpoint {
+    struct list in_seed;
     struct net_address address;
     struct net_route *route;
     uint64_t peer;
     bool is_self; // the address is this node's own, so nothing is sent to it
 };
 
+struct net_seed {
+    struct net_seeds *seeds;
+    struct net_address address;
+    struct list endpoints;
+    bool is_surveyed; // the endpoints are the addresses of a host name
+    bool is_resolved; // the last lookup succeeded, and each of its addresses has an endpoint
+    bool is_resolving;
+    uint64_t resolve_at_ms; // the earliest time of the next lookup
+    struct net_lookup lookup;
+};
+
 struct net_seeds {
     struct net_context *context;
+    net_surveyed *surveyed;         // may be NULL
     char text[NET_SEEDS_BYTES_MAX]; // the last argument of net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];
     unsigned count;
 };
 
-void net_seeds_init(struct net_seeds *seeds, struct net_context *context);
+void net_seeds_init(struct net_seeds *seeds, struct net_context *context, net_surveyed *surveyed);
 
 // Replaces the seeds with a comma-separated list, unless the list is unchanged. An empty list
 // removes all seeds. Invalid addresses are logged and skipped.
 void net_seeds_set(struct net_seeds *seeds, const char *text);
 
-// Records which node answered at `address`, if that address is a seed.
+// Starts a lookup for each host name that has not been resolved recently.
+void net_seeds_refresh(struct net_seeds *seeds);
+
+// Returns the endpoint after `previous` to which a message in `lane` should be sent, or the first
+// one if `previous` is NULL. Returns NULL after the last.
+const struct net_endpoint *net_seed_next_recipient(const struct net_seed *seed,
+                                                   const struct net_endpoint *previous,
+                                                   enum net_lane lane);
+
+// Records which node answered at `address`, if that address is an endpoint, and reports the surveys
+// that this changes.
 void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net_address *address);
 
 #endif

@@ -89,7 +89,7 @@ static void on_answered(struct net_context *context, uint64_t peer,
         return;
     net_seeds_answered(&net->seeds, peer, address);
     net_address_write(address, text);
-    if (net->met != NULL)
+    if (net->met != NULL && !context->closing)
         net->met(context->receive_context, peer, text);
 }
 
@@ -131,17 +131,23 @@ static void send_over(struct net_tcp *net, struct net_route *route, enum net_lan
 
 // A seed's own connection is for who has no other: two would take turns at replacing each other at
 // the peer.
+static void send_to_endpoint(struct net_tcp *net, const struct net_endpoint *endpoint,
+                             enum net_lane lane, struct slice message)
+{
+    struct net_route *known = endpoint->peer != 0 ? find_route(net, endpoint->peer) : NULL;
+    if (known != NULL && net_route_is_ready(known, lane))
+        send_over(net, known, lane, message);
+    else if (known == NULL || !net_inlets_send(&net->inlets, endpoint->peer, lane, message))
+        send_over(net, endpoint->route, lane, message);
+}
+
 static void send_to_seeds(struct net_tcp *net, enum net_lane lane, struct slice message)
 {
+    net_seeds_refresh(&net->seeds);
     for (unsigned i = 0; i < net->seeds.count; i++) {
-        const struct net_seed *seed = &net->seeds.seeds[i];
-        if (seed->is_self)
-            continue;
-        struct net_route *known = seed->peer != 0 ? find_route(net, seed->peer) : NULL;
-        if (known != NULL && net_route_is_ready(known, lane))
-            send_over(net, known, lane, message);
-        else if (known == NULL || !net_inlets_send(&net->inlets, seed->peer, lane, message))
-            send_over(net, seed->route, lane, message);
+        const struct net_endpoint *endpoint = NULL;
+        while ((endpoint = net_seed_next_recipient(&net->seeds.seeds[i], endpoint, lane)) != NULL)
+            send_to_endpoint(net, endpoint, lane, message);
     }
     net->context.counters.messages_dropped += net->seeds.count == 0;
 }
@@ -352,7 +358,7 @@ static struct net_tcp *net_new(const struct net_tcp_config *config)
     rng_init(&context->rng, config->store_id ^ uv_hrtime());
     table_init(&net->routes);
     list_init(&net->unflushed);
-    net_seeds_init(&net->seeds, context);
+    net_seeds_init(&net->seeds, context, config->surveyed);
     net_inlets_init(&net->inlets, context, on_inlet_opened, net);
     return net;
 }

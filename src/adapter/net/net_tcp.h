@@ -34,6 +34,7 @@
 #define BRUSIO_ADAPTER_NET_NET_TCP_H
 
 #include "port/net.h"
+#include "port/net_survey.h"
 
 #define NET_KEY_BYTES_MIN 16
 #define NET_KEY_BYTES_MAX 1024
@@ -81,6 +82,7 @@ struct net_tcp_config {
     unsigned unread_ms_max;     // 0: NET_VANISHED_*_MS and NET_STALLED_MS_MAX
     net_receive *receive;       // may call send, route, flush and net_tcp_close
     net_met *met;               // the same; NULL: not asked for
+    net_surveyed *surveyed;     // the same; if NULL, a seed's host name stands for one node
     void *context;
 };
 

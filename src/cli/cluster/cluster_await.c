@@ -28,7 +28,8 @@ static enum err check_ready(struct client *client, struct errmsg *detail)
 {
     struct answer answer;
     answer_init(&answer);
-    struct request request = {.method = METHOD_GET, .path = "/readyz"};
+    // Catching up can take longer than the time limit for a start.
+    struct request request = {.method = METHOD_GET, .path = "/readyz?check=serving"};
     enum err e = client_send(client, &request, &answer, detail);
     if (e == ERR_OK && answer.status != 200)
         e = errmsg_set(detail, ERR_UNAVAILABLE, "/readyz returns status %ld", answer.status);

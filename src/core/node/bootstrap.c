@@ -1,5 +1,6 @@
 #include "core/node/bootstrap.h"
 
+#include "base/check.h"
 #include "core/map/next_map.h"
 
 void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *config)
@@ -20,15 +21,29 @@ void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *confi
     }
 }
 
-void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address)
+static void record_answers(struct bootstrap *bootstrap, struct slice address,
+                           const uint64_t *store_ids, unsigned count, bool is_answered)
 {
+    CHECK(count <= NET_SEED_ADDRESSES_MAX);
     for (unsigned i = 0; i < bootstrap->seed_count; i++) {
         struct bootstrap_seed *seed = &bootstrap->seeds[i];
         if (!slice_equal(address, slice_of_text(seed->address)))
             continue;
-        seed->store_id = store_id;
-        seed->is_self = store_id == PEER_SEED;
+        seed->is_answered = is_answered;
+        seed->store_id_count = count;
+        memcpy(seed->store_ids, store_ids, count * sizeof *store_ids);
     }
+}
+
+void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address)
+{
+    record_answers(bootstrap, address, &store_id, store_id == PEER_SEED ? 0 : 1, true);
+}
+
+void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *survey)
+{
+    record_answers(bootstrap, slice_of_text(survey->name), survey->peers, survey->peer_count,
+                   survey->is_complete);
 }
 
 // Returns whether that node is currently asking to join. Until this node has a map, only nodes that
@@ -41,6 +56,15 @@ static bool is_free(const struct membership *membership, uint64_t store_id, uint
     return false;
 }
 
+static bool has_only_free_nodes(const struct bootstrap_seed *seed,
+                                const struct membership *membership, uint64_t now_us)
+{
+    for (unsigned i = 0; i < seed->store_id_count; i++)
+        if (!is_free(membership, seed->store_ids[i], now_us))
+            return false;
+    return seed->is_answered;
+}
+
 bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
                                const struct membership *membership, struct rng *rng,
                                uint64_t now_us, struct cluster_map *out)
@@ -48,8 +72,7 @@ bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
     if (!bootstrap->is_wanted || membership->agreement->map.epoch > 0)
         return false;
     for (unsigned i = 0; i < bootstrap->seed_count; i++)
-        if (!bootstrap->seeds[i].is_self &&
-            !is_free(membership, bootstrap->seeds[i].store_id, now_us))
+        if (!has_only_free_nodes(&bootstrap->seeds[i], membership, now_us))
             return false;
     for (unsigned i = 0; i < membership->candidate_count; i++)
         if (membership->candidates[i].begins &&

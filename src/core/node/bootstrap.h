@@ -6,7 +6,7 @@
 //
 // The node waits until every `--join` address except its own is answered by a node that belongs to
 // no cluster. Of the nodes that were started with `--init`, the one with the lowest store id then
-// creates the cluster.
+// creates the cluster. If an address is a host name, this applies to every node that it lists.
 #ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
 #define BRUSIO_CORE_NODE_BOOTSTRAP_H
 
@@ -15,8 +15,9 @@
 // One `--join` address.
 struct bootstrap_seed {
     char address[ADDRESS_BYTES_MAX + 1];
-    uint64_t store_id; // of the node that answered at the address; 0 if none has
-    bool is_self;      // the address is an alias of this node
+    bool is_answered;                           // by every node that the address stands for
+    uint64_t store_ids[NET_SEED_ADDRESSES_MAX]; // of those nodes, without this one
+    unsigned store_id_count;
 };
 
 struct bootstrap {
@@ -33,6 +34,9 @@ void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *confi
 
 // Records which node answered at an address. PEER_SEED stands for this node itself.
 void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address);
+
+// Records which nodes answer at the addresses of a host name.
+void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *survey);
 
 // Returns true and writes the first cluster map to `out` if this node should create the cluster
 // now. Otherwise it leaves `out` untouched, because a map is large and this runs on every tick.

@@ -6,6 +6,7 @@
 #include "core/node/bootstrap.h"
 #include "core/node/message_order.h"
 #include "core/node/peering.h"
+#include "core/node/readiness.h"
 #include "core/node/rollback_check.h"
 #include "core/node/router.h"
 
@@ -34,8 +35,9 @@ struct node {
     uint64_t pauses;
     struct rollback_check rollback_check;
     struct watermarks watermarks;
-    bool is_copy;   // and its original runs where the map names it
-    bool went_back; // others have heard this very process say that it had more
+    bool has_caught_up; // see readiness.h
+    bool is_copy;       // and its original runs where the map names it
+    bool went_back;     // others have heard this very process say that it had more
 };
 
 static void first_map(const struct node_config *config, const struct identity *identity,
@@ -58,6 +60,9 @@ static void hear_of_map(struct node *node, struct effects *effects)
     effects->level = node->agreement.map.level;
     bool named = agreement_is_named(&node->agreement);
     watermarks_on_map(&node->watermarks, effects, named ? node->agreement.identity.incarnation : 0);
+    node_id self = named ? agreement_self(&node->agreement) : NODE_NONE;
+    node->has_caught_up =
+        !readiness_is_catching_up(&node->agreement.map, self, !node->has_caught_up);
     membership_on_map(&node->membership, effects);
     redis_addresses_on_map(&node->redis_addresses, effects);
     node->agreement.abstains = node->strong.draining && membership_has_left(&node->membership);
@@ -527,6 +532,9 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         membership_on_beacon(&node->membership, effects, event->peer, event->address);
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
+    case NODE_EVENT_SURVEY:
+        bootstrap_on_survey(&node->bootstrap, event->survey);
+        break;
     }
     settle(node, effects);
 }
@@ -612,6 +620,7 @@ struct node_status node_status(const struct node *node)
                                 .incarnation = node->agreement.identity.incarnation,
                                 .epoch = node->agreement.map.epoch,
                                 .serving = node_is_serving(node),
+                                .is_catching_up = !node->has_caught_up,
                                 .roams = node->membership.roams,
                                 .is_old_copy = node->rollback_check.is_old_copy,
                                 .lease_held = lease_is_held(&node->agreement.lease),

@@ -17,6 +17,7 @@
 #include "core/map/voter_store.h"
 #include "core/node/posts.h"
 #include "core/strong/strong.h"
+#include "port/net_survey.h"
 
 #define JOIN_ADDRESSES_MAX (NET_SEEDS_MAX - 1) // one is left for where the node was before
 
@@ -61,6 +62,7 @@ struct node_status {
     uint64_t epoch; // of the newest map, 0 before there is one
     // a replica that may answer: named by the map, up, nothing released, takeover done
     bool serving;
+    bool is_catching_up;   // see readiness.h
     bool roams;            // is no member: keeps optimistic keyspaces only
     bool is_old_copy;      // others had heard of more than its stores had when it was started
     bool lease_held;       // a majority of voters has granted it a lease
@@ -79,7 +81,8 @@ enum node_event_kind {
     NODE_EVENT_REQUEST,
     NODE_EVENT_STOP,        // the process is about to end: leave in good order
     NODE_EVENT_DATA_FAILED, // the data store has failed: leave, and trust nothing of it
-    NODE_EVENT_BEACON       // another node says where it is, or somebody says it after it
+    NODE_EVENT_BEACON,      // another node says where it is, or somebody says it after it
+    NODE_EVENT_SURVEY       // the nodes that answer at a host name in `join_address`
 };
 
 struct node_event {
@@ -92,6 +95,7 @@ struct node_event {
     uint64_t token;       // durable up to here
     uint64_t handle;      // of a request, below NODE_HANDLE_MAX
     const struct request *request;
+    const struct net_survey *survey;
 };
 
 #define NODE_HANDLE_MAX (UINT64_C(1) << 62)

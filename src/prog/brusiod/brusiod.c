@@ -119,6 +119,12 @@ static void on_found(void *context, uint64_t store_id, const char *address)
     host_on_beacon(daemon->host, store_id, slice_of_text(address));
 }
 
+static void on_surveyed(void *context, const struct net_survey *survey)
+{
+    struct daemon *daemon = context;
+    host_on_survey(daemon->host, survey);
+}
+
 static void on_wake(void *context)
 {
     struct daemon *daemon = context;
@@ -511,6 +517,8 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                  .plain = options->plain_peers,
                                  .receive = on_receive,
                                  .met = on_found,
+                                 // A roaming peer never bootstraps, so any one node is enough.
+                                 .surveyed = options->roams ? NULL : on_surveyed,
                                  .context = daemon};
     error = net_tcp_open(&net, &daemon->net, detail);
     if (error == ERR_OK) {

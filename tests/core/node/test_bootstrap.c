@@ -81,6 +81,31 @@ TEST(test_bootstrap__who_has_fallen_silent_may_be_in_a_cluster_by_now)
     assert_false(begins(&scene));
 }
 
+static void survey(struct scene *scene, unsigned peer_count, bool is_complete)
+{
+    static const uint64_t peers[] = {HIGHER, LOWER};
+    const struct net_survey found = {
+        .name = "all:1", .peers = peers, .peer_count = peer_count, .is_complete = is_complete};
+    bootstrap_on_survey(&scene->bootstrap, &found);
+}
+
+TEST(test_bootstrap__waits_for_every_node_of_a_name)
+{
+    struct scene scene;
+    begin(&scene, "all:1");
+    ask(&scene, HIGHER, false, NOW_US);
+    survey(&scene, 1, false);
+    assert_false(begins(&scene));
+    // The second node is in a cluster, so it does not ask to join.
+    survey(&scene, 2, true);
+    assert_false(begins(&scene));
+    ask(&scene, LOWER, false, NOW_US);
+    assert_true(begins(&scene));
+    // The name has gained an address that has not answered.
+    survey(&scene, 2, false);
+    assert_false(begins(&scene));
+}
+
 TEST(test_bootstrap__of_several_one_begins)
 {
     struct scene scene;

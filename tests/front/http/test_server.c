@@ -53,6 +53,19 @@ TEST_WITH(test_server__shows_health_without_the_token, testbed_setup, testbed_te
     assert_int_equal(testbed_ask(t, "GET /livez", "", NULL), 200);
 }
 
+TEST_WITH(test_server__is_not_ready_while_catching_up, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.status.self = 3;
+    t->host.status.is_catching_up = true;
+    assert_int_equal(testbed_ask(t, "GET /readyz", "", NULL), 503);
+    assert_non_null(strstr(t->body, "slots are not in sync yet"));
+    assert_int_equal(testbed_ask(t, "GET /readyz?check=serving", "", NULL), 200);
+    assert_int_equal(testbed_ask(t, "GET /readyz?check=other", "", NULL), 400);
+    t->host.status.serving = false;
+    assert_int_equal(testbed_ask(t, "GET /readyz?check=serving", "", NULL), 503);
+}
+
 TEST_WITH(test_server__refuses_unknown_paths_and_methods, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;

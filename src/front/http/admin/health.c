@@ -1,4 +1,5 @@
 // Is the process alive, and would it answer requests for records?
+#include "core/map/shares.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
 
@@ -27,14 +28,51 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
            "voters is permanently lost, use `brusio recover-voters`";
 }
 
+static void fail_catching_up(struct exchange *exchange, const struct cluster_map *map,
+                             const struct node_status *status)
+{
+    node_id self = status->self;
+    struct shares shares;
+    shares_count(&shares, map);
+    if (shares.awaited[self] > 0)
+        exchange_fail(exchange, 503, "unavailable",
+                      "this node is catching up: %u of its %u slots are not in sync yet; it has "
+                      "copied %.1f MiB since it started",
+                      (unsigned)shares.awaited[self], (unsigned)shares.target[self],
+                      (double)status->sync_bytes / (1 << 20));
+    else
+        exchange_fail(exchange, 503, "unavailable",
+                      "this node is catching up: all its slots are in sync, but it is not a voter "
+                      "yet");
+}
+
+// Returns false after it has failed the exchange.
+static bool parse_check(struct exchange *exchange, bool *needs_share)
+{
+    struct slice check = exchange_argument(exchange, "check");
+    *needs_share = check.bytes == NULL;
+    if (*needs_share || slice_equal(check, slice_of_text("serving")))
+        return true;
+    exchange_fail(exchange, 400, "invalid",
+                  "the parameter \"check\" must be \"serving\" or omitted");
+    return false;
+}
+
 void handle_readyz(struct exchange *exchange)
 {
+    bool needs_share;
+    if (!parse_check(exchange, &needs_share))
+        return;
     struct host *host = exchange->front->host;
     struct node_status status = host_status(host);
     bool ready = status.serving || (status.roams && status.epoch > 0);
     if (!ready) {
         exchange_fail(exchange, 503, "unavailable", "this node is not serving: %s",
                       reason(host_map(host), &status));
+        return;
+    }
+    if (needs_share && !status.roams && status.is_catching_up) {
+        fail_catching_up(exchange, host_map(host), &status);
         return;
     }
     struct buf *out = exchange_json(exchange, 200, 64);
