@@ -65,6 +65,26 @@ class Settings(unittest.TestCase):
                 lines = self.check(f"join = {value}\n").stdout.splitlines()
                 self.assertEqual([line.split()[2] for line in lines if line.startswith("join")], ["a:1", "b:2"])
 
+    def test_the_token_and_key_files_are_checked(self) -> None:
+        for option in ("--token-file", "--key-file"):
+            self.assertIn("cannot read", self.complaint("", option, os.path.join(self.directory, "missing")))
+        self.assertIn("too short", self.complaint("", "--key-file", self.write("short", b"short\n")))
+
+    def test_the_certificate_files_are_checked(self) -> None:
+        for name in ("a", "b"):
+            subprocess.run(["openssl", "req", "-x509", "-nodes", "-newkey", "ed25519", "-subj", "/CN=localhost",
+                            "-keyout", f"{name}.key", "-out", f"{name}.pem"], cwd=self.directory, check=True,
+                           capture_output=True)
+
+        def lines(certificate: str, key: str) -> str:
+            return f"https-certificate = {self.directory}/{certificate}\nhttps-key = {self.directory}/{key}\n"
+
+        self.assertIn("https-key", self.values(lines("a.pem", "a.key")))
+        self.assertRegex(self.complaint(lines("c.pem", "a.key")), "cannot read .*c.pem")
+        self.assertRegex(self.complaint(lines("a.pem", "c.key")), "cannot read .*c.key")
+        self.assertIn("a.key contains no PEM certificate", self.complaint(lines("a.key", "a.pem")))
+        self.assertIn("does not match the certificate", self.complaint(lines("a.pem", "b.key")))
+
     def test_comments_and_quotes_are_not_part_of_a_path(self) -> None:
         for line in ("data = /x ; comment", "data = /x\t// comment", 'data = "/x"; a = b', "data = \u201c/x\u201d",
                      "data\u00a0=\u00a0/x\u00a0# pasted", "# old line ends\rdata = /x\rinit # a = b\r"):

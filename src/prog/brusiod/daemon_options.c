@@ -1,6 +1,7 @@
 #include "prog/brusiod/daemon_options.h"
 
 #include "adapter/net/beacon.h"
+#include "adapter/tls/certificate.h"
 #include "base/manual.h"
 #include "base/option_spec.h"
 #include "base/secret_file.h"
@@ -168,8 +169,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                 "read settings from FILE, which has lines such as\n"
                                 "`http = :5000` named after these options"),
     [OPTION_CHECK_CONFIG] =
-        SPEC_FLAG("check-config", "print the effective settings and the source of each,\n"
-                                  "in the format of --config, and exit"),
+        SPEC_FLAG("check-config", "check the settings and the token, key and certificate\n"
+                                  "files, print each effective setting and its source in\n"
+                                  "the format of --config, and exit"),
     [OPTION_HELP] = SPEC_FLAG("help", "show this help"),
     [OPTION_MANUAL] = SPEC_FLAG("manual", "print this help as a manual page, for `man -l -`"),
     [OPTION_VERSION] = SPEC_FLAG("version", "show the version"),
@@ -473,6 +475,19 @@ static void fill_in(struct daemon_options *out)
     out->peer_named = out->roams && is_wildcard(out->peer_advertised) ? "" : out->peer_advertised;
 }
 
+// Loads the certificate and its key as a start would, and then discards them.
+static bool check_certificate(const struct daemon_options *options)
+{
+    struct errmsg detail;
+    if (options->https_certificate == NULL)
+        return true;
+    enum err error = certificate_load(options->https_certificate, options->https_key, &detail);
+    certificate_release();
+    if (error != ERR_OK)
+        fprintf(stderr, "brusiod: %s\n", detail.text);
+    return error == ERR_OK;
+}
+
 static enum options_outcome take_all(struct daemon_options *out)
 {
     const struct setting *setting;
@@ -489,7 +504,7 @@ static enum options_outcome take_all(struct daemon_options *out)
         }
     }
     fill_in(out);
-    if (!is_whole(out))
+    if (!is_whole(out) || (only_checks && !check_certificate(out)))
         return OPTIONS_BAD;
     if (only_checks)
         settings_print(&out->settings);
