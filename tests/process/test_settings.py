@@ -65,6 +65,10 @@ class Settings(unittest.TestCase):
                 lines = self.check(f"join = {value}\n").stdout.splitlines()
                 self.assertEqual([line.split()[2] for line in lines if line.startswith("join")], ["a:1", "b:2"])
 
+    def test_a_trusted_proxy_must_be_an_address_or_range(self) -> None:
+        self.assertEqual(self.values("", BRUSIOD_TRUSTED_PROXY="::1,10.0.0.0/8")["trusted-proxy"], "::1,10.0.0.0/8")
+        self.assertRegex(self.complaint("trusted-proxy = ::1, nginx\n"), "'nginx' is not an IP address.*\n.*line 6")
+
     def test_the_token_and_key_files_are_checked(self) -> None:
         for option in ("--token-file", "--key-file"):
             self.assertIn("cannot read", self.complaint("", option, os.path.join(self.directory, "missing")))

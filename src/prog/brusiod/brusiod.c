@@ -561,6 +561,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
     enum err error = http_server_open(&config, &daemon->http, detail);
     if (error != ERR_OK)
         return error;
+    http_server_set_proxies(daemon->http, &daemon->options->proxies);
     uv_poll_init(&daemon->loop, &daemon->http_poll, http_server_fd(daemon->http));
     daemon->http_poll.data = daemon;
     uv_poll_start(&daemon->http_poll, UV_READABLE, on_http_ready);

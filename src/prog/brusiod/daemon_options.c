@@ -30,6 +30,7 @@ enum {
     OPTION_HTTPS_CERTIFICATE,
     OPTION_HTTPS_KEY,
     OPTION_REDIS_TLS,
+    OPTION_TRUSTED_PROXY,
     OPTION_INIT,
     OPTION_JOIN,
     OPTION_TRUST_STORE,
@@ -86,6 +87,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_REDIS_TLS] =
         SPEC_FLAG("redis-tls", "require TLS on --redis and --redis-cluster, using the\n"
                                "HTTPS certificate"),
+    [OPTION_TRUSTED_PROXY] = SPEC_TEXT("trusted-proxy", "IP[/BITS]",
+                                       "address or CIDR range of a reverse proxy whose\n"
+                                       "X-Forwarded-For, -Proto and -Prefix headers are\n"
+                                       "accepted; may be repeated (default: none)"),
     [OPTION_INIT] = SPEC_FLAG("init", "bootstrap a new cluster in an empty data directory.\n"
                                       "With --join, bootstrap only if no listed node is in a\n"
                                       "cluster; that combination is safe to leave set on\n"
@@ -183,6 +188,7 @@ static const struct settings_table table = {.specs = specs,
                                             .config = OPTION_CONFIG,
                                             .alone = OPTION_HELP,
                                             .lists = UINT64_C(1) << OPTION_JOIN |
+                                                     UINT64_C(1) << OPTION_TRUSTED_PROXY |
                                                      UINT64_C(1) << OPTION_KEYSPACE,
                                             .program = "brusiod",
                                             .prefix = "BRUSIOD_"};
@@ -200,8 +206,9 @@ static const char notes[] =
     "override environment variables, which override the file.\n"
     "\n"
     "SIGTERM or SIGINT stops the node after a handover. A second signal stops it immediately.\n"
-    "SIGHUP reloads the settings. The token, TLS certificate, rate limits, repair delay, log\n"
-    "level and log format apply immediately. Other settings apply after a restart.\n"
+    "SIGHUP reloads the settings. The token, TLS certificate, trusted proxies, rate limits,\n"
+    "repair delay, log level and log format apply immediately. Other settings apply after a\n"
+    "restart.\n"
     "Exit status: 0 clean stop; 1 startup failure or fatal error; 2 usage error.\n";
 
 static void print_help(void)
@@ -280,6 +287,15 @@ static bool take_keyspace(const char *name, struct daemon_options *out)
         return option_refuse("too many keyspaces (the limit is 256)", name);
     out->keyspaces[out->keyspace_count++] = name;
     return true;
+}
+
+static bool take_proxies(const char *list, struct daemon_options *out)
+{
+    struct errmsg detail;
+    if (trusted_proxies_add(&out->proxies, list, &detail) == ERR_OK)
+        return true;
+    fprintf(stderr, "brusiod: --trusted-proxy: %s\n", detail.text);
+    return false;
 }
 
 static bool take_address(enum address_use use, const char *option, const char *text,
@@ -369,6 +385,8 @@ static bool take_text(size_t option, const char *text, struct daemon_options *ou
     case OPTION_HTTPS_KEY:
         out->https_key = text;
         return true;
+    case OPTION_TRUSTED_PROXY:
+        return take_proxies(text, out);
     case OPTION_KEYSPACE:
         return take_keyspace(text, out);
     default:
@@ -529,9 +547,10 @@ bool daemon_options_read_again(const struct daemon_options *running, struct daem
 static bool counts_at_once(size_t option)
 {
     return option == OPTION_TOKEN_FILE || option == OPTION_HTTPS_CERTIFICATE ||
-           option == OPTION_HTTPS_KEY || option == OPTION_LOG_LEVEL ||
-           option == OPTION_LOG_FORMAT || option == OPTION_SYNC_RATE ||
-           option == OPTION_GOSSIP_RATE || option == OPTION_REPAIR_DELAY;
+           option == OPTION_HTTPS_KEY || option == OPTION_TRUSTED_PROXY ||
+           option == OPTION_LOG_LEVEL || option == OPTION_LOG_FORMAT ||
+           option == OPTION_SYNC_RATE || option == OPTION_GOSSIP_RATE ||
+           option == OPTION_REPAIR_DELAY;
 }
 
 void daemon_options_tell_waiting(const struct daemon_options *running,

@@ -4,6 +4,7 @@
 
 #include "adapter/net/net_address.h"
 #include "base/log.h"
+#include "front/entry/trusted_proxies.h"
 #include "model/keyspace.h"
 #include "port/net.h"
 #include "port/store.h"
@@ -17,6 +18,7 @@ struct daemon_options {
     const char *http_listen;
     const char *https_certificate; // NULL: HTTP
     const char *https_key;
+    struct trusted_proxies proxies;
     const char *redis_listen;         // NULL: no Redis clients
     const char *redis_cluster_listen; // the same of those that find each key's node themselves
     bool redis_tls;

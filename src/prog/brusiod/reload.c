@@ -20,6 +20,7 @@ void reload(const struct daemon_options *running, struct host *host, struct http
                                     .repair_delay_ms = fresh.repair_delay_ms,
                                     .gossip_bytes_per_s = fresh.gossip_bytes_per_s};
         host_retune(host, &rates);
+        http_server_set_proxies(http, &fresh.proxies);
         log_line(LOG_INFO, "the settings were read again");
         daemon_options_tell_waiting(running, &fresh);
         log_set_level(fresh.log_level);
