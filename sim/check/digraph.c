@@ -7,17 +7,18 @@
 
 #define NONE UINT32_MAX
 
-// Limits the breadth-first searches that shorten a cycle, so that the total time stays linear.
+// Once a cycle is found, a shorter one is sought by a breadth-first search from at most this many
+// of its nodes. The limit keeps the total time linear in the size of the graph.
 enum { SEARCHES_MAX = 16 };
 
 struct stored_edge {
     struct digraph_edge edge;
-    uint32_t next; // the next edge that leaves the same node
+    uint32_t next; // index of the next edge that leaves `edge.from`, or NONE
 };
 
 struct digraph {
     uint32_t node_count;
-    uint32_t *first_edge; // by node
+    uint32_t *first_edge; // by node: index of its first outgoing edge, or NONE
     struct stored_edge *edges;
     uint32_t edge_count;
     uint32_t edge_capacity;
@@ -78,7 +79,8 @@ static void enter(struct depth_first *search, uint32_t node)
     search->path[search->depth++] = node;
 }
 
-// Returns the node at which the path closes a cycle, or NONE if no cycle is reachable from `root`.
+// Searches depth-first from `root`. Returns the first node that is reached again while it is still
+// on `search->path`, or NONE if no cycle is reachable.
 static uint32_t explore(struct depth_first *search, uint32_t root)
 {
     enter(search, root);
@@ -121,10 +123,11 @@ static uint32_t find_any_cycle(const struct digraph *graph, uint32_t *nodes)
     return search.depth - start;
 }
 
-// --- shortening it
+// --- finding a shorter cycle
 
-// Breadth-first search with edge lengths 0 and 1. Sets `arrival[node]` to the last edge of a
-// shortest path from `start`, until `start` itself is reached again. Returns that cycle's length.
+// Returns the length of the shortest cycle through `start`. The search is breadth-first; an edge
+// with `is_free` has length 0 and any other edge has length 1. For each node that the search
+// reaches, `arrival[node]` is set to the last edge of a shortest path from `start`.
 static uint32_t search_shortest_cycle(const struct digraph *graph, uint32_t start,
                                       uint32_t *arrival)
 {

@@ -12,7 +12,7 @@
 struct digraph_edge {
     uint32_t from;
     uint32_t to;
-    uint64_t label; // belongs to the caller
+    uint64_t label; // the caller's data; the graph does not interpret it
     bool is_free;   // the edge adds nothing to the length of a cycle
 };
 

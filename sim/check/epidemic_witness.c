@@ -72,7 +72,8 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
 
 // --- recording writes
 
-// Adds the operation `witness->written` to the oracle.
+// Reads the operation whose ID is `witness->written` from the peer's store, and adds it to the
+// oracle (the simulator's record of all writes).
 static void note_operation(struct epidemic_court *court, struct epidemic_witness *witness,
                            uint32_t peer, struct space *space)
 {
@@ -92,7 +93,8 @@ static void note_operation(struct epidemic_court *court, struct epidemic_witness
         court->on_written(court->context, peer, space, noted);
 }
 
-// Records the last writes under an origin that the peer has replaced since the last check.
+// The peer has switched to a new origin (the actor ID under which it writes) since the last check.
+// Records the writes that it made under the old origin before the switch.
 static void note_left(struct epidemic_court *court, struct epidemic_witness *witness, uint32_t peer,
                       struct space *space)
 {
@@ -136,7 +138,8 @@ static void judge(const struct epidemic_court *court, uint32_t peer, const char 
         wrong(court, "peer %" PRIu32 ", %s", peer, what);
 }
 
-// Checks a stable read of the key. `court->sight` must hold the key's current versions.
+// Checks a stable read of the key, which sees only writes that the primary has confirmed.
+// `court->sight` must hold the key's current versions.
 static void look_at_stable(struct epidemic_court *court, struct epidemic_witness *witness,
                            uint32_t peer, struct space *space, uint32_t key)
 {

@@ -1,12 +1,13 @@
 // Watches one peer of a simulated optimistic keyspace. It records the peer's writes and checks the
-// versions that the peer shows.
+// versions that reads at the peer return.
 //
-// After each step, the peer's new operations are added to the oracle. If the peer's state has
-// changed, a sample of its keys is checked (epidemic_sight.h). The set of stable operations must
-// never shrink while the peer runs. The known and stable operations that were durable must survive
-// a restart.
+// After each step, the peer's new operations are added to the oracle, the simulator's record of all
+// writes. If the peer's state has changed, a sample of its keys is checked (epidemic_sight.h). The
+// set of stable operations (those that the primary has confirmed) must never shrink while the peer
+// runs. After a restart, the sets of applied and of stable operations must still contain everything
+// that was durable before.
 //
-// The peer may be a bare gossip core or a whole node.
+// The peer may be a whole node, or only the gossip state machine without a node around it.
 #ifndef BRUSIO_SIM_CHECK_EPIDEMIC_WITNESS_H
 #define BRUSIO_SIM_CHECK_EPIDEMIC_WITNESS_H
 
@@ -16,13 +17,14 @@
 // The state that has been observed at one peer. It starts zeroed.
 struct epidemic_witness {
     uint64_t revision;  // the replica's revision at the last check
-    struct dot written; // the peer's latest write that the oracle has
+    struct dot written; // ID of the peer's latest write that was added to the oracle
+    // Versions that were seen to be superseded at this peer, and so must never reappear.
     struct epidemic_marks marks;
-    struct epidemic_marks marks_durable;
-    struct epidemic_marks marks_stable; // results of stable reads since the peer started
-    struct knowledge stable;            // stable operations at the last check
-    struct knowledge stable_durable;    // the same when its store was last fully durable
-    struct knowledge known_durable;
+    struct epidemic_marks marks_durable; // `marks` when the store was last fully durable
+    struct epidemic_marks marks_stable;  // like `marks`, for stable reads since the last start
+    struct knowledge stable;             // stable operations at the last check
+    struct knowledge stable_durable;     // `stable` when the store was last fully durable
+    struct knowledge known_durable;      // applied operations when the store was last fully durable
 };
 
 // The state that all witnesses of a simulation share. All pointers are borrowed.
@@ -36,7 +38,7 @@ struct epidemic_court {
     // Called for each operation after it was added to the oracle.
     void (*on_written)(void *context, uint32_t peer, const struct space *space,
                        const struct oracle_operation *operation);
-    // `on_wrong` reports a violation. `is_over` returns whether one has been reported.
+    // `on_wrong` reports a violation. `is_over` returns whether a violation has been reported.
     void (*on_wrong)(void *context, const char *text);
     bool (*is_over)(const void *context);
     void *context;
@@ -46,8 +48,8 @@ void epidemic_witness_release(struct epidemic_witness *witness);
 // Resets the witness for a peer that starts with an empty store.
 void epidemic_witness_forget(struct epidemic_witness *witness);
 
-// The caller invokes these after each step of a peer, when the peer restarts from its disk, and
-// when all of its writes are durable. `peer` is the peer's index.
+// Call `after_step` after each step of a peer, `on_start` when the peer restarts from its disk, and
+// `on_durable` when all of its writes are durable. `peer` is the peer's index.
 void epidemic_witness_after_step(struct epidemic_court *court, struct epidemic_witness *witness,
                                  uint32_t peer, struct space *space);
 void epidemic_witness_on_start(struct epidemic_court *court, struct epidemic_witness *witness,

@@ -4,7 +4,8 @@
 
 #include <stdlib.h>
 
-// Makes room for one more item. The capacity is implicit: the next power of two.
+// Returns the array with room for one more item. The capacity is not stored: it is `count` rounded
+// up to a power of two.
 static void *grow(void *items, uint32_t count, size_t item_bytes)
 {
     CHECK(count < SERIAL_COUNT_MAX);

@@ -16,10 +16,10 @@
 // dependencies form no cycle.
 //
 // Invariants
-//  1. A transaction with an unknown outcome committed if some read shows one of its elements. It
-//     may have taken effect at any time after it began. Its own reads are ignored.
-//  2. Real time is the order of the calls to serial_begin and serial_end. The microseconds appear
-//     only in explanations.
+//  1. A transaction with an unknown outcome counts as committed if some read shows one of its
+//     elements. It may have taken effect at any time after it began. Its own reads are ignored.
+//  2. Real-time order is the order of the calls to serial_begin and serial_end. Their `at_us`
+//     arguments are only printed in explanations.
 //  3. A check takes time and memory linear in the size of the history.
 //
 // The checker sees only what clients sent and received. It knows nothing about the database.
@@ -29,7 +29,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-// The limit for keys, transactions, operations and element numbers (checked).
+// The maximum number of keys, transactions, operations or elements in a history. Exceeding it
+// aborts the program.
 #define SERIAL_COUNT_MAX (1u << 24)
 #define SERIAL_KEY_NAME_BYTES_MAX 63
 
@@ -64,19 +65,21 @@ uint32_t serial_add_key(struct serial_history *history, const char *name);
 // Records that a client has sent a transaction, and returns the transaction's number.
 uint32_t serial_begin(struct serial_history *history, uint64_t at_us);
 
-// These two record the operations of a transaction in program order, before serial_end. No element
-// may be appended twice in one history (checked). serial_read copies the list.
+// serial_append and serial_read record the operations of a transaction in program order, before
+// serial_end. No element may be appended twice in one history (checked). serial_read copies the
+// list.
 void serial_append(struct serial_history *history, uint32_t transaction, uint32_t key,
                    uint32_t element);
 void serial_read(struct serial_history *history, uint32_t transaction, uint32_t key,
                  const uint32_t *list, uint32_t length);
 
-// Records the reply. A transaction that never ends has an unknown outcome.
+// Records the outcome that the client received. If serial_end is never called for a transaction,
+// its outcome is unknown.
 void serial_end(struct serial_history *history, uint32_t transaction, enum serial_outcome outcome,
                 uint64_t at_us);
 
-// Reports the first anomaly. If `explanation` is not NULL, the transactions involved and the reason
-// for each dependency are written to it.
+// Checks the history and stores the first anomaly, if any, in `verdict`. If `explanation` is not
+// NULL, the transactions involved and the reason for each dependency are written to it.
 void serial_check(const struct serial_history *history, FILE *explanation,
                   struct serial_verdict *verdict);
 

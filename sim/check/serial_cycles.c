@@ -3,8 +3,9 @@
 // Each transaction is a node. Two kinds of auxiliary nodes keep the number of edges linear:
 //  - One node stands for the moment of each acknowledgement. These nodes form a chain, through
 //    which a transaction reaches every transaction that began after it was acknowledged.
-//  - One node stands for the end of each key's version order. Appends that took effect but that no
-//    read shows come after it. The last observed append and the longest reads come before it.
+//  - One "end node" per key stands for the end of the longest list that was read. The last append
+//    in that list, and every read of the whole list, precede the end node. Appends that took effect
+//    but appear in no read follow it.
 
 #include "sim/check/serial_parts.h"
 
@@ -17,7 +18,7 @@ struct builder {
     const struct serial_analysis *analysis;
     const struct serial_history *history;
     struct digraph *graph;
-    uint32_t *end_node; // by key
+    uint32_t *end_node; // by key: the graph node that follows the last append that was read
 };
 
 static uint32_t commit_node(const struct serial_history *history, uint32_t rank)
@@ -56,7 +57,8 @@ static void add_real_time(struct builder *builder)
     }
 }
 
-// The key must have been read.
+// Returns the key's longest read, whose list gives the order of its appends. The key must have been
+// read at least once.
 static const struct serial_operation *version_order(const struct builder *builder, uint32_t key)
 {
     return &builder->history->operations[builder->analysis->longest_read[key]];
@@ -70,9 +72,10 @@ static bool is_unobserved_append(const struct builder *builder,
            builder->analysis->took_effect[operation->transaction];
 }
 
-// A transaction that reads a key's whole version order and then makes an unobserved append would
-// form a false cycle through the auxiliary end node. It must precede all other unobserved appends,
-// so it takes that node's place. A second such transaction then forms a real cycle: a lost update.
+// Chooses each key's end node, which is normally an auxiliary node. Suppose that a transaction
+// reads the key's longest list and then makes an append that no read shows. Its read precedes the
+// end node and its append follows it, which would be a false cycle. That transaction therefore
+// becomes the end node itself. If two transactions do this, they form a real cycle: a lost update.
 static void choose_end_nodes(struct builder *builder)
 {
     const struct serial_history *history = builder->history;
@@ -96,7 +99,8 @@ static void choose_end_nodes(struct builder *builder)
     free(last_reader);
 }
 
-// The node that follows the first `length` elements of a key's version order.
+// Returns the transaction that appended the element at index `length` of the key's longest list, or
+// the key's end node if the list ends there.
 static uint32_t next_writer(const struct builder *builder, uint32_t key, uint32_t length)
 {
     const struct serial_operation *order = version_order(builder, key);

@@ -51,7 +51,7 @@ void serial_report_read(const struct serial_analysis *analysis, enum serial_anom
 {
     static const struct {
         const char *name;
-        const char *problem; // follows the element; precedes the other transaction, if any
+        const char *problem; // printed between the element and the other transaction, if any
     } texts[] = {
         [SERIAL_GARBAGE_READ] = {"garbage read", "was never appended to that key"},
         [SERIAL_DUPLICATE_APPEND] = {"duplicate append", "appears twice but was appended once, by"},

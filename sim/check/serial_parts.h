@@ -16,10 +16,10 @@ struct serial_key {
 
 struct serial_operation {
     uint32_t transaction;
-    uint32_t next; // the transaction's next operation
+    uint32_t next; // index of the transaction's next operation, or SERIAL_NONE
     uint32_t key;
-    uint32_t element; // of an append; SERIAL_NONE for a read
-    uint32_t *list;   // of a read; owned
+    uint32_t element; // the element that was appended; SERIAL_NONE for a read
+    uint32_t *list;   // the elements that a read returned; owned
     uint32_t length;
 };
 
@@ -51,9 +51,9 @@ struct serial_analysis {
     const struct serial_history *history;
     struct serial_verdict *verdict;
     FILE *explanation;
-    uint32_t *longest_read; // by key: the read that gives the version order, or SERIAL_NONE
-    bool *is_observed;      // by element: some read shows it
-    bool *took_effect;      // by transaction: it was acknowledged, or an element of it is observed
+    uint32_t *longest_read; // by key: index of the longest read, or SERIAL_NONE if never read
+    bool *is_observed;      // by element: whether any read returned it
+    bool *took_effect;      // by transaction: whether it was acknowledged or an append was read
 };
 
 enum serial_dependency_kind { SERIAL_WW, SERIAL_WR, SERIAL_RW, SERIAL_RT };
@@ -74,13 +74,14 @@ static inline bool serial_is_valid_read(const struct serial_history *history,
            history->transactions[operation->transaction].outcome == SERIAL_COMMITTED;
 }
 
-// The transaction that appended an element, which must have been appended.
+// Returns the transaction that appended `element`. The history must contain that append.
 static inline uint32_t serial_writer(const struct serial_history *history, uint32_t element)
 {
     return history->operations[history->append_of[element]].transaction;
 }
 
-// Fills in the analysis. Returns false after it has reported an anomaly.
+// Checks that all reads agree on the order of each key's appends, and computes `longest_read`,
+// `is_observed` and `took_effect`. Reports the first anomaly and returns false if there is one.
 bool serial_check_reads(struct serial_analysis *analysis);
 
 // Reports a dependency cycle if there is one. serial_check_reads must have returned true.

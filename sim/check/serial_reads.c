@@ -1,5 +1,5 @@
 // Finds the anomalies that need no dependency graph. The longest read of each key is validated and
-// becomes the key's version order. Every other read must be a prefix of it.
+// defines the order of the key's appends. Every other read must be a prefix of the longest one.
 
 #include "sim/check/serial_parts.h"
 
@@ -7,8 +7,8 @@
 
 #include <stdlib.h>
 
-// The elements that an operation's own transaction appended to the same key just before and just
-// after it, or SERIAL_NONE. `after` is set for appends only.
+// For one operation: the previous and the next element that its transaction appended to the same
+// key, or SERIAL_NONE. `after` is set for appends only.
 struct own_appends {
     uint32_t before;
     uint32_t after;

@@ -7,7 +7,7 @@
 
 #include "model/stamp.h"
 
-#define WATCHER_KEYS_MAX 32u // further keys are not checked
+#define WATCHER_KEYS_MAX 32u // the watcher ignores keys beyond this number
 
 struct sim_node;
 struct reply;
@@ -28,7 +28,8 @@ struct watcher_sim {
 // Reads the new entries of the feed. Must be called after each step of a live node.
 void watcher_sim_look(struct sim_node *node);
 
-// Compares the feed with the version of a key that the idle node has stored.
+// Reports a violation if the feed's last version of `key` differs from the node's stored version,
+// which `stamp` and `is_gone` describe. The node must be idle.
 void watcher_sim_compare(struct sim_node *node, const char *key, struct stamp stamp, bool is_gone);
 
 #endif

@@ -1,5 +1,6 @@
 // Restores an old copy of a node's stores, which was made while the node was running or stopped.
-// That node alone forgets its later acknowledgements, promises and votes.
+// The node thereby forgets the writes that it acknowledged and the Paxos promises and votes that it
+// made after the copy. No other node is rolled back.
 #include "sim/faults/fault_parts.h"
 
 enum { START_SPREAD_US = 500 * 1000 };
@@ -35,7 +36,7 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
     return true;
 }
 
-// Restarts none, some or all of the other nodes at the same time.
+// Crashes a random subset of the nodes other than `node`, and schedules their restarts.
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
     struct cluster_sim *cluster = faults->cluster;

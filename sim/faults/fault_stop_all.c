@@ -28,10 +28,10 @@ static void mix_order(struct stop_all *stop)
     }
 }
 
-// Returns whether the cluster can serve without the nodes in `away`. The others must include a
-// quorum of voters and, for each key, an in-sync replica that has the data that clients have seen.
-// The two conditions on a key differ, because an unacknowledged write may have shrunk its in-sync
-// set.
+// Returns whether the cluster can serve without the nodes in `away`. The remaining nodes must
+// include a quorum of voters. For each key, they must also include a node with the data that
+// clients have seen, and an in-sync replica. The first does not imply the second, because an
+// unacknowledged write may have removed that node from the in-sync set.
 static bool may_stay_away(const struct faults *faults, uint32_t away)
 {
     const struct cluster_sim *cluster = faults->cluster;

@@ -1,6 +1,6 @@
 // Option parsing and --help output for the commands of brusio-sim.
 //
-// Parsing yields values within each option's limits, or prints an error.
+// A value outside its option's limits is rejected with an error message.
 #ifndef BRUSIO_SIM_MAIN_SIM_COMMAND_H
 #define BRUSIO_SIM_MAIN_SIM_COMMAND_H
 
@@ -27,7 +27,7 @@ enum sim_reading { SIM_READ, SIM_HELPED, SIM_UNUSABLE };
 enum sim_reading sim_command_read(const struct sim_command *command, int count, char **arguments,
                                   uint64_t *numbers, void *context);
 
-// The exit status when there is nothing to run.
+// Returns the exit status for a command that does not run: 2 after a usage error, 0 after --help.
 static inline int sim_command_status(enum sim_reading reading)
 {
     return reading == SIM_UNUSABLE ? 2 : 0;
@@ -41,8 +41,8 @@ enum sim_reading sim_command_refuse(const struct sim_command *command, const cha
 bool sim_range_parse(const char *text, const char *between, uint64_t most, uint64_t *first,
                      uint64_t *last);
 
-// Disables a protocol rule. Prints an error and returns false if the rule is unknown or this is not
-// a mutants build.
+// Disables a protocol rule, to test that the simulator detects the resulting bug. Prints an error
+// and returns false if the rule is unknown or the build lacks BRUSIO_MUTANTS.
 bool sim_break_rule(const char *name);
 
 // Prints the --break option for the rule that is disabled, if there is one.

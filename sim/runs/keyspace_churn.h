@@ -11,7 +11,7 @@ struct keyspace_churn {
     struct faults *faults; // sends the administrative requests
     struct rng rng;
     unsigned waiting; // requests without a reply
-    bool found;       // a new keyspace was not empty
+    bool found;       // a read found a key in the re-created keyspace
 };
 
 void keyspace_churn_init(struct keyspace_churn *load, struct faults *faults, uint64_t seed);
@@ -21,7 +21,8 @@ void keyspace_churn_act(struct keyspace_churn *load);
 
 // Deletes the keyspace if one of its slots has lost every replica, as an operator would. Faults
 // never destroy the last replica of a slot. But a keyspace that is created just after a disk was
-// lost may be placed on that disk alone, and the cluster then rightly waits for it.
+// lost may have a slot whose only replica is on the lost disk. The cluster would then wait for that
+// disk forever.
 void keyspace_churn_delete_if_lost(struct keyspace_churn *load);
 
 // Runs after the faults. Deletes the keyspace, re-creates it, checks that it is empty, and deletes

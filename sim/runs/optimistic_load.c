@@ -76,8 +76,9 @@ static void look(struct optimistic_load *load, const struct sim_node *node, stru
         epidemic_witness_on_durable(witness, space);
 }
 
-// Handles a node that has lost or dropped its replica. Unless some disk was lost, a member must
-// still have the node's writes, so none of them may be lost.
+// Resets the checks for a node that has lost or dropped its replica. If no disk has been lost in
+// this run, a member must still have the node's writes. Otherwise, writes that no other node has
+// stored durably are allowed to be lost.
 static void forget(struct optimistic_load *load, uint32_t node)
 {
     if (load->disks_lost > 0 && load->starts[node] != 0)
@@ -105,7 +106,7 @@ static void watch(void *context, struct sim_node *node, bool even)
         forget(load, node->index);
         return;
     }
-    // The witness must be able to read a disk whose reads fail for the node.
+    // Suspend injected read errors and corruption while the checker reads the node's store.
     enum err reads_fail = store_sim_fail_reads(node->data, ERR_OK);
     store_sim_hide_damage(node->data, true);
     look(load, node, &replica->space, even);
@@ -145,7 +146,7 @@ static bool is_over(const void *context)
 
 // --- setup and teardown
 
-// The intervals are short, because a run is short.
+// Chooses random settings for the keyspace. The intervals are short enough to elapse within a run.
 static void draw_keyspace(struct optimistic_load *load)
 {
     static const uint64_t sessions_ms[] = {500, 1000, 2000, 5000};
@@ -235,7 +236,8 @@ static void on_exported(void *context, const struct reply *reply)
     buf_append_slice(&load->bundles[place], reply->value);
 }
 
-// Exports a bundle for one node or for all nodes, or imports one of the saved bundles.
+// Makes `node` import a saved bundle (a file of operations) or export a new one. An export is
+// either complete or incremental, for one random recipient.
 static void carry_bundle(struct optimistic_load *load, struct sim_node *node)
 {
     struct cluster_sim *cluster = load->cluster;
@@ -380,7 +382,7 @@ bool optimistic_load_is_settled(const struct optimistic_load *load)
     return load->waiting == 0;
 }
 
-// Reports why the first unsettled node has not settled.
+// Reports, as a violation, why optimistic_load_is_settled returned false.
 static void explain(const struct optimistic_load *load)
 {
     const struct space *first = space_of(load, 0);

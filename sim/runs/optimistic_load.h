@@ -1,9 +1,10 @@
 // The workload for an optimistic keyspace in a simulated cluster. Clients put and delete a few keys
-// at members and at non-member peers, and carry bundles between them.
+// at members and at non-member peers, and carry bundles (files of exported operations) from one
+// node to another.
 //
 // Operations and visible versions are checked as the run proceeds (epidemic_witness.h). At the end,
-// all nodes must have converged on a stable state. An acknowledged write may be missing only if
-// every disk that held it was lost.
+// all nodes must have the same operations, and the primary must have confirmed every one. An
+// acknowledged write may be missing only if every disk that held it was lost.
 #ifndef BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 #define BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 
@@ -20,14 +21,14 @@ struct optimistic_load {
     struct slice channel;                // empty if the keyspace has no channels
     uint32_t id;                         // the keyspace's id in the cluster map
     bool has_large;                      // some values are large
-    bool carries;                        // clients carry bundles between nodes
+    bool carries;                        // clients export and import bundles
     struct buf bundles[OPTIMISTIC_LOAD_BUNDLES_MAX];
     uint32_t bundle_count;
     struct epidemic_oracle oracle;
     struct epidemic_sight sight;
     struct epidemic_court court;
     struct epidemic_witness witnesses[CLUSTER_SIM_NODES_MAX];
-    uint64_t starts[CLUSTER_SIM_NODES_MAX]; // each node's start count at its last check
+    uint64_t starts[CLUSTER_SIM_NODES_MAX]; // how often each node had started when last checked
     uint64_t disks_lost;                    // includes disks that were rolled back
     uint64_t waiting;                       // requests without a reply
     uint64_t next_value;
@@ -35,7 +36,8 @@ struct optimistic_load {
 
 // Selects random settings for the keyspace and the clients. The caller creates the keyspace.
 void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed);
-// Must be called after the cluster is released, because that completes pending requests.
+// Must be called after the cluster is released, because releasing the cluster runs the callbacks of
+// pending requests, which use `load`.
 void optimistic_load_release(struct optimistic_load *load);
 
 // Returns whether every node has a replica, and asks those without one to subscribe.
@@ -47,10 +49,12 @@ void optimistic_load_act(struct optimistic_load *load);
 // Sends a put to every node. Each put must succeed.
 void optimistic_load_put_everywhere(struct optimistic_load *load);
 
-// Returns whether all nodes have converged and all operations are stable.
+// Returns whether all nodes have converged and all operations are stable, that is, confirmed by the
+// primary.
 bool optimistic_load_is_settled(const struct optimistic_load *load);
 
-// Runs the final checks, and reports a failure as a violation of the cluster.
+// Checks that the nodes have converged, that every key has the expected versions, and that no
+// acknowledged write is missing. Reports a failure with cluster_sim_violation.
 void optimistic_load_check(struct optimistic_load *load);
 
 #endif

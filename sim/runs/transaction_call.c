@@ -128,7 +128,7 @@ static void on_reply(void *context, const struct reply *reply)
 
 // --- the request
 
-// The request borrows from `value`.
+// Builds the request for one step. The request points into the buffer `value`.
 static struct request step_request(const struct transaction_step *step, struct buf *value)
 {
     buf_clear(value);
@@ -137,7 +137,8 @@ static struct request step_request(const struct transaction_step *step, struct b
     return (struct request){.kind = REQUEST_READ, .key = slice_of_text(step->key->name)};
 }
 
-// The request borrows from `parts`.
+// Encodes the call's WATCH condition and steps as one transaction request, which points into the
+// buffer `parts`.
 static struct request multi_request(const struct transaction_call *call, struct buf *parts)
 {
     const struct transaction_key *first = is_guarded(call) ? call->watch.key : call->steps[0].key;
@@ -194,7 +195,9 @@ void transaction_call_send(struct transaction_call *call, struct sim_node *node)
     buf_init(&value, VALUE_BYTES_MAX);
     struct request request =
         is_multi ? multi_request(call, &value) : step_request(&call->steps[0], &value);
-    // This condition asks for the watermark that a guard of an absent key needs (rule 47).
+    // If the key is absent, this condition makes the read return a version watermark. The
+    // transaction sends the watermark back, so that the primary can detect a create and delete in
+    // between (rule 47).
     if (call->kind == TRANSACTION_CALL_WATCH)
         request.condition = CONDITION_ABSENT;
     call->transaction = serial_begin(call->history, now_us(call));

@@ -1,8 +1,8 @@
 // Sends one request of the transaction workload to a simulated node, and records the request and
 // its reply as one transaction in a history (check/serial.h).
 //
-// A WATCH is recorded as a read. The transaction that it guards repeats that read, because it may
-// commit only if the key has not changed since.
+// A WATCH is recorded as a read. The same read is recorded again in the transaction that the WATCH
+// guards, because that transaction may commit only if the key is unchanged.
 //
 // This is the only part of the workload that knows how a transaction is encoded as a request.
 #ifndef BRUSIO_SIM_RUNS_TRANSACTION_CALL_H
@@ -15,18 +15,18 @@
 
 enum transaction_call_kind {
     TRANSACTION_CALL_PLAIN, // one read or write outside a transaction
-    TRANSACTION_CALL_WATCH, // one read that a later transaction uses as its guard
+    TRANSACTION_CALL_WATCH, // one read; the next transaction aborts if the key has changed
     TRANSACTION_CALL_MULTI  // several steps that take effect atomically
 };
 
 struct transaction_step {
-    struct transaction_key *key; // borrowed
+    struct transaction_key *key; // the key to read or write; not owned
     bool is_write;
     struct transaction_write write;
 };
 
 struct transaction_watch {
-    struct transaction_key *key; // borrowed; NULL: no key is watched
+    struct transaction_key *key; // the watched key (not owned), or NULL
     enum condition condition;
     struct stamp expected;
     struct transaction_observation observation;
@@ -44,11 +44,11 @@ struct transaction_call {
 
     // A successful WATCH sets this. The next TRANSACTION_CALL_MULTI uses it and clears it.
     struct transaction_watch watch;
-    uint32_t transaction; // its number in the history
+    uint32_t transaction; // the number that serial_begin assigned to this call
 };
 
-// Sends the call. `on_end` runs exactly once, possibly before this function returns. The call must
-// stay in place until then.
+// Sends the call. `on_end` runs exactly once, possibly before this function returns. `call` must
+// not be moved or freed until `on_end` has run.
 void transaction_call_send(struct transaction_call *call, struct sim_node *node);
 
 #endif

@@ -3,11 +3,12 @@
 // A list key holds a sequence of elements. Each element is a unique number followed by padding,
 // which varies the size of messages. A key is retired after a few appends, so values stay small.
 //
-// A temporary key covers what appends cannot: absent keys, deletes and expiry. It is written at
-// most twice. The first write creates it, with or without a TTL. After that write has been
-// acknowledged, a second write may delete the key or overwrite it without a TTL. The checker sees
-// each kind of write as an append to a list of its own. A read of the key becomes a read of
-// those lists whose contents it proves.
+// A temporary key tests what appends cannot: absent keys, deletes and expiry. It is written at most
+// twice. The first write creates it, with or without a TTL. After that write has been acknowledged,
+// a second write may delete the key or overwrite it without a TTL. The checker sees each kind of
+// write as an append to a list of its own. A read of the key is recorded as a read of each list
+// whose contents follow from the result. For example, reading the first value shows that the
+// overwrite list and the delete list are empty.
 #ifndef BRUSIO_SIM_RUNS_TRANSACTION_KEYS_H
 #define BRUSIO_SIM_RUNS_TRANSACTION_KEYS_H
 
@@ -15,23 +16,23 @@
 #include "sim/check/serial.h"
 
 // The most elements that a read can return. It is well above the number of appends to one key, so
-// that the checker gets to explain a duplicate append.
+// that a list with duplicates still fits and the checker can report them.
 #define TRANSACTION_LIST_LENGTH_MAX 40
 #define TRANSACTION_PADDING_BYTES_MAX (24u << 10)
 
 enum transaction_write_kind {
-    TRANSACTION_APPEND,    // to a list key
+    TRANSACTION_APPEND,    // adds an element to a list key
     TRANSACTION_CREATE,    // the first write of a temporary key
-    TRANSACTION_OVERWRITE, // one possible second write
-    TRANSACTION_DELETE     // the other one
+    TRANSACTION_OVERWRITE, // a second write of a temporary key: replaces its value
+    TRANSACTION_DELETE     // a second write of a temporary key: deletes it
 };
 
 struct transaction_key {
     char name[32];
     bool is_temporary;
-    uint32_t list;           // the checker's list for appends, or for the creation
-    uint32_t overwrite_list; // of a temporary key
-    uint32_t delete_list;    // of a temporary key
+    uint32_t list;           // the checker's list for appends or a temporary key's creation
+    uint32_t overwrite_list; // the checker's list for a temporary key's overwrite
+    uint32_t delete_list;    // the checker's list for a temporary key's delete
     unsigned write_count;    // writes that were sent, whatever their outcome
     bool expires;            // it was created with a TTL
     bool is_deleted;         // a delete was sent
@@ -45,7 +46,7 @@ struct transaction_write {
     uint64_t ttl_ms; // for TRANSACTION_CREATE; 0: the key does not expire
 };
 
-// What one read of a key proves about the checker's lists.
+// The result of one read of a key, translated into reads of the checker's lists.
 struct transaction_observation {
     unsigned count;
     struct transaction_list_read {
@@ -59,8 +60,8 @@ struct transaction_observation {
 void transaction_key_init(struct transaction_key *key, struct serial_history *history,
                           const char *name, bool is_temporary);
 
-// Returns the request for a write, and notes that the write is being sent. The request borrows from
-// `key` and from `value`, which must be empty.
+// Returns the request for a write, and records in `key` that the write was sent. `value` must be an
+// empty buffer. The request points into `key` and `value`.
 struct request transaction_key_write(struct transaction_key *key,
                                      const struct transaction_write *write, struct buf *value);
 
@@ -69,8 +70,9 @@ void transaction_key_record_write(const struct transaction_key *key,
                                   const struct transaction_write *write,
                                   struct serial_history *history, uint32_t transaction);
 
-// Interprets the reply to a read. Must be called when the reply arrives. Returns false if the reply
-// is neither ERR_NOT_FOUND nor a well-formed value.
+// Translates the reply to a read into reads of the checker's lists. Must be called as soon as the
+// reply arrives, because the result depends on which writes have been sent so far. Returns false if
+// the reply is neither ERR_NOT_FOUND nor a well-formed value.
 WARN_UNUSED bool transaction_key_observe(const struct transaction_key *key,
                                          const struct reply *reply,
                                          struct transaction_observation *out);

@@ -34,13 +34,14 @@ struct client {
     struct list link;
     struct transaction_load *load;
     struct transaction_call call;
-    uint64_t event; // its next request, or TIMELINE_NO_EVENT while it waits for a reply
+    uint64_t event; // timer for the next request; TIMELINE_NO_EVENT while awaiting a reply
     unsigned requests_left;
-    // A client that chases another client's transaction first appends to a list that the
-    // transaction only reads, and then reads a list that it writes. NULL: that step is done.
+    // Set if this client races with another client's transaction (see chase). It first appends to
+    // `chased_input`, which the transaction reads, and sets that field to NULL. It then reads
+    // `chased_output`, which the transaction writes.
     struct transaction_key *chased_input;
     struct transaction_key *chased_output;
-    struct transaction_key *created; // a temporary key that it has created and will write again
+    struct transaction_key *created; // a key that this client will overwrite or delete next
 };
 
 struct transaction_load {
@@ -54,7 +55,7 @@ struct transaction_load {
     // The newest temporary keys. The first one has not been created yet.
     struct transaction_key *temporaries[RECENT_TEMPORARIES];
     uint32_t last_element;
-    uint64_t large_one_in; // how rare large values are in this run; 0: there are none
+    uint64_t large_one_in; // one in this many values is large; 0: no large values
     uint64_t request_count;
 };
 
@@ -88,8 +89,8 @@ static uint64_t now_us(const struct transaction_load *load)
 
 // --- choosing keys and steps
 
-// The hash tag is a key of the single-key workload, so the faults that aim at that key's primary
-// also hit these transactions.
+// The hash tag {key-0} puts the new key in the same slot as "key-0" of the single-key workload.
+// Faults that target the primary of "key-0" therefore also hit these transactions.
 static struct transaction_key *new_key(struct transaction_load *load, bool is_temporary)
 {
     const struct keyspace *keyspace = &cluster_sim_map(load->cluster)->keyspaces[0].keyspace;
@@ -102,7 +103,8 @@ static struct transaction_key *new_key(struct transaction_load *load, bool is_te
     return &owned->key;
 }
 
-// With `is_new`, the list replaces an active one, and no write to it can be in flight.
+// Returns a random one of the active list keys. With `is_new`, that key is first replaced by a new
+// key, which has no writes in flight.
 static struct transaction_key *draw_list(struct transaction_load *load, bool is_new)
 {
     struct transaction_key **list = &load->lists[rng_below(&load->rng, ACTIVE_LISTS)];
@@ -135,7 +137,8 @@ static void add_read(struct transaction_call *call, struct transaction_key *key)
     call->steps[call->step_count++] = (struct transaction_step){.key = key};
 }
 
-// Records of 1 KiB are resent only on request, and messages of 4 KiB travel in fragments.
+// Returns a random padding size, usually 0. The sizes cross two thresholds of the protocol: a
+// record of 1 KiB or more is resent only on request, and a message above 4 KiB may be fragmented.
 static uint32_t draw_padding_bytes(struct transaction_load *load)
 {
     if (!rng_one_in(&load->rng, load->large_one_in))
@@ -285,8 +288,9 @@ static struct client *add_client(struct transaction_load *load, unsigned request
     return client;
 }
 
-// Starts a client that tries to overtake the transaction. If its append is ordered after the
-// transaction, then its reads must see the transaction at every node.
+// Starts a client that races with the transaction. The client appends to a key that the transaction
+// reads, and then reads a key that the transaction writes. If the transaction committed without
+// seeing the append, the client's reads must see the transaction's write at every node.
 static void chase(struct transaction_load *load, const struct transaction_call *call)
 {
     struct transaction_key *input = call->watch.key;
@@ -310,8 +314,9 @@ static void schedule_burst(struct transaction_load *load, uint64_t at_us)
     }
 }
 
-// Returns a random fault of the round, or NULL. Faults that need clients take precedence. Faults
-// that were left out count too, so that leaving one out does not move the bursts.
+// Returns a random fault of the round, or NULL. Prefers faults that matter only while transactions
+// are being sent. Skipped faults (`left_out`) are candidates too, so that skipping a fault does not
+// change when the bursts of clients start.
 static const struct fault *draw_fault(struct transaction_load *load, const struct fault_plan *plan,
                                       unsigned round)
 {
@@ -327,7 +332,8 @@ static const struct fault *draw_fault(struct transaction_load *load, const struc
     return count > 0 ? candidates[rng_below(&load->rng, count)] : NULL;
 }
 
-// Returns a time relative to the start of the round.
+// Returns when a burst of clients starts, relative to the start of the round. The time is usually
+// just before a fault.
 static uint64_t draw_burst_us(struct transaction_load *load, const struct fault_plan *plan,
                               unsigned round)
 {
@@ -384,7 +390,7 @@ static void on_final_delete(void *context, const struct reply *reply)
     *(enum final_state *)context = is_gone ? FINAL_SUCCEEDED : FINAL_FAILED;
 }
 
-// Runs the cluster until the reply arrives, which it does at the latest when the request times out.
+// Runs the cluster until the request is answered or times out, and returns whether it succeeded.
 // Pauses after a failure, because the caller will retry.
 static bool await_success(struct transaction_load *load, const enum final_state *state)
 {
@@ -449,7 +455,7 @@ static void delete_key(struct transaction_load *load, struct transaction_key *ke
     cluster_sim_violation(load->cluster, "%s cannot be deleted", key->name);
 }
 
-// Stops at the first violation.
+// Calls `visit` for each key of the run, and stops once a violation has been reported.
 static void for_each_key(struct transaction_load *load,
                          void (*visit)(struct transaction_load *load, struct transaction_key *key))
 {

@@ -2,7 +2,7 @@
 //
 // Clients send transactions, plain reads and plain writes to random nodes. A transaction reads some
 // keys and writes others, and a WATCH may guard it. Some values are large, so that small messages
-// overtake them. transaction_keys.h describes the keys.
+// sent later can arrive first. transaction_keys.h describes the keys.
 //
 // Clients arrive in bursts, because anomalies need requests that overlap. Most bursts begin around
 // the time of a planned fault.
@@ -21,7 +21,8 @@ struct transaction_load;
 struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed);
 void transaction_load_free(struct transaction_load *load);
 
-// Schedules bursts of clients for a round of the plan that begins now.
+// Schedules `burst_count` bursts of clients for the given round of the fault plan. The round must
+// begin now.
 void transaction_load_start(struct transaction_load *load, const struct fault_plan *plan,
                             unsigned round, unsigned burst_count);
 
@@ -32,9 +33,9 @@ bool transaction_load_ended(const struct transaction_load *load);
 // The number of requests that clients have sent.
 uint64_t transaction_load_requests(const struct transaction_load *load);
 
-// Requires a healthy cluster to commit a transaction, reads every key through every node, and
-// checks the history. Then deletes all keys. Reports a failure as a violation of the cluster, and
-// explains an anomaly on `out` unless that is NULL.
+// Runs after the faults have ended. Checks that a transaction can commit, reads every key through
+// every node, and checks the history. Then deletes all keys. Reports a failure with
+// cluster_sim_violation. If `out` is not NULL, writes the explanation of an anomaly to it.
 void transaction_load_check(struct transaction_load *load, FILE *out);
 
 #endif

@@ -113,7 +113,7 @@ interface ValueVersion {
     expires?: string | null;
 }
 
-/** A key with its value. `conflicts` holds the versions other than the winner. */
+/** A key with its value. `conflicts` holds the concurrent versions that a plain read does not return. */
 type LoadedRecord = ValueVersion & { etag: string | null; conflicts: ValueVersion[] };
 
 /** A key whose value was not downloaded. `etag` is null if the key does not exist. */

@@ -138,8 +138,8 @@ export function useResource(path) {
  */
 
 /**
- * Fetches a paginated listing. Once a second page is loaded, the items stay fixed until `reload`, which goes back to
- * the first page.
+ * Fetches a paginated listing. `loadMore` appends the next page to `items`. `reload` discards the appended pages and
+ * fetches the first page again.
  * @template Item
  * @template {string} Name
  * @param {string} path

@@ -25,7 +25,7 @@ export function Pending({ error, retry }) {
 }
 
 /**
- * The button below a list that has more items.
+ * The "Show more" button below a list. It is hidden if `load` is null.
  * @param {{load: (() => unknown) | null}} props
  */
 export function ShowMore({ load }) {
@@ -66,8 +66,8 @@ function useTask() {
 export const fieldOf = (data, name) => String(data.get(name) ?? "");
 
 /**
- * A form that allows one submission at a time and shows the error that `submit` throws. With a `draftId`, its contents
- * are kept until they have been submitted.
+ * A form that allows one submission at a time and shows the error that `submit` throws. With a `draftId`, unsubmitted
+ * input is saved as a draft and restored when the form is shown again.
  * @param {{submit: (data: FormData) => Promise<unknown>, draftId?: string, children: Children}} props
  */
 export function Form({ submit, draftId, children, ...attributes }) {

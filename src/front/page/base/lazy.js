@@ -28,7 +28,7 @@ export function lazy(load) {
     addEventListener("load", () => setTimeout(start, PREFETCH_DELAY_MS));
     return function Lazy(props) {
         const [isSettled, setSettled] = useState(false);
-        // The view may arrive between the render and this effect, so the effect always triggers another render.
+        // Always render again, even if the view is already loaded: it may have finished loading after the last render.
         useEffect(() => {
             start().then(() => setSettled(true));
         }, []);

@@ -21,6 +21,6 @@ self.addEventListener("connect", (event) => {
     port.addEventListener("message", () => ports.delete(port)); // A tab sends a message only when it closes.
     port.start();
     if (cluster) port.postMessage({ type: "cluster", data: cluster });
-    // The tab may have missed events between fetching its data and connecting to this worker.
+    // "lagged" makes the tab fetch its data again, because it may have missed events before it connected.
     port.postMessage({ type: "lagged", data: {} });
 });

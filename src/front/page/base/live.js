@@ -12,7 +12,7 @@ const dispatch = (type, data) => {
     for (const listener of listeners) listener(type, data);
 };
 
-/** Connects to the shared worker. Some mobile browsers lack shared workers, and there each tab opens its own stream. */
+/** Connects to the shared worker. In a browser without shared workers, each tab opens its own event stream. */
 function connect() {
     if (isConnected) return;
     isConnected = true;

@@ -8,7 +8,7 @@ const PROBE_TIMEOUT_MS = 4000;
 
 async function isReachable() {
     try {
-        // A reverse proxy responds with an error status when the node is down.
+        // The status matters, because a reverse proxy still responds, with an error, when the node behind it is down.
         return (await fetch(urlOf("/livez"), { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
     } catch {
         return false;

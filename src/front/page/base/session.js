@@ -21,7 +21,7 @@ function takeUrlToken() {
     return history.state?.token ?? null;
 }
 
-// The token is read at load time, because the user may navigate before the first render.
+// The token is read at load time, because navigating before the first render would replace the URL fragment.
 let urlToken = takeUrlToken();
 
 /**
@@ -43,7 +43,7 @@ async function checkSession() {
     );
     urlToken = null;
     history.replaceState(null, "");
-    // If the token is wrong, an earlier session may still be valid.
+    // If the node rejected the token, check whether the cookie of an earlier session is still valid.
     return isAccepted || checkSession();
 }
 

@@ -1,4 +1,5 @@
-// The keyspace cards, which show each keyspace's failure tolerance, and the dialog that changes the placement.
+// The keyspace cards, which show each keyspace's failure tolerance, and the dialog that changes which nodes store a
+// keyspace.
 /** @import {Resource} from "../base/api.js" */
 import { request, useResource } from "../base/api.js";
 import { count } from "../base/format.js";
@@ -10,8 +11,8 @@ const tolerance = (failures) =>
     failures === 0 ? "cannot tolerate a node failure" : `can tolerate ${count(failures, "node failure")}`;
 
 /**
- * A drilled node still votes, so a drill can leave a higher tolerance than a crash of the same node. In that case,
- * this component shows the tolerance after a crash.
+ * A drill simulates a node failure, but the drilled node still votes. The keyspace may therefore tolerate more failures
+ * than it would after a real crash of that node. If so, this component shows the tolerance after a real crash.
  * @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[]}} props
  */
 function DrillNotice({ keyspace, nodes }) {
@@ -31,7 +32,8 @@ function DrillNotice({ keyspace, nodes }) {
 function KeyspaceCard({ keyspace, nodes, onEdit }) {
     const { name, mode, served, may_fail: failures, reason } = keyspace;
     const severity = failures === 0 ? "caution" : "good";
-    // The part of the reason after the semicolon repeats the tolerance. It adds a cause only if the tolerance is 0.
+    // `reason` is "N of M copies in sync; <failure tolerance>". The card already shows the tolerance, so the second
+    // part is dropped, unless the tolerance is 0 and that part explains why.
     const details = failures === 0 ? reason : reason.split(";")[0];
     return html`<li class="card">
         <h3>${name} <span class="state quiet">${mode}</span></h3>

@@ -1,4 +1,5 @@
-// The node cards, which show each node's state and have buttons to drill, recover or remove the node.
+// The node cards, which show each node's state and have buttons to start a drill (a simulated failure), recover the
+// node or remove it.
 import { request } from "../base/api.js";
 import { html, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";
@@ -23,7 +24,7 @@ const STATES = {
 };
 
 /**
- * The page cannot restart a process, so it explains how to.
+ * Tells the user how to restart a node that is down, because the page cannot start a process.
  * @param {{id: number}} props
  */
 function RestartHint({ id }) {

@@ -1,4 +1,5 @@
-// A ring chart of each node's share of the slots. Angles are measured in turns, clockwise from the top.
+// A ring chart of each node's share of the slots. Angles are measured in turns (1 is a full circle), clockwise from the
+// top.
 import { html } from "../base/library.js";
 
 const RADIUS = 40;
@@ -19,7 +20,7 @@ function point(angle, radius) {
  * @param {number} to
  */
 function arc(from, to) {
-    // SVG draws nothing for an arc that ends where it starts.
+    // Stop just short of a full circle, because SVG draws nothing for an arc that ends where it starts.
     const end = Math.min(to, from + 0.9999);
     return `M${point(from, RADIUS)}A${RADIUS} ${RADIUS} 0 ${end - from > 0.5 ? 1 : 0} 1 ${point(end, RADIUS)}`;
 }

@@ -1,4 +1,5 @@
-// The Cluster view of a roaming peer. Only members know the cluster's health, so this view lists the known peers.
+// The Cluster view of a roaming peer, a node that is not a cluster member. Only members know the cluster's health, so
+// this view lists the known peers.
 /** @import {Resource} from "../base/api.js" */
 import { useResource } from "../base/api.js";
 import { relativeTime } from "../base/format.js";

@@ -128,7 +128,7 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
     const [isSaved, setSaved] = useState(false);
     const [reverts, setReverts] = useState(0);
     const [newer, setNewer] = useState(/** @type {KeyRecord | null} */ (null));
-    // A restored draft keeps the ETag that it was based on, so it cannot overwrite a write that the user has not seen.
+    // A restored draft keeps its original ETag, so that saving fails if the key has changed since editing began.
     const [draftEtag, setDraftEtag] = useState(() => drafts.get(draftId)?.get("etag")?.toString());
     const etag = newer ? newer.etag : (draftEtag ?? record.etag);
     const reset = () => {

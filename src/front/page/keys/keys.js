@@ -11,7 +11,8 @@ import { Editor, NewKey } from "./editor.js";
 const PAGE_SIZE = 100;
 
 /**
- * Replaces each family with its channels. Signed keyspaces are omitted, because only a key's author can write to it.
+ * Returns the keyspaces to offer in the selector. A family (a keyspace that is divided into channels) is replaced by
+ * one entry per channel. Signed keyspaces are omitted, because only a key's author can write to it.
  * @param {Keyspace[]} keyspaces
  */
 async function editableKeyspaces(keyspaces) {
@@ -38,7 +39,7 @@ function useKeyspaces() {
     const [result, setResult] = useState(/** @type {{keyspaces?: Keyspace[], error?: Error}} */ ({}));
     useEffect(() => {
         if (!value || !self) return;
-        // A roaming peer has no node id and cannot serve strong keyspaces.
+        // A node without a node id is not a cluster member, and serves only optimistic keyspaces.
         const served = value.keyspaces.filter((keyspace) => self.node_id !== null || keyspace.mode === "optimistic");
         editableKeyspaces(served).then(
             (keyspaces) => setResult({ keyspaces }),
@@ -73,7 +74,7 @@ function KeyList({ keyspace, prefix, selected, revision }) {
 }
 
 /**
- * The route holds the keyspace and the selected key. An empty key opens the form for a new key.
+ * The route holds the keyspace and the selected key. If the key segment is empty, the form for a new key is shown.
  * @param {ViewProps} props
  */
 export function Keys({ route: [keyspaceName, name] }) {

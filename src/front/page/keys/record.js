@@ -1,5 +1,5 @@
-// Reads and writes one key. A record includes the ETag, the expiry time and the conflicts, so that an edit can
-// preserve them.
+// Reads and writes one key. Besides the value, a read returns the ETag, the expiry time and any conflicting versions,
+// which the editor needs in order to save without losing data.
 import { request } from "../base/api.js";
 import { fromBase64, fromText } from "./bytes.js";
 

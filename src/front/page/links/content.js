@@ -4,7 +4,7 @@ import { hrefOf } from "../base/route.js";
 import { linkify } from "./address.js";
 import { Stars } from "./rating.js";
 
-// This tag marks a file as fake or corrupt. It corresponds to aMule's rating 1.
+// This tag marks a file as fake or corrupt. The aMule file-sharing client uses the rating 1 for this purpose.
 const FAKE = "fake";
 
 /** @param {AnnotationVersion} note */

@@ -7,7 +7,7 @@ import { useEvent } from "../base/live.js";
 import { useUnread } from "./unread.js";
 
 /**
- * `nearby` lists the channels that peers store and this node does not.
+ * `nearby` lists the channels that other nodes store but this node has not subscribed to.
  * @typedef {{me: string | null, myName?: string | null, channels: ChannelList["channels"], nearby: string[],
  *     reload: () => void} & ReturnType<typeof useUnread>} LinksState
  */

@@ -1,11 +1,11 @@
-// A link to an Atom feed. The feed's URL contains a key that can read only that feed.
+// A link to an Atom feed. The feed's URL contains a secret that grants read access to that feed only.
 /** @import {Resource} from "../base/api.js" */
 import { useResource, withQuery } from "../base/api.js";
 import { html } from "../base/library.js";
 import { urlOf } from "../base/url.js";
 
 /**
- * `filter` has one of the fields channel, link, author and answers_to.
+ * `filter` selects the feed's notes by one of the fields `channel`, `link`, `author` and `answers_to`.
  * @param {{filter: Query}} props
  */
 export function Feed({ filter }) {

@@ -16,7 +16,8 @@ import { Thread } from "./thread.js";
 const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
 
 /**
- * Opens the thread if the input is a link, and searches for it otherwise. The "/" key focuses the field.
+ * If the input is a link, opens the notes on that link. Any other input starts a text search. The "/" key focuses the
+ * field.
  * @param {{query: string}} props
  */
 function SearchBox({ query }) {
@@ -96,7 +97,7 @@ function Profile({ author }) {
 }
 
 /**
- * The first segment of the route selects the tab, and the rest is its argument.
+ * The first segment of the route selects the tab, and the remaining segments are passed to the tab's function.
  * @type {Record<string, (argument: string) => Children>}
  */
 const TABS = {
@@ -117,7 +118,7 @@ const newest = () =>
 /** @param {{selected?: string}} props */
 function TabBar({ selected }) {
     const { me, myName, unread } = useLinksContext();
-    // A note's id starts with its author's id.
+    // `replies_to` is the parent note's id, which starts with the id of the parent's author.
     const replies = unread.filter((note) => me && note.replies_to?.startsWith(me)).length;
     /**
      * @param {string} title

@@ -1,4 +1,4 @@
-// The user's display name. It is signed like a note, so only its author can set it.
+// The user's display name. The name is signed with the user's private key, so nobody else can change it.
 import { request } from "../base/api.js";
 import { Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";

@@ -1,4 +1,4 @@
-// Lists of notes across links, newest first. A list can be filtered by channel, author or search text.
+// Lists of notes on any link, newest first. A list can be filtered by channel, author or search text.
 /** @import {Listing} from "../base/api.js" */
 import { useListing, withQuery } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
@@ -43,7 +43,7 @@ export function Notes({ filter, empty }) {
         withQuery("/v1/annotations", { ...filter, limit: PAGE_SIZE }),
         "annotations",
     );
-    // After the user has loaded more pages, an automatic reload would lose their position. A button offers it instead.
+    // A reload returns to the first page. Once more pages are loaded, a change therefore shows a reload button instead.
     const [isStale, setStale] = useState(false);
     const refresh = () => {
         setStale(false);

@@ -13,7 +13,7 @@ import { Note } from "./note.js";
 import { AverageRating } from "./rating.js";
 import { NewNoteForm } from "./write.js";
 
-// More notes are fetched than displayed, so that the average rating covers them too.
+// More notes are fetched than displayed, so that the average rating includes notes that are not yet shown.
 const FETCH_LIMIT = 1000;
 const PAGE_SIZE = 50;
 const POLL_MS_MIN = 1000;
@@ -47,7 +47,7 @@ function Subtree({ note, replies, onChanged }) {
 }
 
 /**
- * `link` is the user's input, and `parsed` is the same link as the node reports it.
+ * `link` is the user's input, and `parsed` is the node's parsed and normalized form of that link.
  * @param {{link: string, parsed: Link, list: AnnotationList}} props
  */
 function Header({ link, parsed, list }) {
@@ -71,8 +71,8 @@ function MutedNotice({ hidden, onShow }) {
 }
 
 /**
- * Returns whether a change may affect the thread. The page learns a link's normalized form only from its notes, so any
- * change may affect an empty thread.
+ * Returns whether a change may affect the thread. A change names its link in normalized form, which the page learns
+ * only from the thread's notes. For a thread without notes, the result is therefore always true.
  * @param {ServerEvents["annotation"]} change
  * @param {Annotation[]} notes
  */
@@ -81,7 +81,8 @@ function mayAffect(change, notes) {
 }
 
 /**
- * Polls with exponential backoff while a note is tentative, because no event reports that a note has become stable.
+ * Polls with exponential backoff while any note is tentative, that is, not yet confirmed by the keyspace's primary. No
+ * event reports the confirmation.
  * @param {Annotation[]} notes
  * @param {() => void} reload
  */

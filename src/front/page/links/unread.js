@@ -25,7 +25,7 @@ function load() {
 }
 
 /**
- * Saves and returns the state, without the notes that are no longer among the newest.
+ * Removes the notes that are not in `newest` from the read state, saves the result in local storage and returns it.
  * @param {ReadState} read
  * @param {Annotation[]} newest
  * @returns {ReadState}

@@ -47,7 +47,7 @@ function ContentFields({ note, autofocus }) {
 }
 
 /**
- * The default is `channel` if it is set, or else the channel that the user last wrote to.
+ * The input for a new note's channel. It defaults to `channel`, or else to the channel that the user last wrote to.
  * @param {{channel?: string}} props
  */
 function ChannelField({ channel }) {
@@ -114,7 +114,7 @@ export function ReplyForm({ note, onSaved, onClose }) {
 }
 
 /**
- * Sends only the changed fields, on condition that the note still has the displayed version.
+ * The form for editing a note. It sends only the changed fields, and fails if the note has changed since it was shown.
  * @param {NoteFormProps} props
  */
 export function EditForm({ note, onSaved, onClose }) {
