@@ -374,7 +374,7 @@ enum err host_new(const struct node_config *config, const struct host_ports *por
                            "this directory holds a member of the cluster; start it without "
                            "--peer, or start the roaming peer on an empty directory");
     if (error == ERR_OK && map_error != ERR_OK && map_error != ERR_NOT_FOUND)
-        error = errmsg_set(detail, map_error, "the map in the voter store cannot be read: %s",
+        error = errmsg_set(detail, map_error, "cannot read the stored cluster map: %s",
                            err_sentence(map_error));
     if (error != ERR_OK) {
         host_free(host);

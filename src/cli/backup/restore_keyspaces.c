@@ -77,7 +77,7 @@ static enum err select_keyspaces(struct restore *restore, struct errmsg *detail)
             signed_family_channel(restore->session->signed_family, *destination) == NULL)
             return errmsg_set(detail, ERR_INVALID,
                               "cannot restore '%.100s' as '%.100s': signed data can be restored "
-                              "only into a channel of its own family",
+                              "only into a channel of the same keyspace (the part before '/')",
                               content->name, *destination);
     }
     return found ? ERR_OK

@@ -419,10 +419,10 @@ static const struct command optimistic[] = {
      .run = peers_command},
     {.name = "stability",
      .operands = "NAME",
-     .summary = "show which operations are stable",
+     .summary = "show which writes the primary has confirmed",
      .detail = "Shows the view of the first endpoint that answers. An operation is tentative\n"
-               "until the keyspace's primary makes it stable. Tombstones are removed once they\n"
-               "are below the horizon.",
+               "until the keyspace's primary confirms it, and is then stable. After the\n"
+               "retention period it is below the horizon, and its tombstone can be removed.",
      .examples = "brusio stability carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,

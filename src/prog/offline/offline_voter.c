@@ -46,7 +46,8 @@ static enum err find_store(struct offline_voter *voter, const char *data_directo
     if (access(file, F_OK) == 0)
         return ERR_OK;
     return errmsg_set(detail, ERR_NOT_FOUND, "%.300s is not a node's data directory: %s",
-                      voter->path, errno == ENOENT ? "there is no voter store" : strerror(errno));
+                      data_directory,
+                      errno == ENOENT ? "it has no voter/data.mdb" : strerror(errno));
 }
 
 enum err offline_voter_open(const char *data_directory, struct offline_voter **out,

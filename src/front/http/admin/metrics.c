@@ -108,7 +108,7 @@ static void add_gossip(struct buf *out, const struct gossip *gossip)
     exposition_add(out, "brusio_operations_known", EXPOSITION_GAUGE,
                    "Writes to optimistic keyspaces that have reached this node.", (double)known);
     exposition_add(out, "brusio_operations_stable", EXPOSITION_GAUGE,
-                   "Writes to optimistic keyspaces that this node knows to be stable.",
+                   "Writes to optimistic keyspaces that the primary has confirmed.",
                    (double)stable);
     exposition_add(out, "brusio_rumors", EXPOSITION_GAUGE,
                    "Writes that this node is spreading as rumors.", (double)hot);
