@@ -15,7 +15,8 @@ static const char *wanted_keyspace(const struct session *session)
     return session->options.text[OPTION_KEYSPACE];
 }
 
-// The summary for users has names and leaves out the keyspaces whose keys were skipped.
+// Returns the key count and digest of each keyspace as a JSON array. With `for_users`, it adds the
+// keyspace names and leaves out the keyspaces whose keys were skipped.
 static json_t *summary_of(const struct contents *contents, bool for_users)
 {
     json_t *items = json_array();
@@ -60,8 +61,8 @@ struct backup {
     struct progress progress;
     bool shows_progress;
     uint64_t keys;
-    json_t *settings;  // owned: see cluster_settings.h
-    json_t *omissions; // owned
+    json_t *settings;  // owned; the cluster-wide settings (cluster_settings.h)
+    json_t *omissions; // owned; messages about what the backup leaves out (omissions.h)
 };
 
 static enum err flush_entries(struct backup *backup, struct errmsg *detail)

@@ -33,22 +33,22 @@ enum backup_block {
 #define BACKUP_BLOCK_BYTES_MAX (BACKUP_BLOCK_BYTES + (10u << 20))
 
 struct backup_file {
-    FILE *stream;    // borrowed
-    unsigned format; // set by backup_file_open
+    FILE *stream;    // not owned: the caller closes the stream
+    unsigned format; // the format version, set by backup_file_open
     uint64_t sum;    // the checksum of all blocks so far
     uint64_t position;
-    enum backup_block kind; // of the block that was read last
-    struct buf block;       // that block's payload
+    enum backup_block kind; // the kind of the last block read
+    struct buf block;       // the payload of the last block read
 };
 
 void backup_file_init(struct backup_file *file, FILE *stream);
 void backup_file_release(struct backup_file *file);
 
-// These return ERR_IO if the stream cannot be written.
+// The three functions below return ERR_IO if the stream cannot be written.
 WARN_UNUSED enum err backup_file_begin(struct backup_file *file, struct errmsg *detail);
 WARN_UNUSED enum err backup_file_write(struct backup_file *file, enum backup_block kind,
                                        struct slice bytes, struct errmsg *detail);
-// Takes `object`.
+// Writes `object` as one block, and releases the caller's reference to `object`.
 WARN_UNUSED enum err backup_file_write_json(struct backup_file *file, enum backup_block kind,
                                             json_t *object, struct errmsg *detail);
 

@@ -82,7 +82,9 @@ static bool matches_summary(const struct contents *contents, const json_t *summa
     return good;
 }
 
-// Format 1 gives a channel the settings of its family, which precedes it, and does not mark it.
+// Adds "channel" to `settings` if they describe a channel. Backup format 1 lacks that member, so a
+// channel is recognized by the name prefix and id of its parent keyspace, which is earlier in the
+// file.
 static void mark_channel(const struct contents *contents, json_t *settings)
 {
     const char *name = json_string_value(json_object_get(settings, "name"));

@@ -10,17 +10,18 @@
 struct backup_reader {
     FILE *stream;               // owned unless it is stdin; seekable
     uint64_t bytes;             // the file's size
-    json_t *cluster;            // owned: see cluster_settings.h; NULL in format 1
+    json_t *cluster;            // owned; cluster-wide settings; NULL in backup format 1
     struct contents contents;   // the keyspaces and channels, with their digests
     bool has_unsupported_types; // some value is not a string
 };
 
-// `path` "-" is standard input. Call backup_reader_release even after an error.
+// Opens and verifies the backup at `path`, or on standard input if `path` is "-". Call
+// backup_reader_release even after an error.
 WARN_UNUSED enum err backup_reader_open(struct backup_reader *reader, const char *path,
                                         struct errmsg *detail);
 void backup_reader_release(struct backup_reader *reader);
 
-// Visits every entry. The visitor's `left` is the number of bytes that remain to be read.
+// Calls `visit` for every entry, with the number of unread bytes of the file as `left`.
 WARN_UNUSED enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit,
                                         void *context, struct errmsg *detail);
 

@@ -8,10 +8,12 @@
 #include <inttypes.h>
 
 enum {
-    // The source cluster may have kept running after the backup. A restore skips this many epochs
-    // beyond the backup's, as voter recovery does, to get past the versions issued in that time.
+    // The source cluster may have kept issuing key versions after the backup. A restore raises the
+    // epoch to the backup's epoch plus this margin, so that new versions are greater than those.
+    // `brusio recover-voters` skips the same number of epochs.
     EPOCH_MARGIN = 1 << 16,
-    // Format 1 does not record the epoch. This allows for 15 voter recoveries in the source.
+    // The epoch to set after a backup in format 1, which records none. It is high enough even if
+    // the source cluster went through `brusio recover-voters` 15 times.
     EPOCH_AFTER_FORMAT_1 = 1 << 20,
     MAP_WAIT_MS = 5000,
     MAP_POLL_MS = 20,
@@ -59,7 +61,7 @@ static enum err fetch_whole(struct session *session, json_t *omissions, json_t *
     struct client *client = &session->client;
     json_t *state = NULL;
     enum err error = fetch(client, "/v1/counters", "next_keyspace_id", settings, detail);
-    // An older server does not have that route.
+    // ERR_NOT_FOUND is not a failure: an older server has no /v1/counters.
     if (error == ERR_OK || error == ERR_NOT_FOUND)
         error = fetch(client, "/v1/lease", "lease_ms", settings, detail);
     if (error == ERR_OK)
@@ -95,7 +97,7 @@ enum err cluster_settings_raise(struct client *client, const char *counter, uint
                                   : error;
 }
 
-// Returns 0 if the node does not answer.
+// Returns the epoch of the node's cluster map, or 0 if the node does not reply.
 static uint64_t epoch_at(struct client *client)
 {
     struct errmsg ignored;
@@ -120,7 +122,8 @@ static bool restores_strong_keyspace(const struct restore *restore)
     return false;
 }
 
-// The epoch is the most significant part of a version (rule 13).
+// Raises the cluster's epoch above the backup's. A key version starts with the epoch (rule 13), so
+// new versions then exceed those that the backed-up cluster issued.
 static enum err restore_epoch(struct restore *restore, const json_t *current, struct errmsg *detail)
 {
     const json_t *saved = restore->backup.cluster;
@@ -159,7 +162,8 @@ static const char *restore_token(struct client *client, const json_t *token, boo
         return "all of its keyspaces had been deleted";
     if (!is_new_cluster)
         return NOT_NEW ", and the token may have been revoked here";
-    // If the cluster still looked new, a second restore could revive the token once it is revoked.
+    // With a low epoch, a later restore would also treat this cluster as new, and would bring the
+    // token back even if it had been revoked since.
     if (epoch_at(client) < EPOCH_MARGIN)
         return "the epoch could not be raised";
     return client_ask_json(client, METHOD_POST, "/v1/tokens", token, NULL, why) == ERR_OK
@@ -208,8 +212,8 @@ static void restore_lease(struct restore *restore, json_t *current, bool is_new_
     json_decref(body);
 }
 
-// A primary that still has the previous map would give the restored keys versions of the old epoch.
-// An unreachable member is skipped.
+// Waits until every reachable member has the latest cluster map. A primary that still had the
+// previous map would give the restored keys versions from the old epoch.
 static void await_map_everywhere(struct session *session)
 {
     struct node_clients *members;

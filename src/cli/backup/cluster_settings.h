@@ -1,12 +1,13 @@
-// Saves and restores the part of a backup that belongs to no keyspace.
+// Saves and restores the cluster-wide settings in a backup, such as API tokens and the lease
+// length.
 //
 // The settings are a JSON object. Every backup has "cluster" (the cluster id), "epoch" and "whole".
 // A backup of the whole cluster also has "next_keyspace_id", "lease_ms", "tokens" (with their
 // hashes) and "application" (signed_family.h).
 //
 // Guarantees
-//  1. After a restore, versions and fencing numbers are greater than those of the backed-up
-//     cluster.
+//  1. After a restore, key versions and the fencing numbers of locks are greater than those of the
+//      backed-up cluster.
 //  2. Tokens, the lease and the application's state are restored only into a new cluster: an empty
 //     one that is not the backup's source and has not been restored into before. A restore
 //     therefore never revives a token that was revoked in its destination.
@@ -16,8 +17,8 @@
 
 #include "cli/backup/restore.h"
 
-// Gives the settings to the caller, also after an error. Adds what the server cannot provide to
-// `omissions`.
+// Fetches the settings, including the cluster-wide ones if `is_whole`. The caller owns `*settings`,
+// even after an error. Settings that the server cannot provide are listed in `omissions`.
 WARN_UNUSED enum err cluster_settings_fetch(struct session *session, bool is_whole,
                                             json_t *omissions, json_t **settings,
                                             struct errmsg *detail);

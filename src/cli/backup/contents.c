@@ -42,7 +42,8 @@ void contents_add(struct contents *contents, const char *name, const json_t *set
         .is_channel = is_channel};
 }
 
-// Gives the settings of one keyspace. Those of a family include its channels.
+// Fetches the settings of one keyspace, including the names of its channels if it has any. The
+// caller owns `*keyspace`.
 static enum err fetch_keyspace(struct session *session, const char *name, json_t **keyspace,
                                struct errmsg *detail)
 {
@@ -70,7 +71,8 @@ static bool is_state_channel(const struct signed_family *family, const char *nam
     return channel != NULL && strcmp(channel, family->state_channel) == 0;
 }
 
-// Asks every member, because the node that answers may not have heard of a new channel yet.
+// Adds the channels of keyspace `name` to `contents`. Asks every member for its channels, because a
+// single node may not have heard of a new channel yet.
 static void add_channels(struct contents *contents, const struct session *session, const char *name,
                          json_t *settings)
 {
@@ -168,7 +170,8 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
              content->digest.sum_low);
 }
 
-// A signed item is encoded differently in each cluster, but its key is a hash of its content.
+// For a signed item, only the key is hashed. The key is already a hash of the item's content,
+// whereas the value is encoded differently in each cluster.
 void content_add_entry(struct content *content, const struct snapshot_entry *entry)
 {
     struct snapshot_entry key_only = {.key = entry->key};
@@ -182,7 +185,7 @@ struct walk {
     contents_visit *visit;
     void *context;
     const size_t *places; // the index in `contents` of each strong keyspace
-    size_t item;          // the optimistic keyspace that is being read
+    size_t item;          // the index of the optimistic keyspace being read
     uint64_t behind;      // the number of slots in the keyspaces after the current one
     pthread_mutex_t mutex;
     struct worker_pool *pool;
@@ -228,7 +231,7 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
     return error;
 }
 
-// Runs on a worker thread.
+// Reads one key of an optimistic keyspace and visits its winning version. Runs on a worker thread.
 static enum err read_key(void *context, struct client *client, const struct worker_job *job,
                          struct errmsg *detail)
 {
@@ -247,7 +250,7 @@ static enum err read_key(void *context, struct client *client, const struct work
         struct snapshot_entry entry = {.key = buf_slice(&job->key),
                                        .value = buf_slice(&winner->value)};
         if (utc_time_parse(slice_of_text(winner->expires), &entry.expiry_ms) != ERR_OK)
-            entry.expiry_ms = 0; // it does not expire
+            entry.expiry_ms = 0; // the key does not expire
         pthread_mutex_lock(&walk->mutex);
         error = take(walk, walk->item, &entry, walk->behind + SLOTS - 1 - slot_of_key(entry.key),
                      detail);
@@ -286,7 +289,8 @@ static enum err read_keys(struct walk *walk, struct session *session, struct err
     return pool_error;
 }
 
-// Reads from a single node, because another node may not have every key that this one lists.
+// Lists and reads the keys of an optimistic keyspace on a single node, because other nodes may not
+// have all the listed keys yet.
 static enum err read_at(struct walk *walk, const struct session *session,
                         const struct client *client, struct errmsg *detail)
 {
@@ -317,7 +321,8 @@ static enum err walk_optimistic(struct walk *walk, struct session *session, size
     enum err error = read_at(walk, session, &session->client, detail);
     if (error != ERR_NOT_FOUND || content->digest.count > 0)
         return error;
-    // A node at its channel limit cannot hold another keyspace. If no member holds it, it is empty.
+    // The session's node does not store this keyspace, for example because it is at its channel
+    // limit. Read from a member that does. If no member stores the keyspace, it is empty.
     if (holder != NULL)
         return read_at(walk, session, holder, detail);
     return converged && !content->is_requested ? ERR_OK : error;

@@ -6,8 +6,9 @@
 //     converged (convergence.h). Of conflicting versions, only the one that readers see is read.
 //  3. Each key is visited once, and by one thread at a time.
 //
-// A family is read channel by channel. The keys of a signed keyspace are skipped, because only
-// their authors could write them again. The session's signed family is the exception.
+// A keyspace that contains channels (a "family") is read channel by channel. The keys of a signed
+// keyspace are skipped, because only their authors could write them again. The exception is
+// `session->signed_family`, whose application provides backup hooks.
 #ifndef BRUSIO_CLI_BACKUP_CONTENTS_H
 #define BRUSIO_CLI_BACKUP_CONTENTS_H
 
@@ -17,29 +18,30 @@
 
 enum { CONTENTS_MAX = 65536, CONTENT_DIGEST_BYTES = 33 };
 
-// This setting is true for a signed keyspace whose keys are skipped.
+// The name of a JSON setting that is true for a signed keyspace whose keys are skipped.
 #define CONTENT_OMITTED "omitted"
 
 // One keyspace or channel.
 struct content {
-    char *name; // owned; a channel's name starts with its family's
-    // Owned, as /v1/keyspaces returns them. A channel has its family's settings and "channel".
+    char *name; // owned; "KEYSPACE/CHANNEL" for a channel
+    // Owned; the settings as /v1/keyspaces returns them. A channel has the settings of its parent
+    // keyspace, plus the member "channel".
     json_t *settings;
     bool is_strong;
     bool is_channel;
-    bool is_family; // holds channels and no keys
+    bool is_family; // a keyspace that contains channels instead of keys
     bool is_signed;
     bool is_omitted;
     bool is_requested;    // the user named it, so it must exist
-    struct digest digest; // of keys, values and expiry times; independent of versions
+    struct digest digest; // covers keys, values and expiry times, but not versions
 };
 
 struct contents {
-    struct content *items; // owned; a family precedes its channels
+    struct content *items; // owned; each keyspace comes before its channels
     size_t count;
     struct convergence convergence;
     // Set by contents_walk:
-    bool one_moment; // see cut.h
+    bool one_moment; // the strong keyspaces were read at a single point in time (cut.h)
     bool converged;  // false if a member may have newer writes to an optimistic keyspace
 };
 
@@ -63,7 +65,8 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
 typedef enum err contents_visit(void *context, size_t item, const struct snapshot_entry *entry,
                                 uint64_t left, struct errmsg *detail);
 
-// Reads every key and computes the digests. `visit` may be NULL; its `left` counts slots.
+// Reads every key and computes the digests. Unless `visit` is NULL, calls it for each key, with the
+// number of unread slots as `left`.
 WARN_UNUSED enum err contents_walk(struct contents *contents, struct session *session,
                                    contents_visit *visit, void *context, struct errmsg *detail);
 

@@ -10,7 +10,7 @@ enum { DIGEST_BYTES = 33, POLL_MS = 50, POLLS_PER_EXCHANGE = 10 };
 // The result of asking every member once.
 struct poll {
     size_t answers;
-    char digest[DIGEST_BYTES]; // of the member that answered last
+    char digest[DIGEST_BYTES]; // the keyspace's digest at the last member that replied
     bool all_equal;
     const struct client *holder;
 };
@@ -27,7 +27,8 @@ void convergence_release(struct convergence *convergence)
     convergence->members = NULL;
 }
 
-// Returns 0 if the member list cannot be fetched.
+// Returns the number of members, and opens their clients on the first call. Returns 0 if the member
+// list cannot be fetched.
 static size_t member_count(struct convergence *convergence)
 {
     struct errmsg ignored;
@@ -86,7 +87,7 @@ static struct poll poll_members(struct convergence *convergence, const char *key
     return poll;
 }
 
-// Starts anti-entropy at every member now. Returns false if the token may only read.
+// Asks every member to start anti-entropy now. Returns false if the API token lacks permission.
 static bool start_exchanges(struct convergence *convergence, const char *keyspace)
 {
     for (size_t i = 0; i < member_count(convergence); i++) {

@@ -8,10 +8,10 @@
 #include "cli/session/node_clients.h"
 
 struct convergence {
-    struct session *session;      // borrowed
+    struct session *session;      // not owned
     struct node_clients *members; // owned; connected on first use
     bool is_connected;
-    bool is_unreachable[NODES_MAX]; // such a member is not asked again
+    bool is_unreachable[NODES_MAX]; // an unreachable member is not asked again
     uint64_t wait_left_ms;
 };
 
@@ -19,7 +19,8 @@ struct convergence {
 void convergence_init(struct convergence *convergence, struct session *session, uint64_t wait_ms);
 void convergence_release(struct convergence *convergence);
 
-// Adds the name of every channel of `family` that some member holds as a key of the object `names`.
+// Asks each member which channels of the keyspace `family` it stores, and adds their names as keys
+// to the JSON object `names`.
 void convergence_add_channels(struct convergence *convergence, const char *family, json_t *names);
 
 // Returns false if a member is unreachable, or if the members still differ when the time is up, as

@@ -17,11 +17,11 @@ struct slots {
 
 // The part of the snapshot that one node provides.
 struct share {
-    struct client client; // connects to that node only
+    struct client client; // connects only to the node that provides this share
     char snapshot[SNAPSHOT_ID_BYTES];
     uint64_t node;
     uint32_t *ids;       // the id of each keyspace
-    struct slots *slots; // per keyspace: the slots that no earlier share covers
+    struct slots *slots; // per keyspace: the slots to read from this node
 };
 
 struct cut {
@@ -30,7 +30,7 @@ struct cut {
     size_t count;
     struct share shares[NODES_MAX];
     size_t share_count;
-    struct slots *covered; // per keyspace: the slots that some share covers
+    struct slots *covered; // per keyspace: the slots already assigned to a node
     bool one_moment;
 };
 
@@ -47,7 +47,7 @@ static uint64_t count_slots(const struct slots *slots)
     return count;
 }
 
-// --- one share
+// --- one node's part of the snapshot
 
 static json_t *snapshot_request(const struct cut *cut)
 {
@@ -63,7 +63,8 @@ static json_t *snapshot_request(const struct cut *cut)
     return body;
 }
 
-// Records the slots that the node provides, except those that an earlier share covers.
+// Parses the node's reply to a snapshot request. Assigns to `share` the slots that the node offers
+// and that are not yet assigned to another node.
 static enum err read_slots(struct cut *cut, struct share *share, const json_t *answer,
                            struct errmsg *detail)
 {
@@ -142,7 +143,7 @@ static void drop_shares(struct cut *cut)
     memset(cut->covered, 0, (cut->count + 1) * sizeof *cut->covered);
 }
 
-// --- several shares at one moment
+// --- simultaneous snapshots on several nodes
 
 static bool pause_writes(struct node_clients *members)
 {
@@ -204,7 +205,7 @@ static enum err try_all(struct cut *cut, struct errmsg *detail)
 
 // --- the whole snapshot
 
-// Tries the session's current node alone, because it may hold every slot.
+// Starts a snapshot on the session's current node only, which is enough if it stores every slot.
 static enum err try_one(struct cut *cut, struct errmsg *detail)
 {
     const struct client *asked = &cut->session->client;
@@ -264,12 +265,13 @@ struct reading {
     const struct share *share;
     cut_visit *visit;
     void *context;
-    uint64_t left; // unread slots of this share and the later ones
+    uint64_t left; // slots not yet read from this node and the remaining nodes
     size_t keyspace;
     unsigned slot; // the slot of the previous entry
 };
 
-// Entries arrive ordered by keyspace and slot.
+// Visits an entry unless its slot is assigned to another node. Entries arrive ordered by keyspace
+// and slot, so a change of either means that one slot is finished.
 static enum err take_entry(struct reading *reading, const struct snapshot_entry *entry,
                            struct errmsg *detail)
 {

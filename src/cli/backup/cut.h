@@ -5,11 +5,11 @@
 //  2. If cut_is_one_moment, the snapshot contains every write acknowledged before cut_begin and
 //     none that started after it returned. If it contains a concurrent write, it also contains
 //     every write acknowledged before that one started.
-//  3. Otherwise guarantee 2 holds for the part of each node separately.
+//  3. If not cut_is_one_moment, guarantee 2 holds only among the slots read from the same node.
 //
-// A single node that holds every slot is read alone. If several nodes are needed, all nodes pause
-// new writes for the few milliseconds that it takes to start their snapshots. Guarantee 3 applies
-// only if a node cannot be paused.
+// If one node stores every slot, only that node is read. If several nodes are needed, all nodes
+// pause new writes for the few milliseconds that it takes to start their snapshots. Guarantee 3
+// applies only if a node cannot be paused.
 #ifndef BRUSIO_CLI_BACKUP_CUT_H
 #define BRUSIO_CLI_BACKUP_CUT_H
 

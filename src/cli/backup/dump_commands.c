@@ -23,20 +23,20 @@ struct dump {
     struct session *session;
     struct worker_pool *pool;
     size_t keys_per_job;
-    struct buf keys; // for the next job, as buf_append_counted writes them
+    struct buf keys; // the keys for the next job, each with a length prefix
     size_t key_count;
 
     const struct key_format *format;
     bool may_be_stale;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
-    struct buf text; // of the entry that is being written
+    struct buf text; // the current entry, encoded in the output format
     uint64_t done;   // keys exported or deleted
 };
 
-// A job has the keys in `key`, and the endpoint that listed them in `number`. Its `value` is a
-// cursor over the keys that remain, so that a job which the pool retries does not export a key
-// twice.
+// Submits the collected keys as one job. `job.key` holds the keys, and `job.number` is the index of
+// the endpoint that listed them. `job.value` holds a cursor over the keys not yet processed, so
+// that a retried job does not export a key twice.
 static bool submit_keys(struct dump *dump)
 {
     if (dump->key_count == 0)
@@ -148,7 +148,8 @@ static enum err export_keys(void *context, struct client *client, const struct w
     bool has_route = true;
     enum err error = ERR_OK;
     buf_init(&entries, SIZE_MAX);
-    // In an optimistic keyspace, other nodes may not have the listed keys yet.
+    // Read from the node that listed the keys: in an optimistic keyspace, other nodes may not have
+    // them yet.
     client->current = job->number;
     while (error == ERR_OK && cursor_left(&keys) > 0) {
         error = values_read(client, session_keyspace(dump->session), &keys, &has_route, &entries,
@@ -161,8 +162,9 @@ static enum err export_keys(void *context, struct client *client, const struct w
     return error;
 }
 
-// An optimistic keyspace is exported from one node's copy, so recent writes at other members must
-// reach it first. Returns false if they may not have. A strong keyspace has no stability report.
+// An optimistic keyspace is exported from one node, so this waits for recent writes at other
+// members to reach that node. Returns false if some may be missing. For a strong keyspace, the
+// space_stability request fails and there is nothing to wait for.
 static bool await_convergence(struct session *session)
 {
     struct convergence convergence;

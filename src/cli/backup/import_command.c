@@ -29,18 +29,18 @@ struct import {
     bool dry_run;
 
     FILE *file;
-    FILE *copy;     // of input that cannot be read twice, such as a pipe; otherwise NULL
+    FILE *copy;     // a temporary copy of non-seekable input, such as a pipe; otherwise NULL
     off_t start;    // the offset at which the second pass begins
-    uint64_t bytes; // read in the first pass
+    uint64_t bytes; // the size of the input, measured in the first pass
     struct repeated_keys repeated;
 
-    struct key_reader reader; // of the current pass
+    struct key_reader reader; // reinitialized for each pass
     struct progress progress;
     struct worker_pool *pool;
     struct batch batch;
     uint64_t submitted;
     _Atomic uint64_t written;
-    _Atomic uint64_t existing; // kept because of --if-absent
+    _Atomic uint64_t existing; // existing keys that --if-absent left unchanged
 };
 
 static uint64_t wall_clock_ms(void)
@@ -144,7 +144,7 @@ static enum err write_if_absent(void *context, struct client *client, const stru
     return error == ERR_MISMATCH ? ERR_OK : error;
 }
 
-// The dry run of write_if_absent.
+// For --dry-run with --if-absent: counts the key as new or existing, without writing it.
 static enum err check_absent(void *context, struct client *client, const struct worker_job *job,
                              struct errmsg *detail)
 {
@@ -163,7 +163,7 @@ static enum err check_absent(void *context, struct client *client, const struct 
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
     import->submitted++;
-    // A real import leaves it to the server's clock to decide what has expired.
+    // Only a dry run checks expiry here. In a real import, the server checks it with its own clock.
     if (import->dry_run && entry->expiry_ms != 0 && entry->expiry_ms <= import->reader.now_ms)
         return true;
     if (import->dry_run && import->if_absent)
@@ -215,7 +215,7 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
-    uint64_t line = 0; // stays 0 for a batch, whose keys come from many lines
+    uint64_t line = 0; // the line whose write failed; 0 for a batch, which spans many lines
     enum err write_error = worker_pool_finish(import->pool, &line, &problem);
     progress_end(&import->progress);
     if (write_error != ERR_OK) {

@@ -5,14 +5,14 @@
 #include "cli/backup/backup_reader.h"
 
 struct restore {
-    struct session *session; // borrowed
+    struct session *session; // not owned
     struct backup_reader backup;
-    // The destination's name for each keyspace of the backup, or NULL if it is not selected. The
-    // array is owned and the names are borrowed.
+    // For each keyspace of the backup, the name to restore it under, or NULL to skip it. The array
+    // is owned and the names are borrowed.
     const char **destinations;
     bool is_cluster_empty; // no keyspace held a key or a channel before the restore
     json_t *omissions;     // owned: what was not restored (omissions.h)
-    uint64_t keys;         // written so far
+    uint64_t keys;         // the number of keys written so far
     uint64_t rejected;     // signed items that the cluster did not accept
 };
 

@@ -22,10 +22,13 @@ struct writer {
     struct batch batch;
     struct progress progress;
     pthread_mutex_t mutex; // guards restore->keys
-    json_t *signed_batch;  // owned: items that are waiting to be written
-    size_t signed_channel; // the index of their channel in the backup
-    uint64_t signed_local; // items that were first written in the destination cluster
-    // With --replace: the hashes of all restored keys, and the keyspace that is being pruned.
+    json_t *signed_batch;  // owned; signed items waiting to be written
+    size_t signed_channel; // the backup's index of the channel that `signed_batch` is for
+    // Signed items that were skipped because they originate in the destination cluster, where only
+    // their authors can write them again.
+    uint64_t signed_local;
+    // For --replace: the hashes of all restored keys. `pruned` is the index of the keyspace whose
+    // other keys are being deleted.
     struct hash128 *key_hashes;
     size_t key_count;
     size_t key_capacity;
@@ -70,7 +73,7 @@ static enum err write_batch(void *context, struct client *client, const struct w
     enum err error =
         batch_write(client, writer->restore->destinations[job->number], job, &written, detail);
     count_keys(writer, error == ERR_OK ? written : 0);
-    // The keyspace is new, and this node may not have received the new map yet.
+    // ERR_NOT_FOUND is temporary: the node may not have the cluster map with the new keyspace yet.
     return error == ERR_NOT_FOUND ? ERR_RETRY : error;
 }
 
@@ -152,7 +155,7 @@ static enum err submit_entries(struct writer *writer, struct errmsg *detail)
     return error;
 }
 
-// A channel is normally created by its first write.
+// A channel is normally created by its first write, so empty channels must be created explicitly.
 static void create_empty_channels(struct restore *restore)
 {
     for (size_t i = 0; i < restore->backup.contents.count; i++) {

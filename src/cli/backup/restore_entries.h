@@ -4,8 +4,8 @@
 
 #include "cli/backup/restore.h"
 
-// Updates `restore->keys` and `restore->rejected`, also after an error. With --replace it then
-// deletes the keys that the backup does not contain, except in signed channels.
+// Writes the keys, and updates `restore->keys` and `restore->rejected` even after an error. With
+// --replace, also deletes the keys that the backup does not contain, except in signed channels.
 WARN_UNUSED enum err restore_entries(struct restore *restore, struct errmsg *detail);
 
 #endif

@@ -12,13 +12,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-// A keyspace that the restore needs. A channel needs its family.
+// A keyspace that must exist before keys are restored. For a channel, this is its parent keyspace.
 struct needed {
     char name[KEYSPACE_NAME_BYTES];
     const json_t *settings; // borrowed from the backup
-    uint64_t id;            // in the backup; 0 if the keyspace is renamed
+    uint64_t id;            // the id in the backup; 0 if the keyspace is renamed
     bool is_family;
-    bool holds_keys; // in the destination, before the restore
+    bool holds_keys; // the destination keyspace had keys before the restore
 };
 
 struct plan {
@@ -54,8 +54,8 @@ static bool is_channel_of(const char *name, const char *family)
 
 // --- selecting
 
-// --keyspace selects one keyspace, or a family with its channels. If the backup holds only one
-// keyspace, --keyspace may also rename it.
+// --keyspace selects one keyspace, together with its channels if it has any. If the backup holds
+// only one keyspace, --keyspace may also rename it.
 static enum err select_keyspaces(struct restore *restore, struct errmsg *detail)
 {
     const struct contents *contents = &restore->backup.contents;
@@ -149,8 +149,8 @@ static enum err check_cluster_empty(struct plan *plan, struct errmsg *detail)
     return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
-// A channel without a family needs one, unless it is renamed to a name without a slash: then it
-// becomes a keyspace of its own.
+// Returns the keyspace to create for `content`. For a channel, this is the parent keyspace. A
+// channel that is renamed to a name without a slash becomes a keyspace of its own.
 static struct needed needed_for(const struct content *content, const char *destination)
 {
     bool keeps_name = strcmp(content->name, destination) == 0;
@@ -229,7 +229,8 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-// The backup's settings, reduced to what a cluster of the destination's size accepts.
+// Returns the keyspace's settings from the backup, with the replica counts lowered if the
+// destination cluster has too few nodes for them.
 static struct keyspace_settings settings_of(const struct plan *plan, const struct needed *needed)
 {
     const json_t *saved = needed->settings;
@@ -272,10 +273,12 @@ static enum err apply(struct plan *plan, const struct needed *needed, struct err
                     strcmp(text_of(existing, "primaries"), settings.primaries) == 0);
     enum err error =
         is_same ? ERR_OK : keyspace_change(plan->client, needed->name, &settings, NULL, detail);
-    return cluster_settings_is_refusal(error) ? ERR_OK : error; // report_differences lists it
+    // report_differences tells the user about a rejected change.
+    return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
-// An older server does not report the next id, so this falls back to the highest id in use.
+// Returns the id that the next new keyspace will get. An older server does not report it, so the
+// fallback is the highest id in use plus one.
 static uint64_t next_id(struct plan *plan)
 {
     struct errmsg ignored;
@@ -298,12 +301,14 @@ static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct 
         return ERR_OK;
     *next = id;
     enum err error = cluster_settings_raise(plan->client, "next_keyspace_id", id, detail);
-    return cluster_settings_is_refusal(error) ? ERR_OK : error; // report_differences lists it
+    // report_differences tells the user if a keyspace gets a different id.
+    return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
-// Ids only grow, so the keyspaces that can keep theirs are created first, in order. The others get
-// ids that the source cluster had not used: a client that still selects an old database number must
-// not reach another keyspace.
+// The cluster assigns keyspace ids in increasing order, so the keyspaces that can keep their ids
+// are created first, sorted by id. The remaining keyspaces get ids that the source cluster never
+// used. Otherwise a Redis client that still selects an old database number could reach the wrong
+// keyspace.
 static enum err apply_all(struct plan *plan, struct errmsg *detail)
 {
     const struct restore *restore = plan->restore;

@@ -13,14 +13,14 @@ struct connection {
     long timeout_ms;
 };
 
-// Connects to "host:port". Returns ERR_INVALID for a malformed address, ERR_NETWORK, ERR_TIMEOUT,
-// or ERR_RETRY after an interrupt.
+// Connects to "host:port". Returns ERR_INVALID if the address is malformed, ERR_NETWORK or
+// ERR_TIMEOUT if connecting fails, and ERR_RETRY after an interrupt.
 WARN_UNUSED enum err connection_open(struct connection *connection, const char *address,
                                      long timeout_ms, struct errmsg *detail);
 void connection_close(struct connection *connection);
 
-// Sends all of `bytes`, or receives exactly `length` bytes. Returns ERR_NETWORK, ERR_TIMEOUT or
-// ERR_RETRY.
+// connection_send sends all of `bytes`, and connection_receive receives exactly `length` bytes.
+// Both fail with ERR_NETWORK, ERR_TIMEOUT, or ERR_RETRY after an interrupt.
 WARN_UNUSED enum err connection_send(struct connection *connection, struct slice bytes,
                                      struct errmsg *detail);
 WARN_UNUSED enum err connection_receive(struct connection *connection, uint8_t *out, size_t length,

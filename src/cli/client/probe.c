@@ -16,7 +16,7 @@ struct probe {
     size_t first;
     size_t asked;
     size_t failed;
-    CURLcode reason; // of the last failure
+    CURLcode reason; // why the most recent request failed
 };
 
 static size_t endpoint_index(const struct probe *probe, size_t order)

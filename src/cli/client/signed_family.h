@@ -1,4 +1,4 @@
-// The hooks through which an application's signed keyspace takes part in backups.
+// Backup and restore hooks for an application's keyspace of signed channels (a "signed family").
 //
 // A signature is valid in one cluster only. Only the application knows how to carry an item to
 // another cluster together with the proof of its authorship.
@@ -8,38 +8,40 @@
 #include "base/sha256.h"
 #include "cli/client/client.h"
 
-// `id` identifies the item's content and author, and is the same in every cluster. `item` is
-// borrowed.
+// Called for each signed item. `id` is derived from the item's content and author, and is the same
+// in every cluster. `item` is valid only during the call.
 typedef enum err signed_visit(void *context, const struct sha256 *id, const json_t *item,
                               struct errmsg *detail);
 
-// What became of the items of a write. The remaining ones were first written in the destination
-// cluster, where only their authors can write them again.
+// The result of writing a batch of items. An item in neither count was skipped because it
+// originates in the destination cluster, where only its author can write it again.
 struct signed_counts {
     uint64_t stored;   // written now, or already present
-    uint64_t rejected; // the server did not accept their proof
+    uint64_t rejected; // the server did not accept their proof of authorship
 };
 
 struct signed_family {
     const char *name;
-    // A channel that holds application state instead of items; save_state covers it.
+    // The name of the channel that holds application state instead of items. It is backed up
+    // through save_state, not through `read`.
     const char *state_channel;
-    // Visits every item of a channel. `channel` does not include the family's name.
+    // Visits every item of a channel. `channel` is the name without the "KEYSPACE/" prefix.
     enum err (*read)(struct client *client, const char *channel, signed_visit *visit, void *context,
                      struct errmsg *detail);
     // Imports an array of items.
     enum err (*write)(struct client *client, const char *channel, const json_t *items,
                       struct signed_counts *counts, struct errmsg *detail);
-    // Gives the application's state other than items to the caller, or NULL if there is none.
+    // Sets `*state` to the application's data other than items, or to NULL if there is none. The
+    // caller owns `*state`.
     enum err (*save_state)(struct client *client, json_t **state, struct errmsg *detail);
-    // Applies a saved state if `is_new_cluster`, and lists every part that still differs in
-    // `omissions` (omissions.h).
+    // Applies the saved `state`, but only if `is_new_cluster`. Then lists in `omissions`
+    // (omissions.h) every part of the cluster's state that differs from the saved one.
     void (*restore_state)(struct client *client, const json_t *state, bool is_new_cluster,
                           json_t *omissions);
 };
 
-// Returns the channel part of `name` if it names a channel of the family, or NULL. `family` may be
-// NULL.
+// Returns CHANNEL if `name` is `family->name` followed by "/CHANNEL", and NULL otherwise. `family`
+// may be NULL.
 const char *signed_family_channel(const struct signed_family *family, const char *name);
 
 #endif

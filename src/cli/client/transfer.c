@@ -130,8 +130,8 @@ static void set_options(CURL *curl, const struct request *request, long timeout_
                      timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, request->take != NULL ? 0L : timeout_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
-    // libcurl resends a request if a reused connection turns out to be closed, even a write that
-    // may have been applied. It never does that on a fresh connection.
+    // Writes use a fresh connection. If a reused connection turns out to be closed, libcurl resends
+    // the request, which could apply a write twice.
     curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, request->method == METHOD_GET ? 0L : 1L);
     set_body(curl, request);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method_names[request->method]);

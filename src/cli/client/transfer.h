@@ -1,7 +1,7 @@
 // Sends one HTTP request to one endpoint, over libcurl.
 //
-// A transfer finishes within `timeout_ms` unless the reply is a stream, and immediately after an
-// interrupt. The request is never resent, so its outcome is unknown if no reply arrives.
+// A transfer finishes within `timeout_ms`, unless the reply is a stream. An interrupt aborts it
+// immediately. The request is never resent, so its outcome is unknown if no reply arrives.
 #ifndef BRUSIO_CLI_CLIENT_TRANSFER_H
 #define BRUSIO_CLI_CLIENT_TRANSFER_H
 
@@ -10,7 +10,7 @@
 enum transfer_end {
     TRANSFER_ANSWERED,
     TRANSFER_UNSENT,     // nothing of the request was sent
-    TRANSFER_UNANSWERED, // at least part of it was sent, but no complete reply arrived
+    TRANSFER_UNANSWERED, // some or all of the request was sent, but no full reply arrived
     TRANSFER_NO_ADDRESS, // the endpoint is not a valid URL
     TRANSFER_TOO_LARGE,  // the reply exceeds ANSWER_BYTES_MAX
 };
@@ -23,7 +23,7 @@ struct transfer {
     bool (*keep_waiting)(void *context);
     void *context;
     // Set when a transfer fails:
-    const char *reason; // static
+    const char *reason; // libcurl's error text; a static string
     bool timed_out;
 };
 

@@ -5,10 +5,10 @@
 #include "cli/client/kv.h"
 #include "model/snapshot_entry.h"
 
-// No key is added to a longer path. Proxies commonly limit a request line to 8 KiB.
+// Stop adding keys once the URL path is this long. Proxies commonly limit a request line to 8 KiB.
 enum { PATH_BYTES_FULL = 4096 };
 
-// Returns the number of keys in the path.
+// Builds the request path for as many of `keys` as fit, and returns how many it included.
 static size_t append_path(struct buf *path, const char *keyspace, struct cursor keys)
 {
     size_t count = 0;
@@ -38,7 +38,7 @@ static enum err read_many(struct client *client, const char *keyspace, struct cu
         error = errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
     if (error == ERR_OK) {
         buf_consume(&answer.body, 1);
-        *entries = answer.body; // moved, because a value can be large
+        *entries = answer.body; // move the buffer, to avoid copying large values
         buf_init(&answer.body, 0);
         for (size_t i = 0; i < answered; i++)
             cursor_counted(keys);

@@ -11,7 +11,9 @@ enum {
     PROBE_TIMEOUT_MS = 2000,
     LOG_LINES = 1, // the last log line has the reason for an exit
     VOTERS_TEXT_BYTES = 200,
-    CUT_OFF_MS = 2000, // time for a node to receive a newer map with other voters
+    // How long to tolerate a missing quorum. The node may be about to receive a newer cluster map
+    // with different voters.
+    CUT_OFF_MS = 2000,
 };
 
 static enum err check_listed(const struct node_list *list, unsigned id, struct errmsg *detail)
@@ -28,7 +30,8 @@ static enum err check_ready(struct client *client, struct errmsg *detail)
 {
     struct answer answer;
     answer_init(&answer);
-    // Catching up can take longer than the time limit for a start.
+    // Ask only whether the node is serving. Plain /readyz also waits for the node to catch up,
+    // which can take longer than the startup timeout.
     struct request request = {.method = METHOD_GET, .path = "/readyz?check=serving"};
     enum err e = client_send(client, &request, &answer, detail);
     if (e == ERR_OK && answer.status != 200)
@@ -37,8 +40,8 @@ static enum err check_ready(struct client *client, struct errmsg *detail)
     return e;
 }
 
-// Returns ERR_CUT_OFF if the running voters are not a majority. A voter that is not in this
-// directory is assumed to be running elsewhere.
+// Returns ERR_CUT_OFF if the running voters are not a majority. A voter that the local cluster file
+// does not list is assumed to be running elsewhere.
 static enum err check_voters(const struct cluster_file *file, const struct node_list *list,
                              struct errmsg *detail)
 {
@@ -87,7 +90,7 @@ static enum err probe(struct client *client, const struct cluster_file *file, un
             process_state(&file->nodes[i].process) == PROCESS_RUNS)
             e = check_listed(&list, file->nodes[i].number, detail);
     }
-    // A node in a drill is running, but /readyz fails until it is recovered.
+    // Skip /readyz for a node in a failure drill: the check fails until the drill ends.
     bool drilled = e == ERR_OK && !node_entry_up(node_list_find(&list, number));
     if (e == ERR_OK && !drilled)
         e = check_ready(client, detail);
@@ -96,7 +99,8 @@ done:
     return e;
 }
 
-// Explains why a node's process exited: another command stopped it, or else its log has the reason.
+// Sets `detail` to the reason why a node's process exited: either that another command stopped it,
+// or the last line of its log.
 static enum err explain_exit(const struct cluster *cluster, const struct cluster_file_node *node,
                              struct errmsg *detail)
 {

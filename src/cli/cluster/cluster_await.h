@@ -9,9 +9,9 @@
 
 enum { CLUSTER_READY_MS = 60000 };
 
-// Waits until the node is ready and lists itself as up. With `others`, it must also list as up
-// every running node that is not leaving. A node in a drill counts as up. Gives up at `end_ms` (a
-// time of interrupt_now_ms), but always checks once.
+// Waits until node `number` is ready and its node list shows it as up. With `others`, that list
+// must also show every other running node as up, except nodes that are leaving. A node in a failure
+// drill counts as up. Gives up when interrupt_now_ms reaches `end_ms`, but always checks once.
 //
 // Returns ERR_CUT_OFF if no majority of the voters is running, ERR_IO if the node's process has
 // exited, ERR_LOCKED if another command stopped it, ERR_TIMEOUT, or ERR_RETRY after an interrupt.

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 enum outcome {
-    OUTCOME_NONE,         // not chosen
+    OUTCOME_NONE,         // the node was not selected for the restart
     OUTCOME_RUNNING,      // was already running
     OUTCOME_STARTED,      // started by this command
     OUTCOME_FROZEN,       // its process is suspended
@@ -108,13 +108,13 @@ static void advise_frozen(struct restart *restart, unsigned number)
     buf_release(&text);
 }
 
-// Returns whether the node may have to be replaced.
+// Returns whether the node has lost its data or exited during startup, and so may need replacing.
 static bool is_lost(const struct restart *restart, unsigned number)
 {
     return restart->outcomes[number] == OUTCOME_LOST || restart->outcomes[number] == OUTCOME_EXITED;
 }
 
-// Appends the ids of the lost nodes, such as "2,3", and returns their number.
+// Appends the ids of the lost nodes, such as "2,3", and returns how many there are.
 static size_t list_lost(const struct restart *restart, struct buf *out)
 {
     size_t count = 0;

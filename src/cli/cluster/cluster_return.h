@@ -15,7 +15,7 @@
 enum exit_code cluster_return(const struct session *session, struct cluster *cluster,
                               const bool *chosen);
 
-// Calls cluster_return with all nodes chosen.
+// Like cluster_return, for all nodes.
 enum exit_code cluster_return_all(const struct session *session, struct cluster *cluster);
 
 #endif

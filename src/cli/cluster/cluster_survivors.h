@@ -7,7 +7,7 @@
 // Whether each node is destroyed, indexed by node id.
 typedef bool cluster_destroyed[CLUSTER_NODES_MAX + 1];
 
-// Fills `paths` with the data directories of the surviving nodes, and returns their number.
+// Fills `paths` with the data directories of the surviving nodes, and returns how many there are.
 size_t cluster_survivors(const struct cluster *cluster, const cluster_destroyed destroyed,
                          char paths[CLUSTER_NODES_MAX][FILE_PATH_BYTES_MAX]);
 

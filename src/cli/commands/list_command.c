@@ -19,7 +19,7 @@ struct listing {
     struct session *session;
     bool sorts;
     json_t *sorted;                // keys collected for sorting
-    uint64_t left;                 // keys that may still be listed
+    uint64_t left;                 // how many more keys the limit allows
     bool is_first;                 // no key has been printed yet
     bool has_more;                 // keys exist beyond the limit
     char cursor[CURSOR_BYTES_MAX]; // "" for the first page

@@ -1,17 +1,19 @@
 // The command `lock`: runs another program while holding a lock.
 //
 // The lock is a key with a TTL. It is created with a put-if-absent and renewed with a
-// compare-and-swap. The lease is measured on this machine's clock from the moment that the request
-// was sent, so it ends here no later than at the node:
+// compare-and-swap. This process counts the TTL from the moment that it sent the request, so it
+// considers the lock expired no later than the server does:
 //
 //     request sent     renew, and retry on errors     SIGTERM     SIGKILL     the key expires
 //     0                1/3 TTL                        7/10 TTL    9/10 TTL    TTL
 //
-// With a long TTL both signals come later, because the two last intervals are capped. A separate
-// process sends the signals (job.h), so they are also sent if this process is killed or suspended.
+// With a long TTL, both signals come later than shown, because GRACE_MS_MAX and MARGIN_MS_MAX cap
+// the last two intervals. A separate process sends the signals (job.h), so they are sent even if
+// this process is killed or suspended.
 //
-// No clock can stop a write that is already in the network. The fencing number covers that case: it
-// grows with each holder, so the protected resource can reject an earlier holder.
+// A write that the program has already sent can still arrive after the lock expires. The fencing
+// number (BRUSIO_FENCE) covers that case: it grows with each holder, so the protected resource can
+// reject writes from an earlier holder.
 #include "cli/commands/lock_command.h"
 
 #include "base/check.h"
@@ -31,7 +33,7 @@ enum {
     REQUEST_MS_MAX = 10000,
     GRACE_MS_MAX = 10000,  // between SIGTERM and SIGKILL
     MARGIN_MS_MAX = 3000,  // between SIGKILL and the expiry of the key
-    TAKEN_GRACE_MS = 1000, // between SIGTERM and SIGKILL if another holder may exist already
+    TAKEN_GRACE_MS = 1000, // replaces GRACE_MS_MAX if the lock is already lost
     OWNER_BYTES = 64,
     FENCE_BYTES = 24,
 };
@@ -41,8 +43,8 @@ struct lock {
     struct slice name;
     char owner[OWNER_BYTES]; // the key's value, which is unique to this process
     uint64_t ttl_ms;
-    char etag[ETAG_BYTES_MAX]; // of the newest version known to be ours; "" if there is none
-    bool is_optimistic;        // the keyspace cannot provide mutual exclusion
+    char etag[ETAG_BYTES_MAX]; // the ETag of our latest known write; "" if there is none
+    bool is_optimistic;        // optimistic keyspaces cannot provide mutual exclusion
     uint64_t renewed_ms;       // when the last acknowledged put was sent
 };
 
@@ -94,15 +96,16 @@ static enum err put(struct lock *lock, const struct kv_condition *condition, str
     return e;
 }
 
-// Starts a new lease if `condition` holds, or if this process owns the key already. Returns
-// ERR_MISMATCH only if the key is known not to belong to this process.
+// Writes the lock key with a fresh TTL if `condition` holds, or if this process owns the key
+// already. Returns ERR_MISMATCH only if the key is known not to belong to this process.
 static enum err take_lease(struct lock *lock, const struct kv_condition *condition,
                            struct errmsg *detail)
 {
     enum err e = put(lock, condition, detail);
     if (e != ERR_MISMATCH && e != ERR_UNKNOWN)
         return e;
-    // A put whose reply was lost may have succeeded. Its expiry time is unknown, so put again.
+    // A put whose reply was lost may have succeeded. If this process turns out to own the key,
+    // write it again, because the expiry time from that put is unknown.
     enum err owned = check_owner(lock, NULL);
     if (owned == ERR_OK)
         e = put(lock, &(struct kv_condition){.etag = lock->etag}, detail);
@@ -166,7 +169,8 @@ static void release(struct lock *lock)
 
 // --- the job
 
-// The fencing number is the counter of the version that acquired the lock. The ETag starts with it.
+// Sets BRUSIO_FENCE to the fencing number: the hexadecimal counter at the start of `etag`,
+// converted to decimal. `etag` belongs to the write that acquired the lock.
 static void export_fence(const char *etag)
 {
     char text[FENCE_BYTES];
@@ -238,7 +242,8 @@ enum exit_code lock_command(struct session *session)
         .session = session, .name = slice_of_text(session->words[0]), .ttl_ms = ttl_s * 1000};
     struct errmsg detail = {0};
     int status = 0;
-    // A request that hangs must leave time for another attempt within the lease.
+    // Limit each request to a quarter of the TTL, to leave time for a retry before the lock
+    // expires.
     uint64_t timeout_ms = options_have(options, OPTION_TIMEOUT)
                               ? (uint64_t)session->client.timeout_ms
                               : REQUEST_MS_MAX;

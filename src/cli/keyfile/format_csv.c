@@ -1,9 +1,9 @@
 // Tables of keys: CSV and TSV.
 //
 // The header names the columns and determines the separator. Brusio writes the columns key, value,
-// encoding and expires. If the key or the value is not text, both are Base64 and the encoding says
-// so. A table with those four columns is treated as an export, which matters because only exports
-// have formula guards (base/csv.h).
+// encoding and expires. If the key or the value is not text, both are written in Base64 and the
+// encoding column is "base64". A table with those four columns is treated as a Brusio export. Only
+// in an export is a leading apostrophe removed as a spreadsheet formula guard (base/csv.h).
 #include "cli/keyfile/key_format.h"
 
 #include "base/base64.h"
@@ -13,17 +13,19 @@
 
 struct table {
     struct key_reader *reader;
-    struct csv header;                                       // its current row is the header
+    // A CSV reader that stays on the header row.
+    struct csv header;
     char numbered_names[CSV_CELLS_MAX][sizeof "column 256"]; // for columns without a name
     struct key_field fields[CSV_CELLS_MAX];
-    size_t required_cells; // enough to include the key and the value
+    size_t required_cells; // a row needs this many cells to reach the key and value columns
     bool is_export;
     bool is_padded; // the header has spaces around its names, so the rows probably do too
 };
 
 // --- the header
 
-// Sets `columns[role]` to 1 + the index of the column with that role, or to 0.
+// Sets `columns[role]` to the 1-based position of the column with that role, or to 0 if there is
+// none. Returns whether the row names both a key column and a value column.
 static bool find_columns(const struct csv *csv, size_t columns[])
 {
     memset(columns, 0, (KEY_ROLE_NONE + 1) * sizeof *columns);
@@ -69,7 +71,8 @@ static void describe_columns(struct table *table, const size_t columns[])
 
 // --- reading rows
 
-// Earlier releases exported a key that consists of spaces without quotes, so such a cell is data.
+// Returns whether the row has only whitespace. In a Brusio export, an unquoted cell of spaces
+// counts as data, because earlier releases did not quote keys that consist of spaces.
 static bool is_blank(const struct table *table, const struct csv *csv)
 {
     for (size_t i = 0; i < csv->cell_count; i++) {
@@ -113,7 +116,8 @@ static bool is_ruler(const struct table *table, const struct csv *csv)
     return true;
 }
 
-// PostgreSQL and MySQL write these escapes in their tab-separated formats.
+// Returns whether the cell contains a backslash escape such as \t or \N, which PostgreSQL and MySQL
+// write in their tab-separated formats.
 static bool has_escape(struct slice cell)
 {
     for (size_t i = 0; i + 1 < cell.length; i++)
@@ -122,7 +126,9 @@ static bool has_escape(struct slice cell)
     return false;
 }
 
-// An export quotes every guarded cell, but a spreadsheet that saves it again drops the quotes.
+// Removes the apostrophe that an export puts before a cell that looks like a spreadsheet formula.
+// An export also quotes such cells, but a spreadsheet that saves the file again drops the quotes.
+// The apostrophe of an unquoted cell is therefore ambiguous and may cause a warning.
 static struct slice remove_guard(const struct table *table, struct slice cell, bool quoted)
 {
     struct slice unguarded = csv_without_guard(cell);
@@ -136,7 +142,8 @@ static struct slice remove_guard(const struct table *table, struct slice cell, b
     return removes ? unguarded : cell;
 }
 
-// Returns the text of a key or value, and warns where programs disagree about its meaning.
+// Returns the text of a key or value cell. Warns about spaces, quotes and backslashes that other
+// programs might interpret differently.
 static struct slice interpret_cell(const struct table *table, const struct csv *csv, size_t index)
 {
     struct slice cell = csv->cells[index];
@@ -251,7 +258,7 @@ static bool is_text(struct slice bytes)
            (bytes.length == 0 || memchr(bytes.bytes, 0, bytes.length) == NULL);
 }
 
-// Base64 may begin with `+`, so it needs the formula guard as well.
+// Base64 may begin with `+`, which spreadsheets treat as a formula. csv_append escapes it.
 static void append_base64_cell(struct buf *out, struct slice bytes)
 {
     struct buf text;

@@ -18,12 +18,13 @@ enum { MEMBERS_MAX = 256, OBJECT_BYTES_MAX = 16 << 20 };
 
 #define EXPECTED_OBJECT "expected an object such as {\"key\":\"a\",\"value\":\"1\"}"
 
-// The positions are offsets into `parser.text`, which moves as it grows.
+// One member of a JSON object. It stores offsets into `parser.text` instead of pointers, because
+// that buffer is reallocated as it grows.
 struct member {
     size_t name;
     size_t content;
     size_t end;
-    int first_byte; // of the value as written, which tells its type
+    int first_byte; // the first byte of the value's JSON text, which indicates its type
 };
 
 struct parser {
@@ -84,13 +85,14 @@ static bool has_number(const struct parser *parser, const char *name)
 
 static enum key_origin origin_of(const struct parser *parser)
 {
-    // The HTTP gateway of etcd writes its revisions as strings.
+    // Check only that the revisions are present: etcd's HTTP gateway writes them as strings.
     if (find(parser, "mod revision") != NULL && find(parser, "create revision") != NULL)
         return KEY_ORIGIN_ETCD;
     return has_number(parser, "flags") ? KEY_ORIGIN_CONSUL : KEY_ORIGIN_UNKNOWN;
 }
 
-// Adds advice to the error of an object that is not a row, or whose origin may have been misjudged.
+// Adds a hint to the error for an invalid object: how to convert an object that has no "key", or
+// why the object was read as etcd or Consul output.
 static enum err explain(struct parser *parser, enum key_origin origin)
 {
     struct errmsg *problem = &parser->reader->problem;
@@ -119,7 +121,7 @@ static enum err convert_row(struct parser *parser, bool is_etcd)
     return error == ERR_INVALID ? explain(parser, origin) : error;
 }
 
-// Reports the members of an etcd response other than its keys, and forgets them.
+// Warns about the members of an etcd response other than "kvs", and then discards them.
 static void report_envelope(struct parser *parser)
 {
     for (size_t i = 0; i < parser->count; i++) {
@@ -139,7 +141,8 @@ enum position { TOP_LEVEL, IN_ARRAY, IN_ETCD_RESPONSE };
 
 static enum err read_array(struct parser *parser, enum position position);
 
-// The "kvs" of an etcd response can be of any size, so its rows are read as they come.
+// Reads one member of an object. The "kvs" array of an etcd response can be arbitrarily large, so
+// its rows are processed one at a time instead of being buffered.
 static enum err read_member(struct parser *parser, enum position position, bool *is_envelope)
 {
     struct errmsg *problem = &parser->reader->problem;

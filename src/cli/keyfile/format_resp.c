@@ -17,7 +17,7 @@ enum {
 
 struct parser {
     struct key_reader *reader;
-    uint64_t line;   // of the next unread byte
+    uint64_t line;   // the line number of the next unread byte
     struct buf text; // the words of the current command
     size_t ends[WORDS_MAX];
     size_t count;
@@ -87,8 +87,9 @@ static bool read_count(struct parser *parser, char kind, size_t *count, struct s
     return true;
 }
 
-// The data must end with the same line ending as its length. This check catches a file whose line
-// endings were converted, which also changes the values that contain line breaks.
+// Reads a bulk string. Its data must be followed by the same line ending (CRLF or LF) as its "$N"
+// line. This check detects a file whose line endings were converted, which corrupts values that
+// contain line breaks.
 static enum err read_bulk_string(struct parser *parser)
 {
     size_t length;
@@ -202,13 +203,14 @@ static struct slice word_at(const struct parser *parser, size_t index)
     return slice_of(length > 0 ? parser->text.bytes + from : NULL, length);
 }
 
-// A form of a command, and the positions of its arguments. The key is always the first one.
+// One accepted syntax of a command, with the word positions of its arguments. The key is always the
+// first argument.
 struct form {
     const char *command;
     size_t count;
     const char *option; // the fourth word, or NULL
     size_t value;
-    size_t time; // 0 for none
+    size_t time; // the position of the expiry argument, or 0 if there is none
     enum key_role time_role;
 };
 

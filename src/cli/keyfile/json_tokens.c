@@ -5,7 +5,7 @@
 
 enum { DEPTH_MAX = 256 };
 
-// The position of the syntax check within the bytes that are in memory.
+// The buffered input, and the offset that the syntax check has reached in it.
 struct scan {
     struct slice text;
     size_t at;
@@ -138,8 +138,8 @@ bool json_tokens_take(struct json_tokens *tokens, char byte)
     return found;
 }
 
-// Finds the end of the next value. If the scan reaches the end of the window, the value may
-// continue, so it is scanned again in a window twice as large.
+// Finds the end of the next value. If the scan reaches the end of the buffered input, the value may
+// continue, so the scan is repeated with twice as much input.
 static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct errmsg *problem)
 {
     for (size_t wanted = 1;; wanted = 2 * scan->text.length) {
@@ -158,7 +158,7 @@ static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct
     }
 }
 
-// Reads the four digits of a \u escape. Fails the cursor if they are not hexadecimal.
+// Reads the four digits of a \u escape. Sets `in->failed` if they are not hexadecimal.
 static uint32_t take_code_unit(struct cursor *in)
 {
     uint32_t unit = 0;

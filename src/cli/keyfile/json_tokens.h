@@ -16,8 +16,8 @@
 enum { JSON_TOKENS_END = -1 };
 
 struct json_tokens {
-    struct input *input; // borrowed
-    uint64_t line;       // of the next unread byte
+    struct input *input; // not owned
+    uint64_t line;       // the line number of the next unread byte
 };
 
 // Skips whitespace and returns the next byte without consuming it, or JSON_TOKENS_END.
@@ -26,9 +26,9 @@ int json_tokens_peek(struct json_tokens *tokens);
 // Skips whitespace, and consumes the next byte if it is `byte`.
 bool json_tokens_take(struct json_tokens *tokens, char byte);
 
-// Consumes the next value and appends it to `out`: a string decoded, and any other value as it is
-// written. Returns ERR_INVALID if it is malformed, and ERR_TOO_LARGE if it exceeds the limit above
-// or does not fit in `out`.
+// Consumes the next value and appends it to `out`. A string is unquoted and unescaped; any other
+// value is copied verbatim. Returns ERR_INVALID if the value is malformed, and ERR_TOO_LARGE if it
+// exceeds JSON_TOKENS_VALUE_BYTES_MAX or does not fit in `out`.
 WARN_UNUSED enum err json_tokens_value(struct json_tokens *tokens, struct buf *out,
                                        struct errmsg *problem);
 

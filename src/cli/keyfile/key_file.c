@@ -49,7 +49,7 @@ enum err key_file_read(struct key_reader *reader, const char *path)
                                        &reader->problem);
     if (error == ERR_OK)
         error = read_text(reader, path);
-    // To a format, a failed read looks like a file that ends early.
+    // The parsers see a read error as an early end of file, so report the read error instead.
     if (reader->input.error != ERR_OK) {
         reader->problem = reader->input.problem;
         reader->line = 0;

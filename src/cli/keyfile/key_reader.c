@@ -9,8 +9,9 @@
 
 enum { SHOWN_BYTES_MAX = 60 };
 
-// A number in an "expires" field is Unix time in seconds from the first bound (the year 2001), and
-// in milliseconds from the second. Smaller numbers could be durations or spreadsheet dates.
+// A number in an "expires" field is Unix time in milliseconds if it is at least UNIX_MS_MIN, or
+// else in seconds if it is at least UNIX_SECONDS_MIN (the year 2001). Smaller numbers are rejected,
+// because they could be durations or spreadsheet dates.
 #define UNIX_SECONDS_MIN UINT64_C(1000000000)
 #define UNIX_MS_MIN UINT64_C(1000000000000)
 
@@ -18,7 +19,8 @@ enum { SHOWN_BYTES_MAX = 60 };
 #define SHOWN(slice)                                                                               \
     (int)utf8_prefix(slice, SHOWN_BYTES_MAX), (slice).length > 0 ? (const char *)(slice).bytes : ""
 
-// The fields of a row by role. A field is removed when it is used, and the rest are reported.
+// The fields of a row, indexed by role. take() removes each field that is used, and the fields that
+// remain are reported as ignored.
 struct row {
     const struct key_field *fields[KEY_ROLE_NONE];
     enum key_origin origin;
@@ -83,7 +85,8 @@ static bool has_content(const struct key_field *field)
 
 // --- key and value
 
-// Takes the plain form of the key or value, or its Base64 form if only that one has content.
+// Takes the field with role `plain`. Takes the `base64` field instead if the plain one is missing,
+// or if only the `base64` field is non-empty.
 static const struct key_field *take_either(struct row *row, enum key_role plain,
                                            enum key_role base64)
 {
@@ -163,8 +166,8 @@ static enum err take_value(struct key_reader *reader, struct row *row, bool is_b
 
 // --- expiry
 
-// Parses digits. It accepts "60.0" and "60,00" from spreadsheets, but not "60.000", in which the
-// point may separate thousands.
+// Parses a non-negative integer. Accepts "60.0" and "60,00" from spreadsheets, but not "60.000", in
+// which the point may separate thousands.
 static bool parse_whole_number(struct slice text, uint64_t *out)
 {
     size_t digits = 0;
@@ -221,7 +224,8 @@ static enum err parse_expiry(struct key_reader *reader, const struct key_field *
     if (parse_unix_time(field->role, text, expiry_ms))
         return ERR_OK;
     if (utc_time_parse_rfc3339(text, expiry_ms) == ERR_OK) {
-        *expiry_ms += *expiry_ms == 0; // in an entry, 0 would mean no expiry
+        // Turn time 0 into 1 ms, because 0 in an entry means that the key never expires.
+        *expiry_ms += *expiry_ms == 0;
         return ERR_OK;
     }
     return errmsg_set(&reader->problem, ERR_INVALID,

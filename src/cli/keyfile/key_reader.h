@@ -3,8 +3,8 @@
 // A format only splits its input into rows of named fields. This module decides what each field
 // means, decodes it and checks the limits.
 //
-// Promise: each field with content either becomes part of an entry, is named in the report, or
-// stops the reading with an error.
+// Promise: no non-empty field is dropped silently. It becomes part of an entry, is named in a
+// warning (key_report.h), or stops the reading with an error.
 #ifndef BRUSIO_CLI_KEYFILE_KEY_READER_H
 #define BRUSIO_CLI_KEYFILE_KEY_READER_H
 
@@ -33,7 +33,8 @@ enum key_field_type {
     KEY_FIELD_JSON, // the text of an object or array
 };
 
-// The slices borrow from the format until key_reader_row returns.
+// One named field of a row. The parser owns the slices and keeps them valid until key_reader_row
+// returns.
 struct key_field {
     struct slice name;
     enum key_role role;
@@ -41,12 +42,12 @@ struct key_field {
     struct slice content;
 };
 
-// The program that wrote a row, where that changes the meaning of its fields.
+// The program that wrote a row. For example, etcd writes keys and values in Base64.
 enum key_origin { KEY_ORIGIN_UNKNOWN, KEY_ORIGIN_BRUSIO, KEY_ORIGIN_CONSUL, KEY_ORIGIN_ETCD };
 
 struct key_reader;
 
-// Called for each entry, which borrows for the call. An error stops the reading.
+// Called for each entry. `entry` is valid only during the call. An error stops the reading.
 typedef enum err key_visit(void *context, struct key_reader *reader,
                            const struct snapshot_entry *entry);
 
@@ -60,7 +61,7 @@ struct key_reader {
     uint64_t entry_count; // entries visited before the current one
     struct key_report report;
     struct errmsg problem;
-    struct buf key; // decoded from Base64
+    struct buf key; // holds the current key if it was decoded from Base64
     struct buf value;
 };
 

@@ -1,14 +1,15 @@
 // The warnings of an import: every row or field that was skipped, or read in a way that the user
 // may not expect.
 //
-// Promise: warnings of one kind about one field are merged into a count and the first line, so a
-// report has a bounded size.
+// Promise: a report has a bounded size. Repeated warnings of the same kind about the same field are
+// merged into one, which records their count and the first line number.
 #ifndef BRUSIO_CLI_KEYFILE_KEY_REPORT_H
 #define BRUSIO_CLI_KEYFILE_KEY_REPORT_H
 
 #include "base/buf.h"
 
-// The code is part of the JSON output. A message about a field follows the field's name.
+// Each row is X(name, code, message). The code appears in the JSON output. The message of
+// IGNORED_FIELD is printed after the field's name.
 #define KEY_WARNINGS(X)                                                                            \
     X(IGNORED_FIELD, "ignored_field", "was not imported")                                          \
     X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")      \
@@ -44,7 +45,8 @@ enum { KEY_REPORT_FIELDS_MAX = 256, KEY_WARNING_FIELD_BYTES = 64 };
 
 struct key_warning {
     enum key_warning_kind kind;
-    char field[KEY_WARNING_FIELD_BYTES]; // valid UTF-8, possibly truncated; "" for a whole row
+    // The field's name as valid UTF-8, possibly truncated; "" for a warning about a whole row.
+    char field[KEY_WARNING_FIELD_BYTES];
     uint64_t field_hash;
     uint64_t count;
     uint64_t first_line; // 0 if unknown

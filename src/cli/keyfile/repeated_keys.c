@@ -41,7 +41,8 @@ static struct repeated_key *find(const struct repeated_keys *keys, struct hash12
     }
 }
 
-// The table grows with the file, so a failed allocation is reported instead of aborting.
+// Doubles the table. Its size depends on the user's file, so a failed allocation returns false
+// instead of aborting.
 static bool grow(struct repeated_keys *keys)
 {
     struct repeated_keys old = *keys;

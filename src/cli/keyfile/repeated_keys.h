@@ -16,8 +16,8 @@ struct repeated_key;
 
 // A zeroed structure is empty.
 struct repeated_keys {
-    uint8_t *filter;            // owned
-    struct repeated_key *slots; // owned; open addressing
+    uint8_t *filter;            // owned; the Bloom filter
+    struct repeated_key *slots; // owned; a hash table with open addressing
     size_t slot_count;          // 0 or a power of two
     size_t count;
 };

@@ -8,9 +8,9 @@
 enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + ENTRY_BYTES)
-// A larger value is sent in a request of its own.
+// A value larger than this is sent in a request of its own.
 #define ALONE_BYTES (1u << 20)
-// A larger job may exceed the body limit of earlier releases.
+// A job larger than this may exceed the request body limit of older servers.
 #define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
 
 void batch_init(struct batch *batch, struct worker_pool *pool)
@@ -76,7 +76,8 @@ enum err batch_write(struct client *client, const char *keyspace, const struct w
 {
     struct slice bytes = buf_slice(&job->value);
     enum err error = kv_put_many(client, keyspace, bytes, written, detail);
-    // An older server takes the largest values only in a PUT, which rounds the expiry to seconds.
+    // An older server rejects a batch with a value near the size limit. Fall back to a single PUT,
+    // which rounds the expiry to seconds.
     return error == ERR_TOO_LARGE && bytes.length > LARGE_BYTES
                ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
                : error;

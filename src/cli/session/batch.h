@@ -11,19 +11,19 @@
 #include "model/snapshot_entry.h"
 
 struct batch {
-    struct worker_pool *pool; // borrowed
+    struct worker_pool *pool; // not owned
     struct buf entries;
     unsigned count;
-    uint64_t number; // the job's number; only entries with the same number share a job
+    uint64_t number; // the pending job's `number`; an entry with another number starts a new job
 };
 
 void batch_init(struct batch *batch, struct worker_pool *pool);
 
-// Copies the entry. Returns false if the pool has failed; worker_pool_finish then returns the
-// error.
+// Adds a copy of the entry to the batch. Returns false if the pool has failed; worker_pool_finish
+// then returns the error.
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry);
 
-// Submits the remaining entries and releases the batch. Returns false as batch_add does.
+// Submits the remaining entries and releases the batch. Returns false if the pool has failed.
 bool batch_end(struct batch *batch);
 
 // Writes one entry, encoded by snapshot_entry_append, with a PUT. Sets `written` to 1, or to 0 if

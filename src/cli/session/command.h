@@ -1,4 +1,4 @@
-// The description of a command, from which dispatch, --help and shell completion all work.
+// The descriptor of a CLI command. Dispatch, --help and shell completion are all driven by it.
 #ifndef BRUSIO_CLI_SESSION_COMMAND_H
 #define BRUSIO_CLI_SESSION_COMMAND_H
 
@@ -16,7 +16,7 @@ struct command {
     const char *detail;   // shown in the command's own help, or NULL
     const char *examples; // one shell command per line; required
     option_set options;   // accepted in addition to OPTIONS_COMMON
-    size_t words_min;     // the allowed number of operands
+    size_t words_min;     // the minimum number of operands
     size_t words_max;
     bool connects; // whether the command needs a client for the cluster
     command_run *run;

@@ -49,8 +49,9 @@ bool completion_print_script(const char *shell)
     return false;
 }
 
-// Prints `before` and the first `length` bytes of `word` as a candidate, if they start with
-// `begun`. The first line of `about` is the candidate's description.
+// Forms a candidate from the prefix `before` and the first `length` bytes of `word`, and prints it
+// if it starts with `begun`, the text typed so far. The first line of `about` is the candidate's
+// description.
 static void offer(const char *begun, const char *before, const char *word, size_t length,
                   const char *about)
 {
@@ -116,8 +117,8 @@ static void read_word(struct typed *typed, const struct options *options, const 
     if (strcmp(word, "=") == 0) // bash splits --option=value into three words
         return;
     if (strncmp(word, "--", 2) == 0) {
-        const struct option_spec *spec =
-            options_find(options, word + 2, strlen(word + 2), &id); // no match for --name=value
+        // "--name=value" matches no option here, so no value is expected after it.
+        const struct option_spec *spec = options_find(options, word + 2, strlen(word + 2), &id);
         typed->open = spec != NULL && spec->value_name != NULL ? spec : NULL;
     } else if (typed->open != NULL) {
         typed->open = NULL;

@@ -7,8 +7,8 @@ enum { PAUSE_MS = 1000, FAILURES_MAX = 30 };
 struct following {
     struct event_stream events;
     bool has_started;  // some connection has delivered data
-    unsigned failures; // attempts since data was last delivered
-    bool has_warned;   // about the current outage
+    unsigned failures; // connection attempts since data last arrived
+    bool has_warned;   // the user has been warned about the current outage
 };
 
 static void take(void *context, struct slice piece)
@@ -29,7 +29,8 @@ static bool is_transient(enum err e)
            e == ERR_CUT_OFF || e == ERR_BUSY;
 }
 
-// Follows the stream until it ends. While nodes reject the request, tries each endpoint once.
+// Follows the stream until it ends. If a node cannot serve the stream, tries the next endpoint, but
+// each endpoint at most once.
 static enum err follow_once(struct client *client, const char *path, struct following *following,
                             struct errmsg *detail)
 {

@@ -4,7 +4,7 @@
 
 #include "cli/session/session.h"
 
-// Called for each key, which borrows for the call. Returning false stops the iteration.
+// Called for each key. `key` is valid only during the call. Returning false stops the iteration.
 typedef bool key_pages_visit(void *context, struct slice key);
 
 // Visits the keys that start with `prefix`, or all keys if it is NULL, in no particular order.

@@ -8,14 +8,14 @@
 struct node_clients {
     struct client clients[NODES_MAX]; // one per node that is not down
     size_t count;
-    bool all; // a client could be opened for each of those nodes
+    bool all; // false if opening a client failed for some node that is not down
 };
 
 // Opens a client that talks only to `endpoint`. The caller calls client_release.
 WARN_UNUSED enum err node_client_open(struct session *session, const char *endpoint,
                                       struct client *client, struct errmsg *detail);
 
-// Gives the clients to the caller, who calls node_clients_close.
+// Opens a client for each node that is not down. Free `*out` with node_clients_close.
 WARN_UNUSED enum err node_clients_open(struct session *session, struct node_clients **out,
                                        struct errmsg *detail);
 void node_clients_close(struct node_clients *nodes);

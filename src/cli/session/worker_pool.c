@@ -155,7 +155,7 @@ enum err worker_pool_start(const struct session *session, worker_task *work, voi
     enum err error = ERR_OK;
     // Each thread's own malloc arena would reserve 64 MiB, which counts against `ulimit -v`.
     mallopt(M_ARENA_MAX, 1);
-    // A fixed threshold keeps large values out of the heap, where freed ones would leave holes.
+    // Always allocate large values with mmap. On the heap, freeing them would cause fragmentation.
     mallopt(M_MMAP_THRESHOLD, 1 << 20);
     pool->work = work;
     pool->context = context;

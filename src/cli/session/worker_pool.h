@@ -4,7 +4,8 @@
 // example during overload or failover, is retried for up to 30 seconds. No new job starts after the
 // first error or an interrupt.
 //
-// Queued and running jobs hold at most WORKER_POOL_BYTES_MAX bytes, unless there is only one.
+// Queued and running jobs hold at most WORKER_POOL_BYTES_MAX bytes in total. A larger job runs
+// alone.
 #ifndef BRUSIO_CLI_SESSION_WORKER_POOL_H
 #define BRUSIO_CLI_SESSION_WORKER_POOL_H
 
@@ -29,15 +30,16 @@ WARN_UNUSED enum err worker_pool_start(const struct session *session, worker_tas
                                        void *context, struct worker_pool **out,
                                        struct errmsg *detail);
 
-// Queues a job and takes its buffers. Blocks while the queue is full. Returns false, and drops the
-// job, if an earlier job has failed.
+// Queues a job and takes ownership of its buffers. Blocks while the queue is full. Returns false,
+// and drops the job, if an earlier job has failed.
 bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job);
 
-// Queues a job for `key`. `pool` is a struct worker_pool, so that this can serve as a listing's
-// callback.
+// Queues a job for `key`. `pool` points to a struct worker_pool; it is declared as `void *` so that
+// this function can be passed to key_pages_walk.
 bool worker_pool_submit_key(void *pool, struct slice key);
 
-// Waits for all jobs and frees the pool. Returns the first error, and sets `number` to its job's.
+// Waits for all jobs and frees the pool. Returns the first error, and sets `*number` to the
+// `number` field of the job that failed.
 WARN_UNUSED enum err worker_pool_finish(struct worker_pool *pool, uint64_t *number,
                                         struct errmsg *detail);
 

@@ -13,7 +13,7 @@
 
 enum {
     PROCESSES_MAX = 1 << 22, // the kernel's PID_MAX_LIMIT
-    STAT_BYTES_MAX = 256,    // enough for the fields up to the session
+    STAT_BYTES_MAX = 256,    // enough for /proc/PID/stat up to the session field
 };
 
 struct task {

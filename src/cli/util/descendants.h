@@ -16,9 +16,9 @@ enum descendants_scope {
 // children of init, and can still be found.
 void descendants_adopt_orphans(void);
 
-// Sends `signal` to the descendants and returns their number, including zombies. Signal 0 only
-// counts them. A process that is forked during the call can be missed, so a caller that needs all
-// of them to exit repeats the call.
+// Sends `signal` to the descendants and returns how many there are, including zombies. Signal 0
+// only counts them. A process that is forked during the call can be missed, so a caller that needs
+// all of them to exit repeats the call.
 size_t descendants_signal(enum descendants_scope scope, int signal);
 
 #endif

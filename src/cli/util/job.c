@@ -16,9 +16,9 @@
 
 enum {
     POLL_MS = 20,
-    WAIT_MS_MAX = 1000, // poll() does not count the time that the machine is suspended
+    WAIT_MS_MAX = 1000, // limits each poll(), whose timeout stops while the machine is suspended
     GRACE_MS = 10000,   // between SIGTERM and SIGKILL, unless the deadline comes first
-    DETACH_MS = 200,    // for a daemon to call setsid() after its parent has exited
+    DETACH_MS = 200,    // time for a daemon to call setsid() after its parent has exited
     REPEAT_MS = 1000,   // signals this close together count as one: timeout(1) sends two
     STATUS_NOT_RUN = 127,
     STATUS_SIGNAL = 128,
@@ -26,8 +26,8 @@ enum {
 
 #define NEVER UINT64_MAX
 
-// The socket carries a struct job_deadline to the supervisor, or this single byte. The supervisor
-// sends one struct job_result and exits.
+// The parent sends the supervisor either a new struct job_deadline, or this single byte to stop the
+// job. The supervisor sends back one struct job_result and exits.
 static const char stop_request = 0;
 
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
@@ -46,7 +46,7 @@ uint64_t job_now_ms(void)
 
 struct supervisor {
     int socket;    // -1 after the parent has exited
-    pid_t command; // 0 after it has exited
+    pid_t command; // 0 after the command has exited
     struct job_deadline deadline;
     enum descendants_scope scope;
     uint64_t terminate_ms; // when SIGTERM is or was sent; NEVER while the job may run
@@ -121,7 +121,7 @@ static void send_due_signals(struct supervisor *supervisor)
         schedule_stop(supervisor, now_ms, supervisor->deadline.kill_ms);
     }
     if (now_ms >= supervisor->kill_ms) {
-        // The first call covers the command even if /proc is not mounted.
+        // Kill the command directly too, because descendants_signal finds nothing without /proc.
         if (supervisor->command != 0)
             kill(supervisor->command, SIGKILL);
         descendants_signal(supervisor->scope, SIGKILL);
@@ -190,7 +190,7 @@ static void forward_signals(int socket)
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGQUIT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
-    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) // nohup
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) // respect nohup
         sigaction(SIGHUP, &action, NULL);
 }
 
@@ -249,7 +249,8 @@ bool job_wait(struct job *job, uint64_t until_ms, struct job_result *out)
     if (poll(&ready, 1, (int)wait_ms) <= 0)
         return false;
     ssize_t length = recv(job->socket, out, sizeof *out, 0);
-    // If the supervisor exited with unread messages, that error is reported before its result.
+    // If the supervisor exited with unread messages, the first recv fails with ECONNRESET. The
+    // second recv returns the supervisor's result.
     if (length < 0 && errno == ECONNRESET)
         length = recv(job->socket, out, sizeof *out, 0);
     signal_socket = -1;

@@ -24,7 +24,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-// Times of job_now_ms.
+// Both times are on the clock of job_now_ms.
 struct job_deadline {
     uint64_t terminate_ms; // when the job gets SIGTERM
     uint64_t kill_ms;      // when the job gets SIGKILL
@@ -44,9 +44,9 @@ struct job_result {
 uint64_t job_now_ms(void);
 
 // Starts `arguments`, a NULL-terminated argument vector. A process can run only one job at a time.
-// From now on SIGTERM, SIGHUP and SIGINT reach the job as SIGTERM, and a repeated one as SIGKILL.
-// Ctrl-C is not forwarded, because the terminal sends it to the command too. Returns ERR_IO if the
-// supervisor cannot be started.
+// After this call, a SIGTERM, SIGHUP or SIGINT to this process sends SIGTERM to the job, and a
+// second such signal sends SIGKILL. Ctrl-C is not forwarded, because the terminal sends it to the
+// command too. Returns ERR_IO if the supervisor cannot be started.
 WARN_UNUSED enum err job_start(struct job *job, char *const *arguments,
                                struct job_deadline deadline, struct errmsg *detail);
 

@@ -57,8 +57,9 @@ static enum err choose_names(struct part_file *file, struct errmsg *detail)
                                        directory_length(file->target), file->target, random);
 }
 
-// Prefers an unnamed file, which the kernel removes even if the process is killed. Naming it later
-// requires /proc, and some file systems, such as NFS, do not support unnamed files.
+// Prefers an unnamed file (O_TMPFILE), which the kernel removes even if the process is killed.
+// Falls back to a named file if the file system lacks O_TMPFILE, as NFS does, or if /proc is
+// missing, because linking an unnamed file requires /proc.
 static int open_temporary(struct part_file *file, mode_t mode)
 {
     int descriptor = access("/proc/self/fd", X_OK) == 0

@@ -33,12 +33,13 @@ bool part_file_is_stdout(const char *path);
 WARN_UNUSED enum err part_file_begin(struct part_file *file, const char *path,
                                      struct errmsg *detail);
 
-// Like part_file_begin, but the file gets `mode`, less the umask.
+// Like part_file_begin, but creates the file with the permissions `mode`, masked by the umask.
 WARN_UNUSED enum err part_file_begin_with_mode(struct part_file *file, const char *path,
                                                mode_t mode, struct errmsg *detail);
 
-// Commits the file if `error`, the result of writing it, is ERR_OK; otherwise discards the file and
-// returns `error`. Returns ERR_IO if the commit or any earlier write to the stream failed.
+// `error` is the caller's result of writing the file. If it is ERR_OK, commits the file; otherwise
+// discards the file and returns `error`. Returns ERR_IO if the commit or any earlier write to the
+// stream failed.
 WARN_UNUSED enum err part_file_end(struct part_file *file, enum err error, struct errmsg *detail);
 
 #endif
