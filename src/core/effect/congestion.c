@@ -23,7 +23,7 @@ void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t 
         congestion->least_us = delay_us;
         congestion->least_since_us = now_us;
     } else if (now_us >= congestion->least_since_us + LEAST_AGE_MAX_US) {
-        congestion->least_us = 0; // the next ACK measures it again, after the queue has drained
+        congestion->least_us = 0; // the next ACK measures it; the small window drains the queue
         congestion->window = CONGESTION_WINDOW_MIN;
         return;
     }

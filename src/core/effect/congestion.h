@@ -1,9 +1,9 @@
 // A congestion window, which limits the unacknowledged bytes sent to one peer.
 //
 // The window is based on delay rather than loss, as in LEDBAT (RFC 6817). It shrinks while the
-// round trip exceeds the recent minimum by more than CONGESTION_QUEUE_US, and grows while it is
-// fully used. Lease messages and small writes that share the link therefore queue for no longer
-// than that.
+// round trip exceeds the recent minimum by more than CONGESTION_QUEUE_US, and grows while the
+// sender fills the window. Lease messages and small writes that share the link therefore queue for
+// about CONGESTION_QUEUE_US at most.
 //
 // This module only computes the window. The caller sends the data and supplies the time.
 #ifndef BRUSIO_CORE_EFFECT_CONGESTION_H
@@ -21,7 +21,7 @@ struct congestion {
     uint64_t window;         // bytes
     uint64_t delay_us;       // the last round-trip time
     uint64_t least_us;       // the recent minimum round-trip time; 0 if none was measured
-    uint64_t least_since_us; // when that minimum was measured
+    uint64_t least_since_us; // when `least_us` was measured
 };
 
 void congestion_init(struct congestion *congestion);

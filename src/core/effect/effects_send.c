@@ -1,4 +1,5 @@
-// Sends a message whole or in fragments. Drops it if the cluster's feature level is too low for it.
+// Sends a message whole or in fragments. Drops the message if its kind requires a higher cluster
+// version than the current one.
 #include "core/effect/effects.h"
 
 size_t effects_send(struct effects *effects, uint64_t peer, uint64_t to_incarnation,

@@ -1,11 +1,11 @@
 // The send queue of large messages for one peer, transmitted as a stream of fragments ("pieces").
 //
 // The peer acknowledges a byte position in the stream and delivers bytes only in order. A lost
-// fragment is retransmitted from that position, and no message is delivered twice.
+// fragment is retransmitted from the acknowledged position, and no message is delivered twice.
 //
 // Invariants
-//  1. taken <= sent <= reached <= end. sent - taken is at most the congestion window plus one
-//     fragment.
+//  1. The stream positions satisfy taken (acknowledged) <= sent <= reached <= end (queued). sent -
+//     taken is at most the congestion window plus one fragment.
 //  2. The queue holds every message that is not fully acknowledged, starting with the one that
 //     contains `taken`. `next` is the message that contains `sent`, or the list head.
 //  3. The queue holds at most PARCEL_QUEUE_BYTES_MAX, or a single message. Further messages are
@@ -29,7 +29,7 @@ struct effects;
 
 struct parcel_queue {
     uint64_t peer;
-    struct list parcels; // of struct parcel
+    struct list parcels; // the queued messages (struct parcel), oldest first
     struct list *next;
     uint64_t stream; // identifies the stream: the sequence number of its first message
     uint64_t taken;
@@ -38,7 +38,7 @@ struct parcel_queue {
     uint64_t end;
     uint64_t moved_us;   // time of the last acknowledged progress, or the start of the stream
     uint64_t again_us;   // retransmission deadline
-    uint64_t again_from; // position of the last retransmission, so that a gap causes only one
+    uint64_t again_from; // where the last resend began; a gap there triggers no second one
     uint64_t timed_to;   // the position whose round trip is being measured; 0 if none
     uint64_t timed_us;
     struct congestion congestion;

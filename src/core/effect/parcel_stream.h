@@ -4,8 +4,9 @@
 //  1. All bytes before `position` have been received. Later fragments wait in `ahead`, sorted by
 //     position, up to PARCEL_AHEAD_BYTES_MAX.
 //  2. Each message is delivered once, in order, as soon as it is complete.
-//  3. `sequence` is the highest sequence number of any fragment before `position`. When that
-//     fragment was sent, all messages delivered with it were still in transit.
+//  3. `sequence` is the highest sequence number of any fragment before `position`. Completed
+//     messages are delivered under this number. When the sender used the number, all of those
+//     messages were still in transit.
 #ifndef BRUSIO_CORE_EFFECT_PARCEL_STREAM_H
 #define BRUSIO_CORE_EFFECT_PARCEL_STREAM_H
 
@@ -16,11 +17,11 @@
 #define PARCEL_AHEAD_BYTES_MAX (1u << 20)
 
 struct parcel_stream {
-    uint64_t incarnation; // of the sender
+    uint64_t incarnation; // identifies the sending process; rises with each restart
     uint64_t number;      // identifies the stream; later streams have higher numbers
     uint64_t position;
     uint64_t sequence;
-    struct list ahead; // of struct piece
+    struct list ahead; // fragments (struct piece) that arrived out of order
     size_t ahead_bytes;
     struct buf message; // the message being assembled, or the last one delivered
     bool whole;
@@ -36,8 +37,8 @@ bool parcel_stream_take(struct parcel_stream *stream, const struct message *mess
 // Returns the position up to which the stream has no gaps, including buffered fragments.
 uint64_t parcel_stream_reach(const struct parcel_stream *stream);
 
-// Returns the next complete message, or an empty slice if there is none. It is valid until the
-// stream advances or accepts another fragment.
+// Returns the next complete message, or an empty slice if there is none. The slice is valid until
+// the stream advances or accepts another fragment.
 struct slice parcel_stream_whole(const struct parcel_stream *stream);
 
 // Advances to the next message. One fragment can complete several messages by filling a gap.

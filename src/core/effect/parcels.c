@@ -49,7 +49,7 @@ static bool is_peer(const struct table_node *node, const void *wanted)
     return of_node(node)->queue.peer == *(const uint64_t *)wanted;
 }
 
-// Store ids are random, so they serve as their own hashes.
+// A peer's store id (its persistent node ID) is random, so the id serves as its own hash.
 static struct parcel_peer *find(const struct parcels *parcels, uint64_t peer)
 {
     struct table_node *node =

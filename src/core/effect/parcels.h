@@ -4,8 +4,8 @@
 //  1. A large message is delivered whole, at most once, and in order with the other large messages
 //     to the same peer. It can be lost like any message. Small messages overtake it, except
 //     anti-entropy session messages, which queue behind it.
-//  2. A large message takes the sequence number of its last fragment, so the receiver never sees it
-//     as older than a message that it has already accepted.
+//  2. A large message takes the sequence number of its last fragment, so the receiver does not
+//     discard it as older than the small messages that overtook it.
 //  3. Memory per peer is bounded in both directions (parcel_queue.h, MESSAGE_BYTES_MAX).
 //
 // Code that waits for the reply to a large message checks here whether the message is still in
@@ -23,9 +23,9 @@
 #define PARCELS_AGE_MAX_US (25 * 1000 * 1000)
 
 struct parcels {
-    struct table peers; // of struct parcel_peer
+    struct table peers; // send and receive state per peer (struct parcel_peer)
     uint64_t self;      // this node's store id; messages to itself are not fragmented
-    uint64_t moved_us;  // the last progress of any large transfer, in either direction
+    uint64_t moved_us;  // when any large transfer last made progress, in either direction
 };
 
 void parcels_init(struct parcels *parcels, uint64_t self);
@@ -58,7 +58,7 @@ uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t peer);
 
 // Returns the deadline of an operation that started at `since_us`. The operation times out `age_us`
 // after its start or after the last transfer progress, `moved_us`, whichever is later. Progress
-// does not extend it beyond PARCELS_AGE_MAX_US.
+// extends the deadline to at most PARCELS_AGE_MAX_US after the start.
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us);
 
 // Returns whether the peer's queue has space for another message of `bytes`.

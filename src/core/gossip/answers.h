@@ -14,8 +14,8 @@ void answers_scan(struct gossip *gossip, struct effects *effects, struct replica
                   uint64_t handle, const struct request *request);
 
 // Writes or lists node-local client settings (REQUEST_KEEP, REQUEST_KEPT), which are never
-// replicated. A listing stops after a few MiB and returns a cursor, in slot 0, at which to
-// continue.
+// replicated. A listing stops after a few MiB and returns a cursor at which to continue. The
+// cursor's slot is always 0.
 void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle,
                  const struct request *request);
 

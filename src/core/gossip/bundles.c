@@ -11,14 +11,16 @@
 // A bundle export or import in progress.
 struct carried {
     struct list link;
-    struct replica *replica; // valid until the replica is being removed
+    struct replica *replica; // not owned; the transfer fails when the replica's removal begins
     uint64_t handle;
     bool imports;
     struct bundle_export export;
-    uint64_t restored; // the repair counter (world.restored) when the export began; see rule R19
+    // The value of world.restored, which counts the lost operation headers that repairs have
+    // restored, when the export began (rule R19).
+    uint64_t restored;
     struct bundle_import import;
     struct buf bytes; // export: the bytes written so far; import: the whole bundle
-    size_t at;        // import: the position in the current pass
+    size_t at;        // import: the offset in `bytes` of the verify or apply pass
 };
 
 static void name_space(const struct replica *replica, struct bundle_header *header)
@@ -62,7 +64,7 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
     name_space(replica, &header);
     carried->restored = gossip->world.restored;
     if (friend != NULL)
-        header.since = friend->known; // borrowed
+        header.since = friend->known; // shallow copy; the replica still owns the memory
     return bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
 }
 
@@ -88,8 +90,9 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
 
 // --- import
 
-// Processes the bundle's stability record, even if the bundle's close was rejected. Then retries a
-// pending horizon, which may have been waiting for the imported operations.
+// Processes the bundle's stability record (the primary's list of confirmed operations), even if the
+// bundle's closing version vector was rejected. Then retries adopting the garbage collection
+// horizon, which may have been waiting for the imported operations.
 static void take_stability(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            const struct bundle_import *import)
 {
@@ -119,7 +122,7 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
     end(gossip, carried);
 }
 
-// Returns whether an import must pause until the store has caught up.
+// Returns whether an import must pause because too many writes are waiting to become durable.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
     return carried->imports && carried->import.is_checked && deferred_is_busy(gossip);

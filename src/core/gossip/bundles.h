@@ -9,7 +9,7 @@
 void bundles_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                     uint64_t handle, const struct request *request);
 
-// Advances one running bundle, and fails those whose replica is being removed.
+// Advances one running bundle, and fails every import or export whose replica is being removed.
 void bundles_tick(struct gossip *gossip, struct effects *effects);
 
 // Returns whether any bundle can make progress now.

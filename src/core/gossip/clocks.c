@@ -5,8 +5,9 @@
 // Upper limit of accepted clock readings, which keeps the arithmetic below from overflowing.
 #define CLOCKS_MS_MAX (UINT64_C(1) << 52)
 
-// The median of the clocks, as offsets: a majority is at or past `reached_ms`, and a majority is at
-// or before `unpassed_ms`. The two differ only for an even number of clocks.
+// The median of `count` clocks, as an offset from the monotonic clock. A majority of the clocks is
+// at or after `reached_ms`, and a majority is at or before `unpassed_ms`. The two values differ
+// only if `count` is even.
 struct most {
     unsigned count;
     int64_t reached_ms;

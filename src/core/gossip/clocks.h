@@ -5,13 +5,13 @@
 //
 // Guarantees
 //  1. A clock that is within CLOCKS_APART_MS of the majority is used unchanged.
-//  2. clocks_passed_ms never returns a time that a majority of the known clocks has not reached. It
-//     ignores clocks that jumped or started less than `steady_ms` ago, which leaves time to correct
-//     a jump. The same applies to the clock of a peer that is alone.
+//  2. clocks_passed_ms never returns a time that a majority of the known clocks has not reached. A
+//     clock that jumped or started less than `steady_ms` ago cannot advance the result, even if no
+//     other clock is known. This delay gives an operator time to correct a wrong clock.
 //  3. If no other clock is known, reads use the local clock, even if it is wrong.
 //
 // Each clock is stored as an offset from this peer's monotonic clock, so an old reading stays valid
-// until that clock jumps.
+// until the wall clock that was read jumps.
 #ifndef BRUSIO_CORE_GOSSIP_CLOCKS_H
 #define BRUSIO_CORE_GOSSIP_CLOCKS_H
 
@@ -27,17 +27,17 @@
 #define CLOCKS_ANSWER_US_MAX (UINT64_C(5) * 1000 * 1000)
 
 struct clock_told {
-    uint64_t peer; // its store id
+    uint64_t peer; // the peer's persistent node ID
     int64_t ahead_ms;
     uint64_t heard_us;
-    uint64_t steady_ms; // how long that clock had run without a jump when it was read
+    uint64_t steady_ms; // how long the peer's clock had run without a jump when it was read
 };
 
 struct clocks {
     bool is_told; // the local clock has been read at least once
     int64_t own_ahead_ms;
     int64_t steady_ahead_ms; // the local clock's offset after its last jump, or at startup
-    uint64_t steady_us;      // the time of that jump or startup
+    uint64_t steady_us;      // monotonic time of the last jump, or of startup
     int64_t jump_ms;         // the size of the last jump; 0 if there was none
     struct clock_told others[CLOCKS_OTHERS_MAX];
     unsigned count;
@@ -48,8 +48,9 @@ struct clocks {
 // Records a reading of the local clock.
 void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 
-// Records a peer's clock reading from the reply to a request sent at `asked_us`, and how long that
-// clock has run without a jump. Ignores late replies and a reading of 0.
+// Records a peer's clock reading `utc_ms`, taken from the reply to a request sent at `asked_us`.
+// `steady_ms` is how long the peer's clock has run without a jump. Ignores late replies and a
+// reading of 0.
 void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t asked_us,
                  uint64_t utc_ms, uint64_t steady_ms);
 
@@ -57,13 +58,14 @@ void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t
 // the following functions return 0 before the first clocks_tell.
 uint64_t clocks_own_ms(const struct clocks *clocks, uint64_t now_us);
 uint64_t clocks_steady_ms(const struct clocks *clocks, uint64_t now_us);
-// Returns the time used for reads: the local clock, unless a majority of clocks contradicts it.
+// Returns the UTC time used for reads: the local clock, or the median of all known clocks if a
+// majority contradicts the local one.
 uint64_t clocks_now_ms(const struct clocks *clocks, uint64_t now_us);
 // Returns the time from which a TTL is counted. It is like clocks_now_ms, but chooses the later
-// time if the clocks are tied, so that nothing expires early.
+// time if the clocks disagree and neither side has a majority, so that nothing expires early.
 uint64_t clocks_begin_ms(const struct clocks *clocks, uint64_t now_us);
-// Returns a time that a majority of clocks has passed, or 0 if no clock has been steady long
-// enough.
+// Returns a UTC time that a majority of the clocks has passed, or 0 if no clock has run for
+// `steady_ms` without a jump.
 uint64_t clocks_passed_ms(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms);
 
 // The comparison of the local clock with the others, for warnings and status output.
@@ -74,8 +76,8 @@ struct clocks_view {
 };
 struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);
 
-// Sets `ahead_ms` to the offset of a peer's clock from the local one. Returns false if it is
-// unknown.
+// Sets `ahead_ms` to the offset of a peer's clock from the local one. Returns false if the peer's
+// clock is unknown.
 bool clocks_ahead_of_own(const struct clocks *clocks, uint64_t now_us, uint64_t peer,
                          int64_t *ahead_ms);
 

@@ -29,7 +29,8 @@ static void add(struct gossip *gossip, struct effects *effects, const struct def
     list_append(&gossip->replies, &entry->link);
     gossip->reply_count++;
     gossip->reply_bytes += entry->value != NULL ? entry->reply.value.length : 0;
-    // If the request wrote nothing, no store completion will follow, so check the queue now.
+    // If the request wrote nothing, the store will report no completed write that releases this
+    // entry, so check the queue now.
     deferred_on_durable(gossip, effects, gossip->overlay.durable);
 }
 

@@ -1,4 +1,4 @@
-// A queue of client replies and rumors that are held until the writes behind them are durable.
+// A queue of client replies and rumors that are held until the writes that they report are durable.
 #ifndef BRUSIO_CORE_GOSSIP_DEFERRED_H
 #define BRUSIO_CORE_GOSSIP_DEFERRED_H
 
@@ -7,7 +7,7 @@
 // Returns whether too many writes or replies are pending to accept another write.
 bool deferred_is_busy(const struct gossip *gossip);
 
-// Starts a rumor for a local operation once all writes so far are durable.
+// Starts spreading the local operation `news` to other peers once all writes so far are durable.
 void deferred_news(struct gossip *gossip, struct effects *effects, const struct replica *replica,
                    struct dot news);
 
@@ -15,8 +15,8 @@ void deferred_news(struct gossip *gossip, struct effects *effects, const struct 
 void deferred_written(struct gossip *gossip, struct effects *effects, const struct replica *replica,
                       const struct space_written *written);
 
-// Sends `reply` once all writes made through the overlay so far are durable. The reply must not
-// point to borrowed memory.
+// Sends `reply` once all writes so far are durable. The struct is copied shallowly, so it must not
+// point to memory that the caller may free.
 void deferred_reply(struct gossip *gossip, struct effects *effects, uint64_t handle,
                     const struct reply *reply);
 

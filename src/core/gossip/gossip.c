@@ -38,8 +38,8 @@ static void set_clocks(struct gossip *gossip, struct replica *replica)
     replica->next_sweep_us = now_us;
     replica->next_check_us = now_us;
     replica->next_label_us = now_us;
-    // Verification starts at a random slot, so that a peer that restarts often still covers all
-    // slots.
+    // The background check of slot digests starts at a random slot, so that a peer that restarts
+    // often still checks every slot eventually.
     replica->next_checked = (uint16_t)rng_below(&gossip->rng, SLOTS);
 }
 

@@ -1,5 +1,5 @@
 // Optimistic replication on one peer: its replicas, peer list, rumors, anti-entropy sessions and
-// stability records.
+// stability records (the primary's announcements of the operations that it has confirmed).
 //
 // Guarantees
 //  1. A write is acknowledged as soon as it is durable locally. It never waits for another peer.
@@ -41,11 +41,13 @@ WARN_UNUSED enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t ke
                                  struct slice channel, const struct replica_setting *setting,
                                  uint64_t now_us);
 // Stops replicating and removes the local data in batches (rule R17), then calls on_left. Returns
-// ERR_NOT_FOUND for an unknown replica. Returns ERR_RETRY until a member is known to have all local
-// writes, which requires this process to complete a session with a member after the last write. A
-// roaming peer is not enough, because it could unsubscribe too.
+// ERR_NOT_FOUND for an unknown replica. Returns ERR_RETRY until a cluster member is known to have
+// all local writes, which requires this process to complete an anti-entropy session with a member
+// after the last write. A copy on a non-member peer is not enough, because that peer could
+// unsubscribe too.
 WARN_UNUSED enum err gossip_leave(struct gossip *gossip, uint64_t id);
-// Like gossip_leave, but without the check. Used to resume a removal after a restart.
+// Like gossip_leave, but does not check that a member has all local writes. Used to resume a
+// removal after a restart.
 void gossip_leave_on(struct gossip *gossip, uint64_t id);
 
 // Removes the replica of a deleted keyspace unconditionally, including its logical clock.
@@ -64,19 +66,20 @@ void gossip_set_rate(struct gossip *gossip, uint64_t bytes_per_s);
 
 void gossip_tick(struct gossip *gossip, struct effects *effects);
 // Prepares for shutdown; handover_is_over reports when the peer may exit. `for_good` means that the
-// node was removed from the cluster and its disk may be discarded. It then refuses new writes and
-// sessions, and waits without a timeout until a member has all of its data.
+// node was removed from the cluster and its disk may be discarded. The node then refuses new writes
+// and sessions, and waits without a timeout until a member has all of its data.
 void gossip_part(struct gossip *gossip, struct effects *effects, bool for_good);
-// Returns whether the message kind belongs to optimistic replication. gossip_on_message ignores
-// others.
+// Returns whether the message kind belongs to optimistic replication. gossip_on_message ignores all
+// other kinds.
 bool gossip_takes(enum message_kind kind);
 void gossip_on_message(struct gossip *gossip, struct effects *effects, uint64_t peer,
                        const struct message *message);
 void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t token);
 
 // Handles a read, put, delete, list, scan, export, import or exchange on a replica. The reply is
-// added to `effects`, immediately or once its data is durable. A read returns at most the
-// VERSIONS_LIVE_MAX greatest versions of a key.
+// added to `effects`, immediately or once its data is durable. If a key has more than
+// VERSIONS_LIVE_MAX concurrent versions, a read returns only that many, those with the highest
+// version numbers.
 //
 // In addition to the errors of request_check and space.h, the reply can be ERR_NOT_FOUND (no such
 // replica, or the `since` peer is unknown), ERR_BUSY (too many pending writes) or ERR_UNAVAILABLE

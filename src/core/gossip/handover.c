@@ -4,7 +4,7 @@
 
 enum {
     HANDOVER_US = 700 * 1000,
-    AGAIN_US = 150 * 1000, // interval between attempts, each with another peer
+    AGAIN_US = 150 * 1000, // interval between handover attempts; each prefers another peer
 };
 
 void handover_begin(struct gossip *gossip, bool for_good)
@@ -44,8 +44,9 @@ static struct peer *find_near(const struct gossip *gossip, uint64_t space)
     return best;
 }
 
-// Closes a removed node to new data once its running bundles have finished. Open sessions are
-// dropped, so that no peer concludes that its writes are safe on this node.
+// Makes a node that was removed from the cluster refuse new data, once its bundle imports and
+// exports have finished. Open sessions are dropped, so that no peer concludes that its writes are
+// safe on this node.
 static void close_down(struct gossip *gossip)
 {
     if (gossip->is_closed || !gossip->parts_for_good || gossip->carried_count > 0)

@@ -1,8 +1,8 @@
 // Hands over data before shutdown.
 //
-// Before a normal stop, the peer sends writes that no other peer is known to have to a reachable
-// peer. It waits only briefly, and not at all if no peer is reachable. Before a permanent removal,
-// it sends all of its data to a member and waits as long as that takes.
+// Before a normal stop, this peer sends a reachable peer the local writes that no other peer is
+// known to have. It waits only briefly, and not at all if no peer is reachable. Before a permanent
+// removal, this peer sends all of its data to a cluster member and waits without a timeout.
 #ifndef BRUSIO_CORE_GOSSIP_HANDOVER_H
 #define BRUSIO_CORE_GOSSIP_HANDOVER_H
 

@@ -9,7 +9,7 @@ enum {
     HELLO_MS = 20 * 1000,
     TOLD_PER_TICK = 16,
     TELL_US = 50 * 1000,
-    FOUND_US = 100 * 1000, // minimum interval between hellos to peers found by beacon
+    FOUND_US = 100 * 1000, // minimum interval between hellos to peers found by UDP broadcast
     CHANNEL_BYTES_MAX = 5 + 1 + KEYSPACE_NAME_BYTES_MAX,
 };
 
@@ -90,8 +90,8 @@ static void on_told(void *context, uint64_t store_id, struct slice address)
 {
     struct gossip *gossip = context;
     const struct peer *known = peers_find(&gossip->peers, store_id);
-    // A second-hand address is ignored for members and for peers that this peer hears from
-    // directly.
+    // An address reported by a third peer is ignored for cluster members and for peers that this
+    // peer hears from directly.
     if (known == NULL || (!known->is_member && !peer_is_heard(known, gossip->now_us)))
         hello_meet(gossip, gossip->effects, store_id, address, false);
 }
@@ -165,8 +165,8 @@ void hello_tell_anew(struct gossip *gossip)
     gossip->next_hello_us = gossip->now_us;
 }
 
-// Sends hellos to some reachable peers that lack the current replica list. Returns true if more
-// remain.
+// Sends hellos to some reachable peers that have not been sent this peer's current replica list.
+// Returns true if more such peers remain.
 static bool tell_some(struct gossip *gossip, struct effects *effects)
 {
     unsigned told = 0;
@@ -181,7 +181,8 @@ static bool tell_some(struct gossip *gossip, struct effects *effects)
     return false;
 }
 
-// The random choice favors peers that have been discovered but not greeted yet.
+// Sends the pending replica list announcements, or else a hello to a random peer. The random choice
+// favors peers that have been discovered but have not exchanged a hello yet.
 void hello_tick(struct gossip *gossip, struct effects *effects)
 {
     if (gossip->now_us < gossip->next_hello_us)

@@ -4,13 +4,15 @@
 
 #include "core/gossip/state.h"
 
-// Adds a peer that was learned from the cluster map, the command line or a beacon.
+// Adds a peer that was learned from the cluster map, the command line or a discovery broadcast
+// (beacon).
 void hello_meet(struct gossip *gossip, struct effects *effects, uint64_t store_id,
                 struct slice address, bool is_member);
 
-// Handles a discovery beacon. Beacons can be replayed, so the address is used only for a peer that
-// is unreachable or does not advertise an address. A member's address always comes from the map. An
-// unreachable peer is sent a hello immediately, subject to a rate limit.
+// Handles a discovery broadcast (beacon). An attacker can replay a beacon, so its address is used
+// only for a peer that is unreachable or does not advertise an address. A member's address always
+// comes from the cluster map. An unreachable peer is sent a hello immediately, subject to a rate
+// limit.
 void hello_on_beacon(struct gossip *gossip, struct effects *effects, uint64_t store_id,
                      struct slice address);
 

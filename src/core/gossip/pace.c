@@ -4,7 +4,7 @@ enum {
     JITTER_SHARE = 4,
     // Burst size of the token bucket, as milliseconds of traffic at the configured rate.
     BURST_MS = 500,
-    BYTE_US = 1000 * 1000, // the time to earn one byte at one byte per second
+    BYTE_US = 1000 * 1000, // microseconds per second, the unit of `refill_rest`
 };
 
 // Caps the elapsed time in a refill, so that rate * time cannot overflow.

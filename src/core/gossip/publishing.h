@@ -1,13 +1,14 @@
-// Stability records (rule R15): the primary announces which operations are stable, and the other
-// peers adopt and forward its records.
+// Stability records (rule R15). In these records the keyspace's primary announces which operations
+// are stable, that is, which ones it has received. The other peers adopt and forward the records.
 #ifndef BRUSIO_CORE_GOSSIP_PUBLISHING_H
 #define BRUSIO_CORE_GOSSIP_PUBLISHING_H
 
 #include "core/gossip/pace.h"
 #include "core/gossip/replica.h"
 
-// Updates a replica's primary. Call it before any event, including a store completion, if the map,
-// the lease or the primary may have changed.
+// Tells a replica which node is its keyspace's primary. If the cluster map, the lease or the
+// primary may have changed, call this before delivering the next event, even a completed store
+// write.
 void publishing_set_primary(struct gossip *gossip, uint64_t id,
                             const struct replica_primary *primary);
 
@@ -21,12 +22,13 @@ void publishing_on_durable(struct gossip *gossip, struct effects *effects, struc
 void publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
                           const struct message_stability *message);
 
-// Sends this peer's stability record to `peer` if it is newer than the `number` that the peer
-// reported.
+// Sends `peer` the local stability record (the primary's list of confirmed operations) if it is
+// newer than record `number`, which `peer` reported having.
 void publishing_help(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, struct stamp number);
 
-// Tries again to adopt a horizon that was waiting for missing operations.
+// Tries again to adopt the garbage collection horizon that the primary announced. A peer can adopt
+// a horizon only when it has every operation in it.
 void publishing_retry(struct effects *effects, struct replica *replica);
 
 // Removes the stability record from the store.

@@ -109,8 +109,8 @@ void replica_remember_known(struct replica *replica, uint64_t peer, const struct
         knowledge_release(&friend->known);
         friend->peer = peer;
     }
-    // If the merge exceeds the size limit, later bundles merely include operations that the peer
-    // has.
+    // The merge fails if the version vector would exceed its size limit. That is harmless: later
+    // incremental bundles then include operations that the peer already has.
     enum err error = knowledge_merge(&friend->known, known);
     (void)error;
 }

@@ -66,9 +66,9 @@ static bool is_refused(const struct gossip *gossip, const struct replica *replic
            knowledge_intervals_with(&replica->space.known, dot) > SPACE_INTERVALS_MAX;
 }
 
-// Replies to a rumor with the operations that are known and those that are wanted. A recently
-// requested operation is in neither list: it may never arrive, so the sender must keep spreading
-// it.
+// Replies to a rumor with two lists: the offered operations that this peer already has, and those
+// that it wants. An operation that was recently requested from some peer is in neither list. That
+// request may fail, so the sender must keep spreading the operation.
 void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, const struct message_rumor *rumor)
 {
@@ -106,8 +106,9 @@ static void send_operations(struct gossip *gossip, struct effects *effects, stru
     buf_clear(&gossip->scratch);
 }
 
-// Sends the operations that the peer wants. A superseded operation is skipped, because its
-// successor has its own rumor. Operations that exceed the rate limit are offered again later.
+// Sends the operations that the peer wants. A superseded operation is skipped, because the
+// operation that superseded it is spread by its own rumor. Operations that exceed the rate limit
+// are offered again later.
 void rumors_on_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                       uint64_t peer, const struct message_rumor_answer *answer)
 {

@@ -1,6 +1,7 @@
-// Rumor mongering with feedback and counter (Demers et al., 1987, section 1.4). A peer first offers
-// operation ids and then sends only the requested operations, so each peer receives a value about
-// once.
+// Rumor mongering in the "feedback and counter" variant (Demers et al., 1987, section 1.4): a peer
+// stops spreading an operation after enough peers have replied that they already have it. A peer
+// first offers operation ids and then sends only the requested operations, so each peer receives a
+// value about once.
 #ifndef BRUSIO_CORE_GOSSIP_RUMORS_H
 #define BRUSIO_CORE_GOSSIP_RUMORS_H
 

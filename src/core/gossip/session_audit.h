@@ -1,11 +1,12 @@
-// The audit: the phase of an anti-entropy session that compares all live versions (rule R13).
+// The audit (full repair): the phase of an anti-entropy session in which the two peers compare the
+// current versions of all keys (rule R13).
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_AUDIT_H
 #define BRUSIO_CORE_GOSSIP_SESSION_AUDIT_H
 
 #include "core/gossip/session.h"
 
-// Advances the audit. The peer that opened the session starts it after both sides have sent their
-// missing operations.
+// Advances the audit. The peer that opened the session starts the audit after each side has sent
+// the operations that the other side lacked.
 void session_audit_pump(struct session *session, struct effects *effects);
 
 void session_audit_on_groups(struct session *session, struct effects *effects,

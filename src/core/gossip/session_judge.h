@@ -1,24 +1,27 @@
-// Decides what happens to a version that is live on the other peer but not on this one (rule R13):
+// Decides what an audit (full repair) does with a version that is live, that is, current, on the
+// other peer but not on this one (rule R13):
 //
-// - If this peer does not know the version's dot, nothing is needed. The normal exchange delivers
-//   it.
-// - If the version is within this peer's horizon, and the other peer did not know that horizon when
-//   it listed its versions, the verdict is "drop". This peer has collected the tombstone that
-//   deleted it.
+// - If this peer has never seen the version's operation ID (dot), nothing is needed. The normal
+//   exchange delivers the operation.
+// - If the version is within this peer's garbage collection horizon, and the other peer lacked some
+//   operations in that horizon when it listed its versions, the verdict is "drop". The version was
+//   deleted, and this peer has already collected the tombstone.
 // - Otherwise the verdict is "want". Either this peer lost the version and fetches it, or the other
-//   peer lost the operation that supersedes it, and this peer sends that.
+//   peer lost the operation that supersedes it, and this peer sends that operation.
 #ifndef BRUSIO_CORE_GOSSIP_SESSION_JUDGE_H
 #define BRUSIO_CORE_GOSSIP_SESSION_JUDGE_H
 
 #include "core/gossip/session.h"
 
-// The verdicts on the versions that are live only on the other peer.
+// An audit's verdicts, "drop" or "want", on the versions that are current only on the other peer.
 struct session_judgement {
     struct session *session;
-    bool others_horizon_known; // the other peer knew this peer's horizon when it made its list
+    // When it listed its versions, the other peer had every operation in this peer's garbage
+    // collection horizon.
+    bool others_horizon_known;
     struct buf drop;
     struct buf want;
-    bool is_unclear; // the horizon has moved, so this session cannot decide
+    bool is_unclear; // the horizon advanced during the session, so the verdicts are unreliable
 };
 
 void session_judgement_init(struct session_judgement *judgement, struct session *session,

@@ -9,7 +9,8 @@ void session_send_begin(struct session *session);
 
 void session_send_resume(struct session *session);
 
-// Queues a version that an audit requested. Returns false if SESSION_WANTED_MAX are already queued.
+// Queues a version that the other peer requested during an audit (full repair). Returns false if
+// SESSION_WANTED_MAX versions are already queued.
 bool session_send_wanted(struct session *session, const struct space_item *item);
 
 bool session_send_has_wanted(const struct session *session);

@@ -65,7 +65,8 @@ static void send_end_if_durable(struct session *session, struct effects *effects
     session_send(session, effects, &message);
 }
 
-// The verdict is sent only after the received data is durable, because the sender will rely on it.
+// The session's result is sent only after the received operations are durable, because the other
+// peer then assumes that they are safely stored here.
 void session_conclude(struct session *session, struct effects *effects,
                       enum session_verdict verdict)
 {
@@ -95,7 +96,7 @@ void session_on_durable(struct session *session, struct effects *effects, uint64
     send_end_if_durable(session, effects, token);
 }
 
-// --- the horizon
+// --- the garbage collection horizon
 
 struct hash128 session_horizon_hash(const struct session *session)
 {
@@ -113,7 +114,7 @@ bool session_horizon_is_known(const struct session *session)
     return knowledge_contains(&session->in.known, &session->space->horizon);
 }
 
-// --- items
+// --- items, which identify versions in an audit
 
 void session_item_put(struct buf *out, const struct space_item *item)
 {

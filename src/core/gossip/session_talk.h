@@ -10,22 +10,26 @@ void session_send(struct session *session, struct effects *effects, struct messa
 struct message session_end_message(uint64_t space, uint64_t id, enum session_verdict verdict,
                                    struct stamp stability);
 
-// Aborts the session, and notifies the other peer if `tell` is set. An existing verdict is kept.
+// Aborts the session, and notifies the other peer if `tell` is set. `verdict` becomes the session's
+// result unless the receiving side has already finished with a result of its own.
 void session_break(struct session *session, struct effects *effects, enum session_verdict verdict,
                    bool tell);
 
-// Sends the other peer the verdict on the data it sent, once that data is durable.
+// Finishes the receiving side. Reports the result, `verdict`, to the other peer once the received
+// operations are durable.
 void session_conclude(struct session *session, struct effects *effects,
                       enum session_verdict verdict);
 
 void session_audit_release(struct session *session);
 
-// Returns whether the horizon has changed since its hash was `since`.
+// Returns whether the garbage collection horizon has changed since session_horizon_hash returned
+// `since`.
 bool session_horizon_moved(const struct session *session, struct hash128 since);
 
 struct hash128 session_horizon_hash(const struct session *session);
 
-// Returns whether the version vector that the other peer sent includes this peer's current horizon.
+// Returns whether the version vector that the other peer sent includes every operation in this
+// peer's current garbage collection horizon.
 bool session_horizon_is_known(const struct session *session);
 
 // --- items, which identify versions in audit lists and verdicts

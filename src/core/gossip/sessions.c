@@ -120,7 +120,8 @@ enum err sessions_open(struct gossip *gossip, struct effects *effects, struct re
     struct session *session =
         session_open(&replica->space, &gossip->world, peer->store_id, rng_u64(&gossip->rng),
                      rng_u64(&gossip->rng), audit, replica->stability_number, effects);
-    // The opening message summarizes this version vector, so remember what it claimed.
+    // The opening message carries only a summary of the local version vector. Keep the full vector:
+    // if the session succeeds, the other peer has all of these operations.
     knowledge_copy(&session->told_known, &replica->space.known);
     add_session(gossip, session);
     gossip->counts.sessions_opened++;
@@ -136,8 +137,8 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
     return replica != NULL && sessions_open(gossip, effects, replica, to, audit) == ERR_OK;
 }
 
-// Returns whether this session has given a member all local data, after the node stopped accepting
-// more.
+// Returns whether this session has copied all local data to a cluster member. That counts only
+// after this node, which is being removed, has stopped accepting new data.
 static bool is_handed_over(const struct gossip *gossip, const struct session *session)
 {
     const struct peer *peer = peers_find(&gossip->peers, session->peer);
@@ -191,7 +192,7 @@ static void conclude(struct gossip *gossip, struct effects *effects, struct sess
             replica->clean_audit_us = session->began_us;
     }
     note_other(gossip, replica, session);
-    // The session asked for a retry, so schedule the next one early.
+    // The data changed during the session (SESSION_AGAIN), so schedule the next session early.
     if (session->opener && session->verdict == SESSION_AGAIN) {
         uint64_t soon_ms = replica->setting.anti_entropy_ms / AGAIN_SOONER;
         uint64_t soon_us = pace_jittered_us(gossip, soon_ms);
@@ -216,8 +217,8 @@ void sessions_pump(struct gossip *gossip, struct effects *effects)
     }
 }
 
-// Drops the sessions that this peer opened earlier. Its new session shows that they have ended,
-// even if their final messages were lost.
+// Drops the earlier sessions that `peer` opened for this keyspace. `peer` is opening a new session,
+// so it has ended the earlier ones, even if their final messages were lost.
 static void drop_earlier(struct gossip *gossip, uint64_t peer, const struct space *space)
 {
     for (struct list *at = gossip->sessions.next, *next; at != &gossip->sessions; at = next) {

@@ -21,7 +21,8 @@ void sessions_pump(struct gossip *gossip, struct effects *effects);
 
 void sessions_leave(struct gossip *gossip, const struct space *space);
 
-// Drops the unanswered sessions with a peer that has just returned, because it never received them.
+// Drops the sessions that `peer` has not answered. Call it when `peer` becomes reachable again,
+// because the opening messages were lost while it was away.
 void sessions_give_up(struct gossip *gossip, uint64_t peer);
 
 void sessions_on_open(struct gossip *gossip, struct effects *effects, struct replica *replica,

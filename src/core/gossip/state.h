@@ -20,14 +20,15 @@
 #define GOSSIP_BYTES_PER_S_MAX UINT32_MAX
 
 struct gossip_config {
-    uint64_t self;       // this peer's store id
-    const char *address; // this peer's advertised address, or empty; borrowed
-    uint64_t seed;       // fresh randomness
+    uint64_t self;       // this peer's persistent node ID
+    const char *address; // this peer's advertised address, or empty; the caller owns the string
+    uint64_t seed;       // random seed, different at every start
     uint32_t peers_max;  // 1 to PEERS_MAX
     // Limit of the average outgoing rate, at most GOSSIP_BYTES_PER_S_MAX; 0 means no limit. Replies
     // to other peers count against the limit but are never delayed.
     uint64_t bytes_per_s;
-    // Bytes of a bundle to process per step, at most one session batch. 0 means GOSSIP_STEP_BYTES.
+    // Bytes of a bundle to import or export per event. It must not exceed the batch size of an
+    // anti-entropy session. 0 means GOSSIP_STEP_BYTES.
     size_t step_bytes;
 };
 
@@ -49,7 +50,7 @@ struct gossip_asked {
 
 struct gossip {
     struct gossip_config config;
-    const struct store *store; // borrowed
+    const struct store *store; // the data store; the caller owns it
     struct overlay overlay;
     struct list replicas;
     struct table replicas_by_id;
@@ -61,26 +62,26 @@ struct gossip {
     uint32_t carried_count;
     struct list replies; // replies and rumors that wait for durability (deferred.h)
     uint32_t reply_count;
-    size_t reply_bytes; // size of the bundles in those replies
+    size_t reply_bytes; // total size of the exported bundles queued in `replies`
     struct peers peers;
     struct rng rng;
     struct session_world world;
-    struct effects *effects; // of the current step
+    struct effects *effects; // collects the output of the event being handled
     uint64_t now_us;
     uint64_t next_hello_us;
-    uint64_t next_found_us;     // earliest time for the next hello triggered by a beacon
+    uint64_t next_found_us;     // earliest time for the next hello to a peer found by broadcast
     uint64_t handover_until_us; // deadline of the handover before shutdown; 0 if not stopping
     uint64_t next_handover_us;
     bool parts_for_good; // the node was removed, and its disk may be discarded
-    bool is_closed;      // the removed node accepts no more data
+    bool is_closed;      // this node was removed from the cluster and accepts no more data
     uint64_t refilled_us;
     uint64_t refill_rest; // fractional part of the token bucket, in millionths of a byte
     // The store is too full for client writes. The caller sets this before a tick.
     bool room_low;
     bool room_low_told; // the value of room_low that the replicas last received
     struct clocks clocks;
-    struct gossip_asked *asked;          // owned hash table, allocated on first use
-    const struct signing_secret *author; // the key that signs local writes; borrowed
+    struct gossip_asked *asked;          // recently requested operations; allocated on first use
+    const struct signing_secret *author; // the key that signs local writes; not owned
     struct gossip_counts counts;
     struct recent feed; // the change feed (feed.h)
     struct buf scratch;

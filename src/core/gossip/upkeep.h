@@ -1,5 +1,5 @@
 // Background maintenance of a replica: garbage collection (rule R10), deletion of expired versions
-// (R16), digest verification (R17), and merging of keys with too many live versions (R18).
+// (R16), digest verification (R17), and merging of keys with too many concurrent versions (R18).
 #ifndef BRUSIO_CORE_GOSSIP_UPKEEP_H
 #define BRUSIO_CORE_GOSSIP_UPKEEP_H
 

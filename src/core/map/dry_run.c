@@ -26,7 +26,8 @@ static uint64_t count_awaited(const struct cluster_map *map)
     return shares_awaited_by(&shares, cluster_map_live(map));
 }
 
-// Completes all moves. A slot without a live target keeps its current replicas.
+// Edits the cluster map as if all pending data moves had finished. A slot keeps its current
+// replicas if all of them, or all of its desired replicas, are down.
 static void complete_moves(struct cluster_map *map)
 {
     node_set live = cluster_map_live(map);
@@ -50,7 +51,8 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
     else
         wants_add_admit(wants, &admit);
     if (change != NULL && change->kind == CHANGE_STRATEGY)
-        wants_add_part(wants, change->keyspace); // the primary would request this next (rule 43)
+        // The keyspace's primary would next ask to let the slots have separate primaries (rule 43).
+        wants_add_part(wants, change->keyspace);
     CHECK(next_map_compute(map, wants, &out->map));
     free(wants);
     uint64_t before = count_awaited(map);

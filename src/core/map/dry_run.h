@@ -1,14 +1,14 @@
 // Predicts the result of a change to the cluster without making it.
 //
-// The prediction is a pure function of the current map. It assumes that all data moves between live
-// nodes complete and that nothing else changes in the meantime.
+// The prediction is a pure function of the current cluster map. It assumes that all data moves
+// between live nodes complete and that nothing else changes in the meantime.
 #ifndef BRUSIO_CORE_MAP_DRY_RUN_H
 #define BRUSIO_CORE_MAP_DRY_RUN_H
 
 #include "core/map/next_map.h"
 
 struct dry_run {
-    struct cluster_map map; // after all moves; free it with cluster_map_release
+    struct cluster_map map; // the predicted cluster map; free it with cluster_map_release
     uint64_t moves;         // slot replicas to create, besides those already in progress
 };
 

@@ -21,8 +21,8 @@ bool agreement_is_named(const struct agreement *agreement)
     return self != NULL && self->incarnation == agreement->identity.incarnation;
 }
 
-// Whether the voter store is known to hold all of this node's votes in the current instance (rule
-// 33).
+// Returns whether this node's persistent Paxos state (the voter store) is known to hold every vote
+// that the node has cast on the next cluster map (rule 33).
 static bool remembers(const struct agreement *agreement)
 {
     return !agreement->doubts && agreement->map.epoch > agreement->forgot_epoch;
@@ -32,7 +32,8 @@ bool agreement_is_voter(const struct agreement *agreement)
 {
     const struct map_node *self =
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
-    // A store with a lower incarnation than the map's is an old copy and may lack its promises.
+    // A data directory whose incarnation (restart count) is below the one in the cluster map is an
+    // old copy, and may lack Paxos promises that the node has made.
     return self != NULL && remembers(agreement) &&
            agreement->identity.incarnation >= self->incarnation &&
            node_set_has(agreement->map.voters, self->id);
@@ -96,8 +97,9 @@ static void begin_instance(struct agreement *agreement)
     agreement->refusals = 0;
 }
 
-// Rule 10: this voter does not know the leases that other voters granted, or those of epochs that
-// it missed.
+// Updates the lease state for the cluster map `next`. If the voters or the lease length changed, or
+// this node skipped an epoch, leases may exist that it does not know of. It then assumes that every
+// node holds a lease (rule 10).
 static void revise_leases(struct agreement *agreement, const struct cluster_map *next,
                           uint64_t now_us)
 {
@@ -113,7 +115,7 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
         grants_to_everybody(&agreement->grants, now_us, next->lease_ms);
 }
 
-// Stores the map and discards the finished instance's acceptor state in one batch (rule 3).
+// Stores the cluster map and discards the finished instance's acceptor state in one batch (rule 3).
 static void store_map(struct agreement *agreement, struct effects *effects)
 {
     voter_store_put_map(effects, &agreement->map);
@@ -151,7 +153,8 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         agreement->map.epoch > 0 ? &agreement->map.cluster : &agreement->identity.cluster;
     bool foreign = !cluster_id_is_zero(*own) && !cluster_id_equal(map->cluster, *own);
     agreement->foreign_seen |= foreign;
-    // A map of an older generation was decided by voters that were declared lost (rule 11).
+    // The generation increases when an operator recovers the cluster from a lost quorum. A cluster
+    // map of an older generation comes from the lost voters and is ignored (rule 11).
     if (foreign || map->generation < agreement->map.generation ||
         map->epoch <= agreement->map.epoch) {
         cluster_map_release(map);
@@ -174,7 +177,8 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
     if (self != NULL)
         agreement_rename(agreement, effects, self->incarnation);
-    // A node that was never a member stores no map. After a restart it joins from scratch.
+    // A node that is still waiting for its first admission does not store the cluster map. After a
+    // restart it joins from scratch.
     if ((agreement->was_named || agreement->roams) && remembers(agreement))
         store_map(agreement, effects);
 }

@@ -84,7 +84,8 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
         return;
     }
     struct map_node *node = node_of(map, known->id);
-    // A node in a drill is not readmitted with --trust-store until the drill ends.
+    // A node that an operator has marked as failed (a failure drill) is not readmitted with
+    // --trust-store until the drill ends.
     if (admit->incarnation <= node->incarnation ||
         (admit->claim == CLAIM_TRUSTED && node->state == NODE_FAILED) ||
         (admit->claim == CLAIM_SUSPECT && !node_set_has(progress->admissible, node->id)))
@@ -107,7 +108,8 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
 void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress)
 {
-    // Existing members come first, because one that moved frees its old address for a new node.
+    // Existing members are admitted first, because a member that has changed its address frees the
+    // old address for a new node.
     for (unsigned fresh = 0; fresh < 2; fresh++)
         for (unsigned i = 0; i < wants->admit_count; i++)
             if ((cluster_map_node_of_store(map, wants->admits[i].store_id) == NULL) == (fresh == 1))
@@ -134,8 +136,8 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
     }
 }
 
-// Requests can contradict each other, so one map applies at most one per node. Otherwise two
-// requests that undo each other would produce new maps forever without satisfying both.
+// One cluster map applies at most one fail or recover request per node. If it applied two opposite
+// requests, they would cancel out, and the unsatisfied one would trigger new maps forever.
 void next_members_set_state(struct cluster_map *map, const struct change *change,
                             struct progress *progress)
 {
@@ -167,8 +169,8 @@ static node_set unchanged(const struct cluster_map *map, const struct cluster_ma
 }
 
 // Rule 30: a member becomes a voter only after it has been up and reachable for some time, because
-// a node that keeps crashing could cost the quorum. A node that joins, restarts or returns in this
-// map is not eligible yet.
+// a node that keeps crashing could leave the voters without a quorum. A node that joins, restarts
+// or returns in this cluster map is not eligible yet.
 void next_members_choose_voters(struct cluster_map *map, const struct cluster_map *base,
                                 const struct wants *wants, struct progress *progress)
 {
@@ -194,8 +196,9 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     return false;
 }
 
-// Removes the leaving nodes that hold no slots. A voter is removed only by a later map (rule 4),
-// which its successors decide and therefore have stored.
+// Removes the leaving nodes that hold no slots. A node that is a voter in `base` is removed only by
+// a later cluster map (rule 4). The new voters decide that later map, which proves that they have
+// stored the map that made them voters.
 void next_members_remove_drained(struct cluster_map *map, const struct cluster_map *base,
                                  node_set spared, struct progress *progress)
 {

@@ -1,5 +1,5 @@
-// Membership policy for the next map: admits nodes, marks them down or up, chooses the voters and
-// removes drained nodes.
+// Membership policy for the next cluster map: admits nodes, marks them down or up, chooses the
+// voters and removes drained nodes.
 //
 // A node that loses its disk rejoins as a new node (rule 31). The old member at its address must be
 // marked down first. The old member is then removed as if an operator had asked, so it stays as
@@ -9,16 +9,17 @@
 
 #include "core/map/wants.h"
 
-// The changes made so far to the next map, and the node sets that the slot policy needs.
+// The changes made so far while computing the next cluster map, and the node sets that slot
+// placement needs.
 struct progress {
     bool changed;
-    node_set restarted;         // their catch-up starts over
-    node_set holders;           // live, reachable and not restarted: their data is complete
+    node_set restarted;         // nodes readmitted after a restart; their catch-up starts over
+    node_set holders;           // nodes with complete data: up, reachable and not restarted
     node_set admissible;        // nodes after an unclean shutdown that may rejoin (suspects.h)
     node_set suspects;          // readmitted nodes that may have lost recent writes
-    node_set trusted;           // the suspects that were started with --trust-store
-    node_set changed_nodes;     // nodes that an operator failed or recovered in this map
-    uint64_t changed_keyspaces; // one bit per keyspace index
+    node_set trusted;           // nodes in `suspects` that were started with --trust-store
+    node_set changed_nodes;     // nodes whose failure drill starts or ends in this cluster map
+    uint64_t changed_keyspaces; // keyspaces changed in this cluster map, one bit per index
     bool placed[KEYSPACES_MAX]; // keyspaces whose placement must be recomputed
 };
 
@@ -33,7 +34,7 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
 void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress);
 
-// Starts or ends a drill on a node.
+// Starts or ends a failure drill, in which an operator marks a running node as failed.
 void next_members_set_state(struct cluster_map *map, const struct change *change,
                             struct progress *progress);
 

@@ -9,7 +9,7 @@ struct shares {
     uint32_t in_sync[NODES_MAX + 1];
     uint32_t joining[NODES_MAX + 1];
     uint32_t target[NODES_MAX + 1];
-    uint32_t awaited[NODES_MAX + 1]; // target slots that are not in sync yet
+    uint32_t awaited[NODES_MAX + 1]; // slots assigned to the node for which it is not in sync yet
     uint32_t primary[NODES_MAX + 1];
     uint64_t moves_left; // the sum of `awaited`
 };

@@ -1,6 +1,7 @@
 #include "core/map/tolerance.h"
 
-// A node that is failed by a drill still votes.
+// Returns the voters that are not down. A node that an operator has marked as failed for a drill
+// still votes.
 static node_set voting(const struct cluster_map *map)
 {
     return map->voters & ~cluster_map_in_state(map, NODE_DOWN);

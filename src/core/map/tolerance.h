@@ -1,7 +1,7 @@
 // Computes how many simultaneous node failures a strong keyspace tolerates.
 //
 // If any `tolerance_nodes` live nodes fail at once, every key remains readable and writable. The
-// result describes the current map only: later maps replace failed voters and replicas.
+// result describes the current cluster map only: later maps replace failed voters and replicas.
 #ifndef BRUSIO_CORE_MAP_TOLERANCE_H
 #define BRUSIO_CORE_MAP_TOLERANCE_H
 
@@ -13,7 +13,9 @@ struct tolerance {
     unsigned needed; // the replicas that a write requires (min_in_sync)
     unsigned votes;  // voters that are not down
     unsigned voters;
-    node_set awaited; // the in-sync replicas of a slot that has no live one, or 0
+    // If all in-sync replicas of some slot are down, the replicas of the first such slot; otherwise
+    // 0.
+    node_set awaited;
 };
 
 // `keyspace` must belong to `map`.
@@ -23,7 +25,8 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
 // Whether a quorum of voters and enough replicas are available.
 bool tolerance_is_served(const struct tolerance *tolerance);
 
-// These return the number of failures that the replicas, the voters, and both together tolerate.
+// These return how many node failures the keyspace tolerates, considering only its replicas, only
+// the voters, or both.
 unsigned tolerance_by_copies(const struct tolerance *tolerance);
 unsigned tolerance_by_votes(const struct tolerance *tolerance);
 unsigned tolerance_nodes(const struct tolerance *tolerance);

@@ -46,8 +46,8 @@ void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *s
                    survey->is_complete);
 }
 
-// Returns whether that node is currently asking to join. Until this node has a map, only nodes that
-// belong to no cluster do so.
+// Returns whether the node `store_id` is currently asking to join this node. While this node has no
+// cluster map, such a request proves that the sender belongs to no cluster.
 static bool is_free(const struct membership *membership, uint64_t store_id, uint64_t now_us)
 {
     for (unsigned i = 0; i < membership->candidate_count; i++)

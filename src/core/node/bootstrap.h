@@ -5,8 +5,9 @@
 // same command line, one creates the cluster and the others join it.
 //
 // The node waits until every `--join` address except its own is answered by a node that belongs to
-// no cluster. Of the nodes that were started with `--init`, the one with the lowest store id then
-// creates the cluster. If an address is a host name, this applies to every node that it lists.
+// no cluster. Of the nodes that were started with `--init`, the one with the lowest store id
+// (persistent node ID) then creates the cluster. If an address is a host name, every node that the
+// name resolves to must answer.
 #ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
 #define BRUSIO_CORE_NODE_BOOTSTRAP_H
 
@@ -15,8 +16,8 @@
 // One `--join` address.
 struct bootstrap_seed {
     char address[ADDRESS_BYTES_MAX + 1];
-    bool is_answered;                           // by every node that the address stands for
-    uint64_t store_ids[NET_SEED_ADDRESSES_MAX]; // of those nodes, without this one
+    bool is_answered;                           // every node behind `address` has answered
+    uint64_t store_ids[NET_SEED_ADDRESSES_MAX]; // the nodes that answered, except this node
     unsigned store_id_count;
 };
 
@@ -32,7 +33,8 @@ struct bootstrap {
 
 void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *config);
 
-// Records which node answered at an address. PEER_SEED stands for this node itself.
+// Records which node answered at an address. `store_id` is PEER_SEED if the address leads to this
+// node itself.
 void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address);
 
 // Records which nodes answer at the addresses of a host name.

@@ -5,7 +5,8 @@ void message_order_step(struct message_order *order)
     order->taken_now = 0;
 }
 
-// Sync messages need no ordering: sync retries lost requests and matches each reply to its request.
+// Catch-up (SYNC) messages need no ordering, because the catch-up protocol retries lost requests
+// and matches each reply to its request.
 static bool is_sync(enum message_kind kind)
 {
     return kind == MESSAGE_SYNC_OPEN || kind == MESSAGE_SYNC_SYMBOLS || kind == MESSAGE_SYNC_MORE ||

@@ -6,23 +6,25 @@
 #include "model/cluster_map.h"
 #include "wire/message.h"
 
-// The last message accepted from each member. The store id is recorded because a node id can be
-// reused after a removal.
+// The last message accepted from each member. The member's persistent store id is recorded because
+// a node id can be reused after a removal.
 struct message_order {
     struct {
         uint64_t store_id;
         uint64_t incarnation;
         uint64_t sequence;
     } last[NODES_MAX + 1];
-    uint64_t taken_now; // the last sequence number accepted in the current step, or 0
+    uint64_t taken_now; // sequence number accepted since message_order_step, or 0
 };
 
-// Starts a new step for a message from the network. Large messages that are completed by the same
-// fragment share a sequence number, and are already in order (parcel_stream.h).
+// Call this once for each message that arrives from the network. One fragment can complete several
+// large messages, which share a sequence number and are already in order (parcel_stream.h). Until
+// the next call, that sequence number may therefore be accepted repeatedly.
 void message_order_step(struct message_order *order);
 
-// Accepts the message if its sender and receiver are the processes that the map names, and it is
-// newer than all messages accepted from that member in earlier steps. Returns whether it did.
+// Returns true and records the message if it may be processed. Its sender and receiver must be the
+// incarnations (processes) listed in the cluster map. It must also be newer than all messages
+// accepted from that member before the last message_order_step.
 bool message_order_takes(struct message_order *order, const struct map_node *from,
                          uint64_t own_incarnation, const struct message *message);
 

@@ -14,8 +14,9 @@ static bool awaits_slots(const struct cluster_map *map, node_id self)
     return false;
 }
 
-// A new member becomes a voter only after one lease length (rule 30). Until then, the member that
-// it replaces still counts as a voter, so stopping another node could cost the quorum.
+// Returns whether this node is due to become a voter but is not one yet. A new member becomes a
+// voter only after one lease length (rule 30). Until then, the member that it replaces still counts
+// as a voter, so stopping another node could leave the voters without a quorum.
 static bool awaits_vote(const struct cluster_map *map, node_id self)
 {
     node_set able = cluster_map_settlers(map) & ~cluster_map_in_state(map, NODE_DOWN);

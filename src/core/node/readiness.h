@@ -7,12 +7,12 @@
 
 #include "model/cluster_map.h"
 
-// Returns whether the node `self` is catching up as of `map`. `self` is NODE_NONE if the map has
-// not admitted this process. `was_catching_up` is the result for the previous map, and true at
-// startup.
+// Returns whether the node `self` is catching up as of `map`. `self` is NODE_NONE if the cluster
+// map has not admitted this process. `was_catching_up` is the result for the previous map, and true
+// at startup.
 //
-// A node that has caught up stays so while it is up, even if a rebalance assigns it more slots.
-// Otherwise one rebalance could take all nodes out of a load balancer.
+// A node that has caught up continues to count as caught up while it is up, even if a rebalance
+// assigns it more slots. Otherwise one rebalance could take all nodes out of a load balancer.
 bool readiness_is_catching_up(const struct cluster_map *map, node_id self, bool was_catching_up);
 
 #endif

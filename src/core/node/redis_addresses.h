@@ -1,8 +1,8 @@
 // The Redis Cluster address of each member. A member that has such an address broadcasts it every
 // second and after each new cluster map.
 //
-// An address is returned only if it came from the process that the map names. Just after a start no
-// addresses are known, and callers must handle that.
+// An address is returned only if it came from the member's current process, as listed in the
+// cluster map. Just after a start no addresses are known, and callers must handle that.
 #ifndef BRUSIO_CORE_NODE_REDIS_ADDRESSES_H
 #define BRUSIO_CORE_NODE_REDIS_ADDRESSES_H
 
@@ -16,12 +16,12 @@ struct redis_address {
 
 struct redis_addresses {
     char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no address
-    // time of the last broadcast; 0 if there was none since the last map
+    // time of the last broadcast; 0 if there was none since the last cluster map
     uint64_t told_us;
     struct redis_address heard[NODES_MAX + 1]; // indexed by node id
 };
 
-// Copies `own`, which may be NULL. It must not exceed ADDRESS_BYTES_MAX (checked).
+// Copies `own`, which may be NULL. It must not exceed ADDRESS_BYTES_MAX, or the process aborts.
 void redis_addresses_init(struct redis_addresses *addresses, const char *own);
 
 void redis_addresses_on_map(struct redis_addresses *addresses, struct effects *effects);

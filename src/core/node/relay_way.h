@@ -20,13 +20,13 @@ static inline uint16_t slot_of(const struct request *request)
     return request->kind == REQUEST_LIST ? request->cursor.slot : slot_of_key(request->key);
 }
 
-// Returns the store id of a member, or PEER_SEED if there is no such member.
+// Returns the store id (persistent node ID) of a member, or PEER_SEED if there is no such member.
 uint64_t relay_store(const struct router *router, node_id id);
 
 // Returns whether the request's value is large enough to be fragmented.
 bool relay_is_large(const struct relay *relay);
 
-// Returns the last time that a large transfer relevant to this request made progress.
+// Returns the time at which the transfer of this request's value or reply last made progress.
 uint64_t relay_moved_us(const struct router *router, const struct effects *effects,
                         const struct relay *relay);
 

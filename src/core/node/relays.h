@@ -9,7 +9,7 @@
 #define LIST_BYTES_MAX (4 << 20)
 
 enum relay_state {
-    RELAY_WAITING, // not submitted anywhere; retried at retry_us or with the next map
+    RELAY_WAITING, // not submitted anywhere; retried at retry_us or on a new cluster map
     RELAY_HERE,    // submitted to the local replica
     RELAY_SENT,    // forwarded to another node
     RELAY_CHANGE   // a requested change of the cluster map
@@ -20,7 +20,7 @@ struct relay {
     struct list link; // oldest first
     uint64_t id;
     uint64_t origin_peer; // store id of the forwarding node; 0 for a local client
-    uint64_t origin_id;   // the client's handle, or the gateway's id
+    uint64_t origin_id;   // the local client's handle, or the forwarding node's request id
     uint64_t since_us;
     uint64_t retry_us; // when to retry, or to poll the primary about a large write
     enum relay_state state;
@@ -29,11 +29,11 @@ struct relay {
     uint64_t sent_sequence;  // sequence number of the FORWARD message
     uint64_t heard_us;       // when the primary last confirmed that it has the request
     uint64_t sent_epoch;     // epoch of the last attempt; 0 once that attempt is answered
-    struct stamp sent_stamp; // stamp of an attempt that the primary reported as undecided
-    bool lost_try;           // an attempt was never answered, so its stamp is unknown
-    struct buf entries;      // the entries of a listing collected so far
+    struct stamp sent_stamp; // version of a write attempt that the primary reported as undecided
+    bool lost_try;      // an attempt was never answered, so the version that it wrote is unknown
+    struct buf entries; // the entries of a listing collected so far
     struct buf cursor_key;
-    struct request request; // slices borrow from bytes, and cursor_key
+    struct request request; // its slices point into `bytes` and `cursor_key`
     uint8_t bytes[];
 };
 

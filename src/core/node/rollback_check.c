@@ -3,10 +3,12 @@
 #include "base/rule.h"
 
 enum {
-    // Timeout for a member's reply, at the default lease length. After a restart of all nodes, an
-    // absent member delays writes by one lease anyway.
+    // Timeout for a member's reply, scaled in proportion to the lease length. The wait costs little
+    // after a restart of all nodes, because an absent member then delays writes by one lease
+    // anyway.
     SILENT_US = 1000 * 1000,
-    // A process whose address has changed waits this long, so that a clone can detect its original.
+    // A process whose address has changed waits this long for more replies. If it runs on a cloned
+    // directory, it can then notice that the original node is still running.
     ELSEWHERE_US = 300 * 1000
 };
 
@@ -27,7 +29,7 @@ static node_set others_of(const struct agreement *agreement, node_set nodes)
     return nodes & ~node_bit(agreement_self(agreement));
 }
 
-// Returns the members that are not down in the map and have not replied.
+// Returns the members that are not down in the cluster map and have not replied.
 static node_set awaited(const struct rollback_check *check, const struct agreement *agreement)
 {
     const struct cluster_map *map = &agreement->map;
@@ -68,10 +70,11 @@ static void look_for_end(struct rollback_check *check, struct agreement *agreeme
     agreement_end_doubt(agreement, effects, forgot_epoch(check, agreement));
 }
 
-// Handles a map that names a higher incarnation of this store. That process was admitted and then
-// killed before this one started from an older copy, so this process asks again with a still higher
-// incarnation. If the map has the other process at a different address, it may still be running and
-// is left alone.
+// Handles a cluster map that lists this node with a higher incarnation (restart count) than this
+// process has. That other process was admitted and then killed, and this one started from an older
+// copy of the directory. This process therefore repeats the check under a still higher incarnation.
+// It does not if the map lists another address, because the other process may still be running
+// there.
 static void outdo_former(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects)
 {
@@ -107,8 +110,9 @@ void rollback_check_answer(const struct watermarks *watermarks, struct effects *
     effects_send(effects, from->store_id, 0, &past);
 }
 
-// Compares this node's watermark with one that a member reported. A store that lost writes in a
-// power failure already reports that itself, and is not treated as an older copy.
+// Compares this node's watermark (its last durable write and epoch) with the one that a member
+// remembers for it. Missing writes indicate an older copy of the directory, unless the store has
+// already reported a power failure.
 static void judge(struct rollback_check *check, const struct watermark *heard)
 {
     bool lacks_data = watermark_lacks_data(&check->own, heard) && check->claim == CLAIM_WHOLE;

@@ -35,12 +35,13 @@ void watermarks_on_durable(const struct watermarks *watermarks, struct effects *
 
 // --- other members' watermarks
 
-// Returns the epoch of the newest map that the message proves to be on its sender's disk, or 0.
+// Returns the epoch of the newest cluster map that the sender must have had on disk when it sent
+// the message, or 0 if the message does not show one.
 static uint64_t epoch_told(const struct message *message)
 {
     if (message->kind == MESSAGE_PING)
         return message->ping.kept;
-    // A voter syncs its vote, and the map that it voted under, before it sends the vote.
+    // A voter writes its vote and its current cluster map to disk before it sends the vote.
     bool votes = message->kind == MESSAGE_PROMISE || message->kind == MESSAGE_ACCEPTED;
     return votes ? message->epoch : 0;
 }
@@ -58,7 +59,7 @@ void watermarks_hear(struct watermarks *watermarks, const struct map_node *from,
     }
     if (watermark_lacks_data(known, &heard)) {
         if (known->incarnation != heard.incarnation)
-            watermarks->written_us = 0; // a restart is rare, so persist it at the next tick
+            watermarks->written_us = 0; // a restart is rare, so persist at the next tick
         known->incarnation = heard.incarnation;
         known->token = heard.token;
         watermarks->changed = true;

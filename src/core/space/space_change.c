@@ -1,5 +1,6 @@
 // Changes to a single key: local writes, operations from peers, and expiry. Each change loads the
-// key's headers into space->versions (the key is then "in hand"), modifies them, and stores them.
+// key's headers (its versions without their values) into space->versions, modifies them, and stores
+// them. Identifiers call the loaded key "in hand".
 
 #include "core/space/space_change.h"
 
@@ -128,12 +129,13 @@ static void count(struct space *space, enum version_state state, bool more)
         return;
     if (more)
         (*counter)++;
-    else if (*counter > 0) // the stored count may have been corrupt
+    else if (*counter > 0) // avoids underflow if the count on disk was corrupt
         (*counter)--;
 }
 
-// Updates the slot's digest, and the counter of a running audit, if the version became live or
-// stopped being live. Returns true if the digest changed.
+// If the version has become current (live) or has stopped being current, updates the slot's digest.
+// Also counts a newly current version for a running audit (full repair). Returns true if the digest
+// changed.
 static bool note_live(struct space *space, uint16_t slot, const struct version *version)
 {
     bool was_live = version_was_live(version);
@@ -142,7 +144,7 @@ static bool note_live(struct space *space, uint16_t slot, const struct version *
     if (was_live == is_live)
         return false;
     if (was_live && space_digests_slot(&space->digests, slot).count == 0) {
-        space->damaged = true; // the store has lost a digest
+        space->damaged = true; // the slot's digest is empty although it had a current version
         return false;
     }
     struct hash128 item =
@@ -156,7 +158,7 @@ static bool note_live(struct space *space, uint16_t slot, const struct version *
     return true;
 }
 
-// Writes or removes the version in the store if it has changed. Returns whether it has.
+// Writes or removes the version in the store if it has changed. Returns true if it had changed.
 static bool store_version(struct space *space, struct effects *effects, struct version *version,
                           const struct operation *arrived)
 {
@@ -201,8 +203,9 @@ static void store_entries(struct space *space, struct effects *effects, uint16_t
                     buf_slice(&space->scratch));
 }
 
-// Returns whether stable reads depend on this header (rule R15): it is stable, and no stable header
-// supersedes it. Such a header is kept even if it is otherwise redundant.
+// Returns whether stable reads, which see only operations that the primary has confirmed, need this
+// version (rule R15). They do if the version is confirmed and no confirmed version supersedes it.
+// Its header is then kept even if it is otherwise redundant.
 static bool is_needed_stable(const struct space *space, const struct version *version)
 {
     struct dot dot = version->header.dot;
@@ -250,12 +253,12 @@ void space_hand_store(struct space *space, struct effects *effects, struct slice
     space->revision += changed;
 }
 
-// --- local writes (rule R6), under this process's own origin (rule R1)
+// --- local writes (rule R6), under this process's own origin, or writer ID (rule R1)
 
 // Limit of the stored operations that one call of space_reissue examines.
 #define LOST_VISITS_MAX 4096u
 
-// - origins
+// - origins (writer IDs)
 
 static bool is_named(const struct space *space, uint64_t origin)
 {
@@ -283,7 +286,7 @@ static bool lose_origin(struct space *space, struct dot named)
         named.sequence < space->next)
         return false;
     if (space->next > 1) {
-        if (space->lost_count == SPACE_LOST_MAX) { // forget the oldest; audits will repair it
+        if (space->lost_count == SPACE_LOST_MAX) { // drop the oldest; a full repair covers it
             space->lost_count--;
             memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
         }
@@ -315,8 +318,8 @@ static bool is_fit(const struct space *space, const struct operation *operation)
     return space->setting.fits == NULL || space->setting.fits(&header);
 }
 
-// Assigns the operation's dot and counter, signs it if `author` is not NULL, and stores it. The
-// key's headers must be loaded. Writes nothing if it returns an error.
+// Assigns the operation's ID (dot) and logical clock value, signs it if `author` is not NULL, and
+// stores it. The key's headers must be loaded. Writes nothing if it returns an error.
 static enum err issue(struct space *space, struct effects *effects, struct operation *operation,
                       const struct signing_secret *author)
 {
@@ -361,7 +364,7 @@ static enum err check_condition(const struct space_write *write, const struct ve
         holds =
             winner != NULL && stamp_compare(operation_stamp(&winner->header), write->expected) == 0;
         break;
-    case CONDITION_VALUE: // of strong keyspaces only
+    case CONDITION_VALUE: // only strong keyspaces support value conditions
     case CONDITION_OTHER:
     case CONDITION_COUNT:
         return ERR_INVALID;
@@ -411,16 +414,17 @@ static enum err check_versions(const struct space *space, const struct space_wri
     return error;
 }
 
-// Abandons the current origin, so that the next operation draws a new one.
+// Abandons this process's origin (writer ID), so that the next operation gets a new random one.
 static void leave_origin(struct space *space)
 {
     space->origin = 0;
     space->next = 0;
 }
 
-// Computes the context that makes the write supersede all current versions. If they do not fit in
-// one context, first issues deletes that supersede the lowest versions. These deletes use a new
-// origin, because a context entry supersedes all earlier writes of its origin to the key.
+// Computes the causal context with which the write supersedes all current versions. If the versions
+// do not fit in one context, first issues deletes that supersede the lowest ones. These deletes use
+// a new origin (writer ID). Under the old origin, superseding a delete would implicitly supersede
+// all of that origin's earlier writes to the key too.
 static enum err replace_versions(struct space *space, struct effects *effects,
                                  const struct space_write *write, struct context *context,
                                  uint32_t *out_count)
@@ -475,7 +479,7 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
     return ERR_OK;
 }
 
-// - reissuing writes whose origin a clone also uses
+// - reissuing writes whose origin (writer ID) a clone of this process also uses
 
 struct lost_walk {
     struct space_entry list[SPACE_REISSUED_MAX];
@@ -522,13 +526,14 @@ static void succeed(const struct operation *old, struct operation *out)
 {
     *out = *old;
     out->is_signed = false;
-    // If the context is full, drop entries. The old header still holds them (rules R8, R18).
+    // If the causal context is full, drop entries to make room. The header of `old` remains stored
+    // and still holds the dropped entries (rules R8, R18).
     while (context_raise(&out->context, old->dot) != ERR_OK)
         out->context.count--;
 }
 
-// Reissues `old` under the current origin. Does nothing if `old` has been superseded or cannot be
-// signed. `old` must not point into the store.
+// Writes `old` again as a new operation under this process's current origin (writer ID). Does
+// nothing if `old` has been superseded or cannot be signed. `old` must not point into the store.
 static void reissue(struct space *space, struct effects *effects, const struct operation *old,
                     uint64_t id_head)
 {
@@ -537,7 +542,7 @@ static void reissue(struct space *space, struct effects *effects, const struct o
     if (old->is_signed) {
         struct signing_key key = signing_key_of(&space->author);
         if (!space->has_author || memcmp(&key, &old->author, sizeof key) != 0)
-            return; // the author's key is not available; audits will repair it
+            return; // the signing key is not available; a later full repair handles this write
         author = &space->author;
     }
     if (space_hand_load_tidy(space, old->key) != ERR_OK)
@@ -647,8 +652,8 @@ static void advance_clock(struct space *space, uint64_t counter)
         space->clock = counter;
 }
 
-// Marks an operation that the keyspace rejects as known, without storing it. Every peer does the
-// same.
+// Records an operation that fails the keyspace's validation as seen, without storing it. Every peer
+// rejects the same operations, so the replicas still converge.
 static enum space_outcome learn_unfit(struct space *space, struct effects *effects,
                                       const struct operation *operation, enum operation_form form)
 {
@@ -674,8 +679,9 @@ static bool has_twin(const struct versions *versions, struct dot dot, const stru
     return false;
 }
 
-// Records the dot as known or as a stray, as `result` requires. Changes nothing if a limit is
-// exceeded.
+// Adds the operation's ID (`dot`) to the version vector if the operation was applied. If only its
+// header arrived, adds the ID to the strays, the set of headers whose operation is missing. Changes
+// nothing if a size limit is exceeded.
 static enum err note_dot(struct space *space, struct effects *effects, struct dot dot,
                          struct arrival_result result)
 {
@@ -713,8 +719,9 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     return result.learned ? SPACE_NEWS : SPACE_STORED;
 }
 
-// Abandons this process's origin if the operation refers to a sequence number of it that this
-// process has not used, which shows that a clone uses the same origin (rule R1).
+// Abandons this process's origin (writer ID) if the operation refers to a sequence number of that
+// origin that this process has not issued. Such a number shows that a clone writes under the same
+// origin (rule R1).
 static void hear_operation(struct space *space, const struct operation *operation)
 {
     uint64_t covered = context_get(&operation->context, space->origin);
@@ -754,8 +761,8 @@ void space_hear(struct space *space, struct effects *effects, const struct knowl
         space_reissue(space, effects);
 }
 
-// Keeps the header without its value, because versions that it supersedes may still arrive. The
-// header is collected once it is within the horizon.
+// Drops a current version's value but keeps its header, because versions that it supersedes may
+// still arrive. The header is removed once the garbage collection horizon includes it.
 void space_drop(struct space *space, struct effects *effects, struct dot dot, uint64_t id_head)
 {
     struct space_key name;
@@ -780,14 +787,15 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
 
 // --- deleting expired versions (rule R16)
 
-// A context holds the highest superseded sequence number per origin. An operation must therefore
-// supersede all earlier live versions that its own origin wrote to the key. Otherwise a peer that
-// has only this operation would supersede those versions with its next write, without having seen
-// them. A tombstone for only some of the live versions thus needs an origin that wrote none of the
-// others.
+// A causal context holds one sequence number per origin (writer ID), and supersedes all of that
+// origin's writes to the key up to that number. An operation must therefore supersede all earlier
+// current versions that its own origin wrote to the key. Otherwise a peer that has only this
+// operation would supersede those versions with its next write, without having seen them. A
+// tombstone that deletes only the expired versions thus needs an origin that wrote none of the
+// unexpired ones.
 
-// Returns whether putting `dot` in a context would also supersede an unexpired version of the same
-// origin.
+// Returns whether a tombstone that supersedes the operation `dot` would also supersede an unexpired
+// version, namely one that the same writer wrote no later than `dot`.
 static bool names_the_living(const struct versions *versions, struct dot dot, uint64_t until_ms)
 {
     for (uint32_t i = 0; i < versions->count; i++) {
@@ -807,9 +815,10 @@ static bool is_to_go(const struct versions *versions, const struct version *vers
            !names_the_living(versions, version->header.dot, until_ms);
 }
 
-// Builds a context with the dots of the expired versions, and then their contexts, which makes
-// their headers redundant. Entries that do not fit are left to a later tombstone. Returns
-// ERR_NOT_FOUND if no version can be deleted.
+// Builds the causal context of a tombstone for the expired versions. It adds their operation IDs
+// first, and then the entries of their own contexts, so that their headers need not be kept.
+// Entries that do not fit are left to a later tombstone. Returns ERR_NOT_FOUND if no version can be
+// deleted.
 static enum err cover_expired(const struct versions *versions, uint64_t until_ms,
                               struct context *out)
 {

@@ -1,5 +1,5 @@
-// Loads a key's headers into space->versions, where the caller modifies them, and stores them
-// again. The loaded key is called the key "in hand".
+// Loads a key's headers (its versions without their values) into space->versions, where the caller
+// modifies them, and stores them again. The loaded key is called the key "in hand".
 #ifndef BRUSIO_CORE_SPACE_SPACE_CHANGE_H
 #define BRUSIO_CORE_SPACE_SPACE_CHANGE_H
 
@@ -8,7 +8,8 @@
 // Limit of the writes that one call of space_reissue reissues.
 #define SPACE_REISSUED_MAX 64u
 
-// Loads the headers of a key, which point into `key`. Returns ERR_CORRUPT if they are inconsistent.
+// Loads the headers of the key's versions into space->versions. The headers point into `key`, which
+// must stay valid. Returns ERR_CORRUPT if the stored headers are inconsistent.
 WARN_UNUSED enum err space_hand_load(struct space *space, struct slice key);
 // Like space_hand_load, and also marks headers that can be garbage-collected (rule R10).
 WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key);
@@ -17,7 +18,8 @@ WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key)
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
 
-// Reissues some of the writes made under abandoned origins (rule R1). Returns true if none remain.
+// Writes again, as new operations, some of the writes whose origin (writer ID) was abandoned
+// because a clone also uses it (rule R1). Returns true if no such writes remain.
 bool space_reissue(struct space *space, struct effects *effects);
 
 #endif

@@ -1,5 +1,5 @@
-// Maintains the secondary index. It has one row for each label (index term) of each live version of
-// a key, sorted by label and then in listing order.
+// Maintains the secondary index. It has one row for each label (index term) of each current version
+// of a key, sorted by label and then by slot and key.
 
 #include "core/space/space_labels.h"
 
@@ -8,14 +8,14 @@
 
 #include <stdlib.h>
 
-// The labels of several versions.
+// The labels (index terms) of several versions of one key.
 struct label_list {
-    uint64_t *items; // owned
+    uint64_t *items; // heap array, freed by the list's user
     size_t count;
 };
 
-// Appends the labels of a version's value, which comes from the store or, if it is new, from
-// `arrived`. An unreadable value has no labels.
+// Appends the labels (index terms) of a version's value to `out`. The value is read from the store,
+// or from `arrived` if the version is new. An unreadable value has no labels.
 static void append_labels(struct space *space, const struct version *version,
                           const struct operation *arrived, struct label_list *out)
 {
@@ -62,8 +62,8 @@ static void labels_seal(struct label_list *list)
     list->count = kept;
 }
 
-// Inserts (`is_there`) or removes the index rows for the labels in `list` that are not in `others`.
-// Both lists must be sorted.
+// For each label (index term) that is in `list` but not in `others`, inserts the key's index row if
+// `is_there` is true, and removes it otherwise. Both lists must be sorted.
 static void put_difference(struct space *space, struct effects *effects,
                            const struct label_list *list, const struct label_list *others,
                            struct slice key, bool is_there)

@@ -1,5 +1,5 @@
-// The secondary index from labels to keys. space_labels.c updates it on each change, and
-// space_relabel.c rebuilds it.
+// The secondary index from labels (index terms) to keys. space_labels.c updates it on each change,
+// and space_relabel.c rebuilds it.
 #ifndef BRUSIO_CORE_SPACE_SPACE_LABELS_H
 #define BRUSIO_CORE_SPACE_SPACE_LABELS_H
 
@@ -10,7 +10,7 @@ WARN_UNUSED enum err space_labels_load(struct space *space);
 // Updates the index for the changes to the loaded key. It must run before the versions are stored.
 void space_hand_label(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
-// Inserts the index rows for all live versions of the loaded key.
+// Inserts the index rows for all current versions of the key that space_hand_load loaded.
 void space_hand_label_all(struct space *space, struct effects *effects, struct slice key);
 
 #endif

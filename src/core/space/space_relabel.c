@@ -1,5 +1,5 @@
-// Rebuilds the secondary index incrementally if it is missing or was built by other labelling
-// rules.
+// Rebuilds the secondary index incrementally if it is missing or was built by a different version
+// of the indexing rules.
 
 #include "core/space/space_change.h"
 
@@ -62,7 +62,7 @@ enum err space_labels_load(struct space *space)
     struct slice after = cursor_bytes(&in, cursor_left(&in));
     if (in.failed || format != FORMAT || rules != space->setting.labelling->rules ||
         state >= LABELS_STATE_COUNT || after.length > STORE_KEY_BYTES_MAX)
-        return ERR_OK; // the index is rebuilt
+        return ERR_OK; // the progress record is invalid or outdated, so rebuild the index
     space->labels_state = (enum labels_state)state;
     space->labels_noted = true;
     buf_append_slice(&space->labelled_after, after);

@@ -2,7 +2,7 @@
 // watchers.
 //
 // The versions of each key appear in order. Versions that follow each other quickly may be skipped,
-// but the newest never is. After a takeover a version may appear twice.
+// but the newest never is. After a change of primary, a version may appear twice.
 #ifndef BRUSIO_CORE_STRONG_COMMITS_H
 #define BRUSIO_CORE_STRONG_COMMITS_H
 
@@ -23,7 +23,7 @@ struct commit {
     uint32_t keyspace;
     struct slice key; // valid until the next commit is added; empty for COMMIT_MISSED
     struct stamp stamp;
-    // Stamp of the replaced version. Zero if there was none or it is unknown.
+    // The version that this commit replaced. Zero if there was none or it is unknown.
     struct stamp former;
 };
 
@@ -33,7 +33,8 @@ void commits_follow(struct recent *commits);
 // Appends a commit. Does nothing until commits_follow has been called.
 void commits_add(struct recent *commits, const struct commit *commit);
 
-// Reads the commit that follows sequence number `after`, with the errors of recent_after.
+// Reads the commit that follows sequence number `after`. Returns ERR_NOT_FOUND if there is none
+// yet, and ERR_TOO_LARGE if it has been evicted.
 WARN_UNUSED enum err commits_after(const struct recent *commits, uint64_t after,
                                    struct commit *out);
 

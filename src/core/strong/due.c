@@ -1,4 +1,4 @@
-// Deletes expired keys. The slot's primary orders each expiry as an ordinary delete.
+// Deletes expired keys. The slot's primary replicates each expiry as an ordinary delete.
 //
 // The expiry index is scanned from the earliest entry. Entries of other primaries' slots are
 // skipped, because the replicated delete removes them. An entry that is long overdue and has no
@@ -31,8 +31,9 @@ static bool is_in_flight(const struct strong *strong, const struct expiry *expir
 static bool is_to_be_taken(const struct strong *strong, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);
-    // A joiner keeps its entries, because the records that it has fetched may not be visible yet.
-    // A node that has lost the slot removes them: the sweep finds only entries that have a record.
+    // A replica that is catching up keeps its index entries, because the records that it has
+    // fetched may not be visible in the store yet. A node that no longer replicates the slot must
+    // remove its entries here, because garbage collection finds only entries that have a record.
     return set != NULL && !node_set_has(set->joining, strong->self) &&
            (strong_is_primary(strong, set) || expiry->at_ms + LEFT_MS < strong->utc_ms) &&
            !is_in_flight(strong, expiry);
@@ -58,7 +59,7 @@ static bool visit(void *context, struct slice name, struct slice value)
 }
 
 // Deletes the expired record, or removes the index entry if no record matches it. Returns false if
-// no further deletes can be ordered now.
+// the primary cannot start any more deletes now.
 static bool take(struct strong *strong, struct effects *effects, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);

@@ -2,7 +2,8 @@
 //
 // Each record with a TTL has an entry in STORE_EXPIRIES, written in the same batch as the record.
 // The entry's key is the keyspace (4 bytes), the UTC time in milliseconds (8), the slot (2) and the
-// key. A stale entry can remain until its time if a record was replaced before the store showed it.
+// key. If a record is replaced while its own write is still queued, its entry can remain until the
+// old expiry time.
 //
 // due.c deletes the expired records.
 #ifndef BRUSIO_CORE_STRONG_EXPIRY_H
@@ -24,7 +25,7 @@ struct expiry {
     uint32_t keyspace;
     uint64_t at_ms;
     uint16_t slot;
-    struct slice key; // borrowed
+    struct slice key; // points into the store key that was parsed
 };
 
 WARN_UNUSED enum err expiries_init(struct expiries *expiries, const struct store *store);

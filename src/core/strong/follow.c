@@ -31,7 +31,8 @@ void follow_on_commit(struct strong *strong, const struct flight *flight)
                             .key = flight_key(flight),
                             .stamp = record->stamp,
                             .former = flight->former};
-    // Equal stamps mean that a new primary resent a record that had already committed here.
+    // If the record has the same version as the one it replaced, a new primary has resent a record
+    // that had already committed here. Watchers have seen that commit.
     if (stamp_compare(record->stamp, flight->former) != 0)
         commits_add(&strong->commits, &commit);
 }
@@ -47,8 +48,8 @@ bool strong_has_all(const struct strong *strong, uint32_t id)
     return true;
 }
 
-// A node that has just caught up received records outside the feed, so watchers must read the
-// keyspace again.
+// A node that has just caught up has received records that never entered the change feed.
+// COMMIT_MISSED tells its watchers to read the keyspace again.
 void follow_on_map(struct strong *strong)
 {
     const struct cluster_map *map = &strong->agreement->map;

@@ -1,9 +1,12 @@
-// Several reads and writes in one step, at the primary of all their keys.
+// Executes a transaction ("group"): several reads and writes that run atomically on the node that
+// is the primary of all their keys.
 //
-// All keys have to be free: a group waits behind the first of its keys that has a record in flight.
-// Then its parts are done in turn, on the newest versions, which are committed. What they leave is
-// written with one stamp, in one batch, and sent in one message (flight.h, invariant 4); the answer
-// rests on the first of these records, for once that is committed every replica has all.
+// A transaction waits until none of its keys has an in-flight write. Its parts (the individual
+// reads and writes) then run in order on the newest committed versions.
+//
+// All resulting records get the same version, are stored in one batch and are sent in one message
+// (flight.h, invariant 4). The reply waits only for the first record to commit, because a replica
+// that has one of the records has all of them.
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -16,18 +19,19 @@
 
 enum {
     REPLIES_BYTES_MAX = 14 << 20,
-    VALUES_BYTES_MAX = 64 << 20, // that its keys have before
-    // With it an answer to a takeover still is one message.
+    VALUES_BYTES_MAX = 64 << 20, // total size of the existing values that a transaction may load
+    // Limits the records that a transaction writes, so that a replica can still report all of them
+    // to a new primary in one message.
     RECORDS_BYTES_MAX = 9 << 20
 };
 
-// A key that the parts are about.
+// A key that the transaction reads or writes.
 struct member {
     struct table_node node;
-    struct member *next; // in the order in which they were named
+    struct member *next; // the next key, in order of first use in the transaction
     struct slice key;
-    unsigned writes; // so many parts may write it
-    bool looks;      // some part needs the value that it has
+    unsigned writes; // the number of the transaction's parts that may write this key
+    bool looks;      // some part of the transaction needs the key's current value
     struct order order;
 };
 
@@ -37,7 +41,7 @@ struct group {
     struct table by_key;
     struct member *first;
     struct member **end;
-    bool is_wide; // its keys are of several slots
+    bool is_wide; // the transaction's keys belong to more than one slot
     struct buf replies;
 };
 
@@ -75,7 +79,8 @@ static void group_release(struct group *group)
     buf_release(&group->replies);
 }
 
-// Finds all keys; false when the parts are malformed.
+// Initializes `group` and collects the transaction's keys. Returns false if the request is
+// malformed, has no parts or spans keyspaces.
 static bool group_begin(struct group *group, struct strong *strong, const struct request *request)
 {
     struct cursor parts = cursor_of(request->value);
@@ -98,9 +103,11 @@ static bool group_begin(struct group *group, struct strong *strong, const struct
     return !parts.failed && group->first != NULL;
 }
 
-// --- whether it can be done now
+// --- checks before a transaction starts
 
-// ERR_BUSY: not yet.
+// Returns ERR_OK if this node may run the transaction now, or an error of primary_may_order. A
+// transaction that spans slots gets ERR_ILLEGAL unless the keyspace is configured with a single
+// primary, and ERR_BUSY until all slots have moved to that primary.
 static enum err may_begin(const struct group *group)
 {
     const struct strong *strong = group->strong;
@@ -117,7 +124,7 @@ static enum err may_begin(const struct group *group)
     return map->keyspace.together ? ERR_OK : ERR_BUSY;
 }
 
-// The first flight that it has to wait for.
+// Returns the first in-flight write to one of the transaction's keys, or NULL if there is none.
 static struct flight *in_the_way(const struct group *group)
 {
     for (const struct member *member = group->first; member != NULL; member = member->next) {
@@ -129,7 +136,8 @@ static struct flight *in_the_way(const struct group *group)
     return NULL;
 }
 
-// Whether it came after the group that holds one of its keys.
+// Returns whether a transaction that arrived before `since_us` has reserved one of this
+// transaction's keys (turn.h).
 static bool is_held(const struct group *group, uint64_t since_us)
 {
     for (const struct member *member = group->first; member != NULL; member = member->next)
@@ -138,7 +146,9 @@ static bool is_held(const struct group *group, uint64_t since_us)
     return false;
 }
 
-// Waits for the flight. If that began after it had come, it was overtaken.
+// Queues the transaction behind an in-flight write. If that write started after the transaction
+// arrived, the transaction tries to reserve its keys, so that later writes cannot starve it
+// (turn.h).
 static void wait_for(struct strong *strong, struct effects *effects, uint64_t since_us,
                      uint64_t handle, const struct request *request, struct flight *flight)
 {
@@ -149,7 +159,7 @@ static void wait_for(struct strong *strong, struct effects *effects, uint64_t si
         strong_look_at_waiting(strong, effects);
 }
 
-// Their records stand anywhere in memory.
+// Asks the store to prefetch the records of the transaction's keys, which are scattered in memory.
 static void expect_members(const struct group *group)
 {
     struct slice keys[STORE_EXPECTED_MAX];
@@ -178,9 +188,10 @@ static enum err read_members(struct group *group)
     return ERR_OK;
 }
 
-// --- tried again
+// --- retried transactions
 
-// What became of an earlier try: ERR_OK: it was done; ERR_NOT_FOUND: it was not; ERR_UNKNOWN.
+// Determines whether an earlier attempt of this transaction was applied. Returns ERR_OK if it was,
+// ERR_NOT_FOUND if it was not, and ERR_UNKNOWN if the keys' current state cannot show either.
 static enum err find_earlier_try(const struct group *group)
 {
     struct request probe = *group->request;
@@ -198,7 +209,8 @@ static enum err find_earlier_try(const struct group *group)
     return found;
 }
 
-// Answers a part that was done by an earlier try, if what it left still tells.
+// Rebuilds the reply to one part of a transaction that an earlier attempt has already applied.
+// Returns false if the reply cannot be derived from the key's current record.
 static bool tell_part_again(struct group *group, const struct group_part *part)
 {
     struct member *member = member_of(group, part->request.key);
@@ -229,10 +241,11 @@ static enum err tell_again(struct group *group)
     return ERR_OK;
 }
 
-// --- its parts
+// --- executing the reads and writes
 
-// Returns whether an absent key has not existed since it was watched (rule 47). A condition without
-// a watermark refers only to the present.
+// Returns whether a key that is absent now has been absent ever since the client watched it
+// (rule 47). `look->expected` is the tombstone watermark that the client's read returned. If it is
+// zero, the condition requires only that the key is absent now.
 static bool stayed_absent(const struct group *group, const struct request *look,
                           const struct order *order)
 {
@@ -243,7 +256,8 @@ static bool stayed_absent(const struct group *group, const struct request *look,
                                                         look->key, look->expected);
 }
 
-// Evaluates the condition of a guard or a test.
+// Evaluates the condition of a GROUP_GUARD or GROUP_TEST part: the key must be absent, or must have
+// the expected version.
 static bool holds(struct group *group, const struct request *look)
 {
     const struct order *order = &member_of(group, look->key)->order;
@@ -253,7 +267,8 @@ static bool holds(struct group *group, const struct request *look)
            stamp_compare(order->stamp, look->expected) == 0;
 }
 
-// All that it writes gets one stamp; what has expired is deleted before.
+// Assigns the one version that all writes of the transaction share, and deletes those of its keys
+// that have expired.
 static void begin_order(struct group *group)
 {
     struct strong *strong = group->strong;
@@ -288,7 +303,8 @@ static struct reply read_part(const struct order *order)
     return strong_reply_of(&record);
 }
 
-// Puts the value of `source`, which is copied: more may be done to it.
+// Executes a copy or a move. The source's value is duplicated, because later parts of the
+// transaction may change the source and free its buffer.
 static struct reply copy_part(struct group *group, const struct group_part *part,
                               struct order *order)
 {
@@ -329,7 +345,8 @@ static struct reply do_part(struct group *group, const struct group_part *part, 
     return order_one(group->strong, order, &part->request);
 }
 
-// Does all of them. An error of a part is its reply; one that is returned ends the group.
+// Executes the transaction's parts in order. An error in one part normally becomes that part's
+// reply. Returns ERR_FULL or ERR_TOO_LARGE if the whole transaction must be aborted.
 static enum err do_parts(struct group *group)
 {
     struct cursor parts = cursor_of(group->request->value);
@@ -363,7 +380,8 @@ static bool is_too_large(const struct group *group)
     return bytes > RECORDS_BYTES_MAX;
 }
 
-// Writes and sends all records; gives the first one's flight, NULL when nothing was changed.
+// Stores the transaction's records and sends them to the replicas. Returns the in-flight write of
+// the first record, or NULL if no key changed.
 static struct flight *launch(struct group *group, struct effects *effects)
 {
     struct strong *strong = group->strong;
@@ -450,9 +468,9 @@ void group_request(struct strong *strong, struct effects *effects, uint64_t sinc
     group_release(&group);
 }
 
-// --- slots that part
+// --- switching a keyspace from one primary to a primary per slot
 
-// Whether some group in flight is of several slots.
+// Returns whether the keyspace has an uncommitted transaction that spans several slots.
 static bool has_wide_group(const struct strong *strong, uint32_t keyspace)
 {
     for (struct flight *flight = flights_next(&strong->flights, NULL); flight != NULL;
@@ -474,7 +492,8 @@ void group_wants(const struct strong *strong, struct wants *out)
         struct slot_set slots;
         slot_set_clear(&slots);
         slot_set_add(&slots, 0);
-        // Who is down may have one that nobody else has.
+        // An in-sync replica that is down may hold a multi-slot transaction that no other node has.
+        // Remove it from the in-sync set before the slots get separate primaries.
         if ((set->in_sync & ~cluster_map_live(map)) != 0)
             wants_add_shrink(out, keyspace->id, &slots);
         else if (!has_wide_group(strong, keyspace->id))

@@ -1,5 +1,6 @@
-// How a record in flight gets from the primary to its replicas: once, and again only to those who
-// say that they have not got it.
+// Sends in-flight writes from the primary to its replicas (INV messages). A small write is resent
+// until it is acknowledged. A large write or a transaction is resent only to replicas that report
+// that they lack it.
 
 #include "base/check.h"
 #include "base/rule.h"
@@ -23,7 +24,7 @@ static void send_one(struct strong *strong, struct effects *effects, const struc
     agreement_send_all(strong->agreement, effects, to, &message);
 }
 
-// All of a group that is in flight still, in one message.
+// Sends all uncommitted records of the transaction that `flight` belongs to in one message.
 static void send_group(struct strong *strong, struct effects *effects, const struct flight *flight,
                        node_set to)
 {
@@ -63,7 +64,7 @@ void primary_send_inv(struct strong *strong, struct effects *effects, struct fli
     } while (at != flight);
 }
 
-// Of `nodes` those to whom the flight's record is still on its way.
+// Returns the members of `nodes` to which the in-flight record is still being transferred.
 static node_set on_their_way(const struct strong *strong, const struct effects *effects,
                              const struct flight *flight, node_set nodes)
 {
@@ -88,8 +89,9 @@ void primary_send_again(struct strong *strong, struct effects *effects, struct f
         primary_send_inv(strong, effects, flight, to);
         return;
     }
-    // Two copies on their way at once could be taken before and after the record's commit: so one
-    // is sent only for an answer to this round, which says that there is no other.
+    // Ask the replicas whether they need the record, instead of resending it. If two copies were in
+    // transit, a replica could apply the second after the record had committed. A copy is therefore
+    // sent only in response to this round's question, when no other copy is in transit.
     flight->round++;
     flight->served = 0;
     struct message message = {.kind = MESSAGE_INV_AGAIN,

@@ -1,65 +1,72 @@
-// Ordering, at a slot's primary: what requests make of the newest version of a key.
+// Write ordering on a slot's primary: applies requests, one after another, to the newest version of
+// a key and produces the record to replicate.
 #ifndef BRUSIO_CORE_STRONG_ORDER_H
 #define BRUSIO_CORE_STRONG_ORDER_H
 
 #include "core/strong/strong_parts.h"
 
-// The newest version of a key while requests are ordered on it, one after the other.
+// The newest version of a key. Each request that the primary applies to the key updates it.
 struct order {
-    uint16_t slot; // of the key
+    uint16_t slot; // the key's slot
     bool present;
-    struct stamp stamp;            // zero when there never was a version
-    struct operation_id operation; // that wrote it
-    bool replaced;                 // it was not the key's first value
-    bool repeatable;               // its client may repeat it
-    uint32_t sum;                  // of the value, if so
-    struct done_operations done;   // those that it and older versions replaced
-    uint64_t expiry_ms;            // 0: never
-    uint64_t stored_expiry_ms;     // of the record in the store
+    struct stamp stamp;            // the version number; zero if the key has no record
+    struct operation_id operation; // ID of the operation that wrote this version
+    bool replaced;                 // the key had a value before this version
+    bool repeatable;               // the write has an idempotency key from the client
+    uint32_t sum;                  // checksum of the value if `repeatable`, otherwise 0
+    struct done_operations done;   // recent idempotent writes to the key, before this version
+    uint64_t expiry_ms;            // UTC expiry time; 0 if the key has no TTL
+    uint64_t stored_expiry_ms;     // expiry time of the record that is still in the store
     bool changed;
-    struct stamp shared;  // of all writes of one step; zero: each gets a stamp of its own
-    struct record record; // when changed
-    // Of the value, if some request looks at it, and from the first change on:
+    struct stamp shared;  // version shared by a transaction's writes; zero outside transactions
+    struct record record; // the record to store and replicate; valid if `changed`
+    // The value's data type and bytes. `value` is set only if order_read was asked to load it, or
+    // after the first write.
     uint8_t type;
-    struct slice value; // empty without one
-    struct buf made;    // what was copied or made last: `value` may lie there,
-    struct buf former;  // and before that; a reply's value may
+    struct slice value; // empty if the key is absent
+    struct buf made;    // the value loaded or computed last; `value` may point into it
+    struct buf former;  // the value before `made`; a reply may still point into it
     char told[INTEGER_TEXT_BYTES_MAX];
 };
 
-// Reads the newest version from the store; `looks`: its value too. To be ended by order_release in
-// any case.
+// Reads the key's newest version from the store into `order`, including the value if `looks` is
+// true. The caller must call order_release, even after an error.
 enum err order_read(const struct strong *strong, uint32_t keyspace, uint16_t slot, struct slice key,
                     bool looks, struct order *order);
 void order_release(struct order *order);
 
-// The newest version was written by this very operation: it is done, and not done twice.
+// Returns whether this request's operation ID wrote the key's newest version. Such a request is a
+// retry and must not be applied again.
 bool order_is_repeated(const struct request *request, const struct order *order);
-// Whether an earlier try of this write may have been done, and nothing tells any more.
+// Returns whether an earlier attempt of this write may have been applied, but later changes to the
+// key make it impossible to tell.
 bool order_is_past_knowing(const struct strong *strong, const struct request *request,
                            const struct order *order);
 
-// The answer to one put or delete on top of `order`, which moves on when it writes; also when the
-// newest version had expired, for then it is ended first.
+// Applies one put or delete to `order` and returns the reply. If the newest version has expired, it
+// is deleted first, so `order` can change even if the request fails.
 struct reply order_one(struct strong *strong, struct order *order, const struct request *request);
 
-// What has expired is deleted first: nothing is ordered on it any more.
+// Replaces the newest version with a tombstone if it has expired, so that later requests see the
+// key as absent.
 void order_end_due(struct strong *strong, struct order *order);
 
-// What keeps this node from ordering in a slot: ERR_OK (nothing), ERR_RETRY (it is not the primary,
-// has no lease, or is about to leave), ERR_BUSY (not yet: park), ERR_UNAVAILABLE (too few
-// replicas).
+// Returns ERR_OK if this node may accept a write to the slot now. Returns ERR_RETRY if the node is
+// not the primary, has no lease or is about to leave, and ERR_UNAVAILABLE if there are too few
+// replicas. ERR_BUSY means that the request must wait (primary_park).
 enum err primary_may_order(const struct strong *strong, const struct replica_set *set,
                            uint32_t keyspace);
-// What a write is answered when there are too few.
+// Returns the ERR_UNAVAILABLE reply for a write to a slot that has too few in-sync replicas.
 struct reply primary_unavailable(const struct strong *strong, const struct replica_set *set);
-// Keeps the request until the takeover is done, or for the next map.
+// Queues the request until this node has finished taking over as primary, or until the next cluster
+// map arrives.
 void primary_park(struct strong *strong, uint64_t now_us, uint64_t handle,
                   const struct request *request);
-// Makes every record that is ordered later commit after this one (rule 46). No flight that was
-// ordered after it may exist yet, except those of the same transaction.
+// Makes `flight` a barrier: every write that this primary starts later commits after it (rule 46).
+// No later write may be in flight yet, except those of the same transaction.
 void primary_add_barrier(struct strong *strong, struct flight *flight);
-// Writes the ordered record, which is still to be sent.
+// Queues `order->record` for the store and returns its in-flight write. The caller must then send
+// the record to the replicas.
 struct flight *primary_begin_flight(struct strong *strong, struct effects *effects,
                                     uint32_t keyspace, uint16_t slot, struct slice key,
                                     const struct order *order);

@@ -1,11 +1,13 @@
-// Drains a primary before a planned stop, so that no replica holds a committed record as in flight.
+// Drains a primary before a planned stop, so that no replica still regards a committed write as in
+// flight (uncommitted).
 //
-// The next primary would commit such a record again, which first removes all down nodes from the
-// slot's in-sync set. If nodes are stopped or failed one after another, a single delayed VAL could
-// thus leave the last node as the only in-sync replica.
+// The next primary would commit such a write again, and to do so it would first remove all down
+// nodes from the slot's in-sync set. If nodes are stopped or failed one after another, a single
+// delayed commit notification (VAL) could thus leave the last node as the only in-sync replica.
 //
-// The primary stops ordering writes, waits for its own in-flight records, and then asks its
-// replicas for theirs, as in a takeover. It sends VAL for each record reported, and asks again.
+// The primary stops accepting writes and waits for its own in-flight writes to commit. It then asks
+// its replicas for their in-flight writes, as a new primary does. It sends VAL for each write
+// reported, and repeats the question until none are left.
 
 #include "core/strong/strong_parts.h"
 
@@ -25,7 +27,8 @@ static void ask_peers(struct strong *strong, struct effects *effects)
     node_set wanted = strong->settle_wanted;
     struct message message = {.kind = MESSAGE_TAKEOVER_WANT};
     agreement_send_all(strong->agreement, effects, wanted, &message);
-    // For records in other primaries' slots, ask those primaries whether they have committed.
+    // For each in-flight write that this node holds as a backup, ask the slot's primary whether the
+    // write has committed.
     for (struct flight *flight = flights_next(&strong->flights, NULL);
          flight != NULL && !effects_over_budget(effects);
          flight = flights_next(&strong->flights, flight))

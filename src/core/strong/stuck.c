@@ -1,5 +1,5 @@
-// Detects members that block a commit or a takeover: they renew their leases but do not
-// acknowledge. This node reports itself if its own disk is stalled.
+// Detects members that block a commit or a new primary's recovery (takeover): they renew their
+// leases but do not acknowledge. This node reports itself if its own disk is stalled.
 //
 // A member that is still receiving data over a slow link is not reported.
 
@@ -39,9 +39,9 @@ void stuck_look(struct strong *strong, const struct effects *effects, uint64_t n
     note_stuck(strong, stuck, now_us);
 }
 
-// Returns the time from which the replica's ACK is overdue. The timer does not run while the record
-// is being transferred, or, for up to ACKS_BEFORE_MAX_US, while the replica acknowledges earlier
-// records.
+// Returns the start of the timeout for the replica's ACK of this write. The timeout restarts while
+// the record is being transferred. For up to ACKS_BEFORE_MAX_US, it also restarts whenever the
+// replica acknowledges an earlier record.
 static uint64_t owed_since_us(const struct strong *strong, const struct effects *effects,
                               const struct flight *flight, node_id id)
 {

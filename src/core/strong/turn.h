@@ -1,14 +1,17 @@
-// Whose turn it is at a primary. A group can begin only while all its keys are free; where other
-// writes follow each other on two of them, that may never be. So a group that was overtaken takes
-// the turn: it holds its keys, and what came after it waits until it has begun.
+// Key reservations on a primary, which keep transactions from starving.
 //
-// Promise: a group that waits for busy keys begins after those that came before it, and no others
-// but a few that had begun already.
+// A transaction ("group") can start only when none of its keys has an in-flight write. Under a
+// steady stream of writes to two of its keys, that may never happen. A transaction that a later
+// write has overtaken therefore reserves its keys ("takes the turn"). Requests for those keys that
+// arrived after the transaction then wait until it has started.
+//
+// Guarantee: a transaction that waits for busy keys is delayed only by requests that arrived before
+// it, and by the few that had already started when it reserved its keys.
 //
 // Invariants
-//  1. One group has the turn at a time; one that came earlier takes it over. So the earliest always
-//     goes on, and two never wait for each other.
-//  2. Only what came after the group waits for it.
+//  1. At most one transaction holds the reservation. A transaction that arrived earlier takes it
+//     from the holder, so the oldest always makes progress and two never wait for each other.
+//  2. Only requests that arrived after the holder wait for the reservation.
 #ifndef BRUSIO_CORE_STRONG_TURN_H
 #define BRUSIO_CORE_STRONG_TURN_H
 
@@ -18,25 +21,28 @@
 
 struct turn {
     bool is_taken;
-    uint64_t handle; // of the group
+    uint64_t handle; // request handle of the transaction that holds the reservation
     uint64_t since_us;
     uint32_t keyspace;
     struct table keys;
-    struct list waiting; // pendings
+    struct list waiting; // requests (struct pending) that wait for the reservation to end
 };
 
 void turn_init(struct turn *turn);
-// All pendings are gone.
+// Frees the reservation. `turn->waiting` must be empty.
 void turn_release(struct turn *turn);
 
-// A group that waits was overtaken. Gives whether it has the turn now and had not before: then
-// whoever waited for another one does not any more (`waiting`).
+// Reserves the keys of a waiting transaction that arrived at `since_us`. Returns false if this
+// transaction, or one that arrived no later, already holds the reservation. After a true result the
+// caller must retry the requests in `turn->waiting`, which waited for the previous holder.
 bool turn_take(struct turn *turn, uint64_t handle, uint64_t since_us, const struct request *group);
 
-// It is this group's turn no more, if it was; then whoever waits is to be looked at. Gives that.
+// Ends the reservation if the transaction `handle` holds it, and returns whether it did. The caller
+// must then retry the requests in `turn->waiting`.
 bool turn_end(struct turn *turn, uint64_t handle);
 
-// When the group came that holds this key: what came later is to wait. UINT64_MAX: nobody does.
+// Returns the arrival time of the transaction that has reserved this key, or UINT64_MAX if the key
+// is not reserved. Requests that arrived later must wait.
 uint64_t turn_since(const struct turn *turn, uint32_t keyspace, struct slice key);
 
 #endif

@@ -1,5 +1,5 @@
-// This node's role in each slot according to the newest map, and the reads that it can serve
-// locally.
+// This node's role in each slot according to the newest cluster map, and the reads that it can
+// serve locally.
 
 #include "core/strong/strong_parts.h"
 
