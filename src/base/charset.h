@@ -1,11 +1,11 @@
 // Converts text files to UTF-8: removes a byte-order mark and decodes UTF-16.
 //
-// Promise: any bytes are safe to pass. Text that is neither UTF-8 nor UTF-16 is rejected with a
+// Any input is safe to pass. Text that is neither UTF-8 nor UTF-16 is rejected with a
 // message; a code page is never guessed.
 //
 // UTF-16 is detected by its byte-order mark, or by exactly one zero among the first two bytes. The
-// second test works for any text that starts with an ASCII character, such as JSON, a token or a
-// URL. Line endings and whitespace are not changed.
+// test for a zero byte works for any text that starts with an ASCII character, such as JSON, a
+// token or a URL. Line endings and whitespace are not changed.
 #ifndef BRUSIO_BASE_CHARSET_H
 #define BRUSIO_BASE_CHARSET_H
 
@@ -23,9 +23,9 @@ enum charset charset_detect(struct slice start, size_t *mark_bytes);
 // of bytes converted. Returns false if it stopped at an unpaired surrogate.
 bool charset_convert_utf16(struct slice text, enum charset charset, struct buf *out, size_t *used);
 
-// Sets `out` to the text as UTF-8 without a byte-order mark. It borrows from `bytes`, or from
-// `room` if the text had to be converted; `room` must be empty. Returns ERR_INVALID for another
-// encoding, and ERR_TOO_LARGE if `room` is too small.
+// Sets `out` to the text as UTF-8 without a byte-order mark. `out` points into `bytes`, or into the
+// buffer `room` if the text had to be converted. `room` must be empty. Returns ERR_INVALID if the
+// text is neither UTF-8 nor UTF-16, and ERR_TOO_LARGE if `room` is too small.
 WARN_UNUSED enum err charset_read(struct slice bytes, struct buf *room, struct slice *out,
                                   struct errmsg *problem);
 

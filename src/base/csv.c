@@ -8,7 +8,7 @@ enum { HEADER_ROWS_MAX = 10 };
 struct scan {
     struct slice text;
     size_t at;
-    size_t line_breaks; // inside the quoted cells of the row
+    size_t line_breaks; // line breaks inside the row's quoted cells
 };
 
 void csv_init(struct csv *csv, struct slice text, char separator)
@@ -28,7 +28,9 @@ void csv_release(struct csv *csv)
     buf_release(&csv->room);
 }
 
-// Leading apostrophes are skipped, so that a cell which already looks guarded gets another guard.
+// Returns true if the cell starts like a spreadsheet formula, after any leading apostrophes.
+// csv_append escapes such a cell with one more apostrophe, so that the reader, which removes one,
+// restores even '=x unchanged.
 static bool is_formula(struct slice cell)
 {
     size_t first = 0;
@@ -65,7 +67,8 @@ static bool at_cell_end(const struct csv *csv, const struct scan *scan)
     return byte == csv->separator || byte == '\n' || byte == '\r';
 }
 
-// Reads from after an opening quote to after the closing one. Returns false if there is none.
+// Appends the contents of a quoted cell to `csv->room`, starting just after the opening quote.
+// Returns false if there is no closing quote.
 static bool read_quoted(struct csv *csv, struct scan *scan)
 {
     size_t from = scan->at;
@@ -77,7 +80,7 @@ static bool read_quoted(struct csv *csv, struct scan *scan)
         if (byte != '"')
             continue;
         buf_append(&csv->room, scan->text.bytes + from, scan->at - 1 - from);
-        from = scan->at; // the second of two quotes is data
+        from = scan->at; // if the quote is doubled, the second quote is kept as data
         if (!take(scan, '"'))
             return true;
     }
@@ -97,7 +100,8 @@ static bool read_cell(struct csv *csv, struct scan *scan, bool *quoted)
         skip_spaces(scan);
         if (at_cell_end(csv, scan))
             return true;
-        // Text follows the quote. On a later line, that quote most likely opens another cell.
+        // More text follows the closing quote. If that quote is on a later line than the opening
+        // quote, it most likely opens another cell, and this cell was never closed.
         if (scan->line_breaks > start.line_breaks)
             return false;
         *quoted = false;
@@ -142,8 +146,8 @@ static enum err read_row(struct csv *csv, struct scan *scan)
     return ERR_OK;
 }
 
-// Parses one row. If the parser reaches the end of the window, the row may continue, so it is
-// parsed again from a window twice as large.
+// Parses one row from the buffered input. A row that reaches the end of the buffered bytes may be
+// incomplete, so it is parsed again with twice as many bytes.
 static enum err read_whole_row(struct csv *csv, struct scan *scan)
 {
     for (size_t wanted = 1;; wanted = 2 * scan->text.length) {

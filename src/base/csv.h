@@ -1,6 +1,6 @@
 // Reads and writes CSV (RFC 4180) with any one-byte separator, from memory or from a stream.
 //
-// Promise: any bytes are safe to read, in linear time and with memory for one row. A cell written
+// Any input is safe to read, and takes linear time and the memory for one row. A cell written
 // by csv_append is read back unchanged. Input that cannot be split into rows with certainty, such
 // as an unclosed quote, stops the reader with an error.
 //
@@ -8,7 +8,7 @@
 // apostrophe before it. The reader removes that apostrophe unless `keeps_guards` is set. Set it for
 // files from other programs, in which the apostrophe is data.
 //
-// It does not validate UTF-8 or compare the number of cells between rows.
+// The reader does not validate UTF-8 or compare the number of cells between rows.
 #ifndef BRUSIO_BASE_CSV_H
 #define BRUSIO_BASE_CSV_H
 
@@ -18,26 +18,27 @@
 #define CSV_ROW_BYTES_MAX ((size_t)32 << 20)
 
 struct csv {
-    struct input *input; // borrowed; NULL when reading from `text`
-    struct slice text;   // borrowed; the unread part
+    struct input *input; // the stream to read, borrowed; NULL when reading from `text`
+    struct slice text;   // the unread part of in-memory input, borrowed
     uint8_t separator;
     bool keeps_guards;
-    size_t line; // of the next row, from 1
+    size_t line; // line number of the next row, starting at 1
 
     // The current row.
     struct buf room;
-    size_t row_line; // the line on which it starts
+    size_t row_line; // line number at which the row starts
     size_t cell_count;
-    struct slice cells[CSV_CELLS_MAX]; // borrow from `room`
+    struct slice cells[CSV_CELLS_MAX]; // the cells' contents, which point into `room`
     bool quoted[CSV_CELLS_MAX];
-    bool has_stray_quote; // a cell such as `"Heroes" and others` was kept with its quotes
+    // a cell has text after its closing quote, such as `"Heroes" and others`, and was kept verbatim
+    bool has_stray_quote;
 
     // Why csv_next returned false: ERR_OK at the end of the input. `row_line` is the failing line.
     enum err error;
     struct errmsg problem;
 };
 
-// Both functions borrow their source until csv_release.
+// The `text` or `input` that is passed to these functions must stay valid until csv_release.
 void csv_init(struct csv *csv, struct slice text, char separator);
 void csv_init_input(struct csv *csv, struct input *input, char separator);
 void csv_release(struct csv *csv);
@@ -56,10 +57,12 @@ typedef bool csv_columns(const struct csv *csv, size_t columns[]);
 // separator. On success the header is the current row, and the caller must release `csv`.
 bool csv_begin(struct csv *csv, struct slice text, csv_columns *take_columns, size_t columns[]);
 
-// Returns `cell` without the apostrophe that csv_append would have added. The result borrows.
+// Returns `cell` without the apostrophe that csv_append puts before a spreadsheet formula. The
+// result points into `cell`.
 struct slice csv_without_guard(struct slice cell);
 
-// Appends a cell, with quotes and a formula guard where needed, for a comma, semicolon or tab file.
+// Appends a cell, in quotes if needed, and with an apostrophe before text that a spreadsheet would
+// evaluate as a formula. The output is valid with a comma, semicolon or tab as the separator.
 void csv_append(struct buf *out, struct slice cell);
 
 #endif

@@ -50,7 +50,8 @@ static bool matches(const struct file_type *type, struct slice start)
             memmem(start.bytes, start.length, type->contains, strlen(type->contains)) != NULL);
 }
 
-// Appends `path` as one shell word and a NUL, or a placeholder if it is too long or unprintable.
+// Appends `path`, quoted as one shell word and NUL-terminated. Writes the placeholder FILE instead
+// if the path is "-", too long or unprintable.
 static void append_path(struct buf *out, const char *path)
 {
     struct slice text = slice_of_text(path);
@@ -71,7 +72,8 @@ static void append_path(struct buf *out, const char *path)
     }
 }
 
-// UTF-16 text contains zero bytes, but no two of them form a character.
+// Returns true if the text contains U+0000. Zero bytes are normal in UTF-16, so there both bytes of
+// a code unit must be zero.
 static bool has_nul_character(struct slice start)
 {
     size_t mark_bytes = 0;

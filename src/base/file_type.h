@@ -1,7 +1,7 @@
 // Recognizes archives, databases and other binary files by their first bytes, so that an import can
 // say what the file is and how to convert it.
 //
-// Promise: any bytes are safe to pass. It does not check that the rest of the file is well-formed.
+// Any input is safe to pass. The rest of the file is not checked.
 #ifndef BRUSIO_BASE_FILE_TYPE_H
 #define BRUSIO_BASE_FILE_TYPE_H
 

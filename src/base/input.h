@@ -1,10 +1,10 @@
 // A sliding window over a stream or a slice, for parsers of files that may not fit in memory.
 //
-// Promise: the window holds at most the bytes that the caller asked for plus two chunks, and
+// The window holds at most the bytes that the caller asked for plus two 64 KiB chunks, and
 // reading takes linear time. A failure looks like the end of the input and sets `error`, so callers
 // must check `error` when the input ends.
 //
-// It does not validate UTF-8, because only the parser knows which line to report.
+// UTF-8 is not validated here, because only the parser knows which line to report.
 #ifndef BRUSIO_BASE_INPUT_H
 #define BRUSIO_BASE_INPUT_H
 
@@ -14,17 +14,17 @@
 
 struct input {
     FILE *stream;        // borrowed; NULL once it has ended, or if the input is a slice
-    FILE *copy;          // borrowed; if set, it receives every byte that is read
+    FILE *copy;          // optional file that gets a copy of every byte read; borrowed
     struct slice window; // the unconsumed bytes; borrows from `buffer` or the caller's slice
     struct buf buffer;
-    struct buf undecoded; // UTF-16 bytes of a character that the next chunk completes
+    struct buf undecoded; // start of a UTF-16 character that continues in the next chunk
     enum charset charset;
-    uint64_t bytes_read; // from the stream, before decoding
+    uint64_t bytes_read; // bytes read from the stream, before decoding
     enum err error;      // ERR_IO, or ERR_INVALID for malformed UTF-16
     struct errmsg problem;
 };
 
-// Both functions borrow their source until input_release.
+// The `stream` or `bytes` that are passed to these functions must stay valid until input_release.
 void input_init(struct input *input, FILE *stream);
 void input_init_slice(struct input *input, struct slice bytes);
 void input_release(struct input *input);

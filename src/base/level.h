@@ -1,31 +1,36 @@
-// What nodes may say to each other, as one number that grows with the releases.
+// Cluster versions, called levels in the source. A cluster version is a number that identifies the
+// protocol features that nodes may use with each other.
 //
-// A build knows every level up to LEVEL_KNOWN. The cluster map names the level that is spoken
-// (cluster_map.level): the highest one that all its members know, down ones too. So members of two
-// releases work side by side while a cluster is upgraded node by node, and what is new begins by
-// itself once the last member runs the new release.
+// A build supports every version up to LEVEL_KNOWN. The cluster map holds the version in effect
+// (cluster_map.level), which is the highest one that all members support, including members that
+// are down. Two releases can therefore run side by side during a rolling upgrade. New features are
+// enabled automatically once the last member runs the new release.
 //
-// Whatever a release adds between nodes gets a level: a kind of message (message_level), a request
-// or a part of one (request_level), an error number (err_at_level), a flag of a record, a field of
-// the map. What was there keeps its fields and its meaning; a change is a new kind. Code that puts
-// something new into a record or a map asks cluster_map_speaks first.
+// Every addition to the protocol between nodes is assigned a version: a message kind
+// (message_level), a request or a request field (request_level), an error code (err_at_level), a
+// record flag, or a field of the cluster map. Existing messages keep their fields and their
+// meaning, so a change needs a new message kind. Code must check cluster_map_speaks before it
+// writes a new feature into a record or the cluster map.
 //
-// Builds in which tests can break rules (BRUSIO_MUTANTS) know one level more, with a made-up
-// addition of each sort: so a test can upgrade a cluster to a release that does not exist yet.
+// Test builds (BRUSIO_MUTANTS) support one extra version, which has a dummy addition of each of
+// these types. Tests use it to upgrade a cluster to a release that does not exist yet.
 #ifndef BRUSIO_BASE_LEVEL_H
 #define BRUSIO_BASE_LEVEL_H
 
 enum level {
-    LEVEL_FIRST, // all that was there when levels began
-    LEVEL_EDITS, // changes in place, conditions on values, answers with former ones; records' types
-    LEVEL_GROUPS,       // keyspaces with one primary for all their slots
-    LEVEL_EXPIRY,       // records of strong keyspaces that expire
-    LEVEL_POSTS,        // what clients publish for each other; writes unless the value is this one
-    LEVEL_PERMITS,      // named tokens in the map
-    LEVEL_TRANSACTIONS, // changes of several keys in one step; sums of decimal numbers
-    LEVEL_ENTRANCES,    // where members take Redis clients that find each key's node themselves
-    LEVEL_DELETIONS,    // keyspaces that go
-    LEVEL_RESTORES,     // raised counters, imported token hashes, full-size annotations with proofs
+    LEVEL_FIRST, // the features that existed before cluster versions were introduced
+    // read-modify-write operations, conditions on values, replies with the old value, value types
+    LEVEL_EDITS,
+    LEVEL_GROUPS,       // single-primary keyspaces
+    LEVEL_EXPIRY,       // key expiry (TTL) in strong keyspaces
+    LEVEL_POSTS,        // pub/sub messages; writes on the condition that the value differs
+    LEVEL_PERMITS,      // named API tokens in the cluster map
+    LEVEL_TRANSACTIONS, // multi-key transactions; decimal increments
+    LEVEL_ENTRANCES,    // nodes advertise their address for Redis Cluster clients
+    LEVEL_DELETIONS,    // deletion of keyspaces
+    // for restoring backups: raising the epoch and the next keyspace ID, importing token hashes,
+    // and annotations whose original signature takes them over the old size limit
+    LEVEL_RESTORES,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
@@ -34,7 +39,8 @@ enum level {
 
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
-// Its argument in builds that know the made-up additions, nothing in others.
+// Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and
+// to nothing in other builds.
 #ifdef BRUSIO_MUTANTS
 #define IF_MADE_UP(...) __VA_ARGS__
 #else

@@ -11,9 +11,9 @@
 enum { NEAREST_BYTES_MAX = 64 }; // longer words and candidates never match
 
 struct nearest {
-    struct slice word; // borrowed
+    struct slice word; // the mistyped word; borrowed
     const char *name;  // the best candidate so far, or NULL; borrowed
-    size_t slips;      // edit distance of `name`; a better candidate must be closer
+    size_t slips;      // edit distance of `name`, or the initial limit; a candidate must be closer
 };
 
 static inline struct nearest nearest_to(struct slice word)
@@ -21,7 +21,8 @@ static inline struct nearest nearest_to(struct slice word)
     return (struct nearest){.word = word, .slips = word.length / 3 + 1};
 }
 
-// Considers `name` as a candidate.
+// Makes `name` the suggestion if it is close enough to the word, and closer than all earlier
+// candidates.
 void nearest_offer(struct nearest *nearest, const char *name);
 
 #endif

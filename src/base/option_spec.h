@@ -16,16 +16,16 @@ enum option_kind {
     OPTION_KIND_NUMBER,
     OPTION_KIND_CHOICE,
     // Durations, such as "500ms", "10s", "5m", "12h" or "7d":
-    OPTION_KIND_DURATION,     // the value is in milliseconds, and the unit is required
-    OPTION_KIND_MILLISECONDS, // the value is in milliseconds, as is a number without a unit
-    OPTION_KIND_SECONDS       // the value is in whole seconds, as is a number without a unit
+    OPTION_KIND_DURATION,     // parsed to milliseconds; the unit is required
+    OPTION_KIND_MILLISECONDS, // parsed to milliseconds; the default unit is ms
+    OPTION_KIND_SECONDS       // parsed to whole seconds; the default unit is s
 };
 
 struct option_spec {
-    const char *name; // without the dashes
+    const char *name; // the long option's name, without the leading "--"
     enum option_kind kind;
     const char *value_name; // placeholder in the help; for a choice, "one|two"
-    const char *help;       // may have several lines
+    const char *help;       // description for --help; may have several lines
     uint64_t least;
     uint64_t most;
 };
@@ -72,8 +72,9 @@ WARN_UNUSED enum err option_spec_take(const struct option_spec *spec, const char
 WARN_UNUSED bool option_spec_parse_duration(const char *text, uint64_t bare_unit_ms,
                                             uint64_t *out_ms);
 
-// Converts a table for getopt_long, which then returns indexes into that table. `out` must have
-// room for `count` + 1 entries. An option's value is optional if `value_name` is in brackets.
+// Converts `specs` into an option array for getopt_long, which then returns indexes into `specs`.
+// `out` must have room for `count` + 1 entries. An option's value is optional if `value_name` is in
+// brackets.
 struct option;
 void option_spec_list(const struct option_spec *specs, size_t count, struct option *out);
 

@@ -13,8 +13,8 @@
 #include "base/buf.h"
 
 struct recent {
-    struct buf *ring;   // owned; NULL until recent_follow is called
-    uint32_t count_max; // recent_follow sets both limits
+    struct buf *ring;   // the entries, owned; NULL until recent_follow is called
+    uint32_t count_max; // recent_follow sets `count_max` and `bytes_max`
     size_t bytes_max;
     uint64_t last;      // number of the newest entry, or 0 if there is none
     uint64_t forgotten; // entries up to this number have been evicted

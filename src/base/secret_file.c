@@ -4,7 +4,8 @@
 
 #include <ctype.h>
 
-// A line of this length without spaces is taken for a generated secret, whatever it starts with.
+// A line of at least this length without spaces is treated as a generated secret, even if it starts
+// like a comment or a section header.
 enum { GENERATED_BYTES_MIN = 24 };
 
 static bool starts_with(struct slice line, const char *text)
@@ -30,7 +31,8 @@ static bool is_only_punctuation(struct slice line)
     return true;
 }
 
-// A random password may also start with '#', ';' or "//", so the marker alone is not enough.
+// Returns true if the line looks like a comment. A random password may also start with '#', ';' or
+// "//", so that prefix alone does not make a comment.
 static bool is_comment(struct slice line, bool has_more_lines)
 {
     if (!starts_with(line, "#") && !starts_with(line, ";") && !starts_with(line, "//"))
@@ -57,7 +59,8 @@ static bool is_header(struct slice line)
             (last == ':' || (line.bytes[0] == '[' && last == ']')));
 }
 
-// Returns what the first line is if it is not a secret, or NULL.
+// Returns a description, such as "a comment", of a first line that cannot be a secret. Returns NULL
+// if the line is acceptable.
 static const char *classify(struct slice line, struct slice text)
 {
     bool has_more_lines = line.length < text.length;
@@ -83,7 +86,7 @@ enum err secret_file_parse(struct slice bytes, struct buf *scratch, struct slice
     enum err error = charset_read(bytes, scratch, &text, problem);
     if (error != ERR_OK)
         return error;
-    // Some programs write the terminator of a C string.
+    // Ignore trailing NUL bytes, because some programs write a C string with its terminator.
     while (text.length > 0 && text.bytes[text.length - 1] == '\0')
         text.length--;
     text = charset_trim(text);

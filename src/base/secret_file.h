@@ -4,15 +4,17 @@
 // encoding that charset.h accepts.
 //
 // A first line that is a comment or the header of a file format is easy to guess, so it is an
-// error. The line is not skipped: earlier releases used it as the secret, and a node that silently
-// chose another line would lock out its clients and peers during a rolling upgrade.
+// error. Such a line cannot simply be skipped, because earlier releases used it as the secret. A
+// node that silently chose another line would lock out its clients and peers during a rolling
+// upgrade.
 #ifndef BRUSIO_BASE_SECRET_FILE_H
 #define BRUSIO_BASE_SECRET_FILE_H
 
 #include "base/buf.h"
 
-// On success `out` borrows from `bytes` or from `scratch`, an empty buffer for converted text.
-// Returns ERR_INVALID, or ERR_TOO_LARGE if `scratch` is too small. `problem` never quotes the file.
+// Sets `out` to the secret. `out` points into `bytes`, or into `scratch` if the text had to be
+// converted to UTF-8. `scratch` must be empty. Returns ERR_INVALID if the file holds no usable
+// secret, and ERR_TOO_LARGE if `scratch` is too small. `problem` never quotes the file.
 WARN_UNUSED enum err secret_file_parse(struct slice bytes, struct buf *scratch, struct slice *out,
                                        struct errmsg *problem);
 

@@ -12,7 +12,7 @@ extern const double request_stats_bounds_s[REQUEST_STATS_BOUNDS];
 
 struct request_stats {
     uint64_t outcomes[REQUEST_KIND_COUNT][ERR_COUNT];
-    // the last bucket has no upper bound
+    // Requests per latency bucket. The last bucket has no upper bound.
     uint64_t within[REQUEST_KIND_COUNT][REQUEST_STATS_BOUNDS + 1];
     uint64_t total_us[REQUEST_KIND_COUNT];
 };

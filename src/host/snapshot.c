@@ -16,9 +16,11 @@ struct covered {
     uint8_t slots[SLOT_BYTES]; // a bitmap of the slots in the snapshot
 };
 
-// The saved state of a record that was modified after the snapshot began. Absence is saved too.
+// The state that a key had when the snapshot began, saved before the key's first modification.
+// `is_there` is false if the key did not exist then.
 struct former {
-    struct ordered_node node; // ordered by store key, which is stored at the start of `bytes`
+    // ordered by the record's key in the store, which is at the start of `bytes`
+    struct ordered_node node;
     bool is_there;
     size_t value_length;
     uint8_t bytes[];
@@ -32,7 +34,7 @@ struct snapshot {
     size_t bytes_max;
     enum err error;
     uint64_t page;          // number of the last page read
-    struct store_key first; // first key of that page
+    struct store_key first; // first key of the page that was read last
     struct store_key next;  // first key of the next page, or `end`
     struct store_key end;   // exclusive upper bound of the snapshot's keys
     bool over;              // the final page has been read
@@ -157,9 +159,10 @@ struct page {
     struct buf *out;
     size_t begun_at;  // length of `out` before this page
     struct slice end; // exclusive upper bound of the page's keys
-    // the page is being repeated, so it ends at `end` and not when it is full
+    // The page is being read a second time. It must then end at `end`, as it did before, regardless
+    // of the size limits.
     bool is_again;
-    struct former *former; // the next saved record to merge in
+    struct former *former; // the next saved old version to merge into the scan
     unsigned visits;
     bool full;
     bool damaged;

@@ -26,8 +26,9 @@ struct snapshot;
 // Returns whether the snapshot includes a slot. Called only when the snapshot is created.
 typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 
-// Creates a snapshot of `count` keyspaces, given by id. All queued writes must have been applied to
-// the store. `bytes_max` is SNAPSHOT_BYTES_MAX except in tests.
+// Creates a snapshot of `count` keyspaces, given by ID. All queued writes must have been applied to
+// the store. `bytes_max` limits the memory for saved old versions, and is SNAPSHOT_BYTES_MAX except
+// in tests.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
                               void *context, size_t bytes_max);
 // Accepts NULL.
@@ -37,13 +38,14 @@ void snapshot_free(struct snapshot *snapshot);
 // list.
 bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slot);
 
-// Saves the current version of the record with store key `name`. Call it before each put or remove.
+// Saves the current version of a record, if the snapshot still needs it. `name` is the record's key
+// in the store. Call this function before each put or remove.
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name);
 
 // Appends page `number` (1, 2, ...) as snapshot entries, and sets `over` on the last page. Returns
 // ERR_INVALID unless `number` is the current or the next page, ERR_FULL if too many records were
-// modified meanwhile, and ERR_CORRUPT or ERR_IO for store errors. Every error except ERR_INVALID is
-// permanent.
+// modified meanwhile, and ERR_CORRUPT or ERR_IO for store errors. After any error except
+// ERR_INVALID, all later reads fail too.
 WARN_UNUSED enum err snapshot_read(struct snapshot *snapshot, const struct store *store,
                                    uint64_t number, struct buf *out, bool *over);
 

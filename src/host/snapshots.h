@@ -20,11 +20,13 @@ struct snapshots {
 };
 
 // Takes ownership of the snapshot and assigns its id. If the table is full, frees the snapshot and
-// returns ERR_BUSY. `salt` must be unique to this process.
+// returns ERR_BUSY. The id is a hash of a counter and `salt`, so `salt` must be unique to this
+// process.
 WARN_UNUSED enum err snapshots_add(struct snapshots *snapshots, struct snapshot *snapshot,
                                    uint64_t salt, uint64_t now_us, uint64_t *id);
 
-// Returns the snapshot, which is valid until the next call, or NULL if the id is unknown.
+// Returns the snapshot with this id, or NULL if the id is unknown. The pointer is valid until the
+// next call of a snapshots_* function, which may close idle snapshots.
 struct snapshot *snapshots_find(struct snapshots *snapshots, uint64_t id, uint64_t now_us);
 
 void snapshots_end(struct snapshots *snapshots, uint64_t id);

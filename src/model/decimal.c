@@ -52,7 +52,7 @@ static bool decimal_read(struct slice text, struct decimal *out)
     bool has_digits = point > first || end > point + 1;
     if (!has_digits || text.length > INT32_MAX || !read_exponent(text, end, &exponent))
         return false;
-    // Index of the first digit in out->digits.
+    // The index in out->digits at which the text's first digit belongs. It may be out of range.
     long at = DECIMAL_WHOLE_MAX - (long)(point - first) - exponent;
     for (size_t i = first; i < end; i++) {
         if (i == point)

@@ -1,6 +1,6 @@
-// The remembered result of a write with an idempotency key, kept after a later write has replaced
-// its value. A retry has no effect and gets the original reply. A retry with a different value
-// means that the client reused the key for another write.
+// The result of a write with an idempotency key. It is remembered even after a later write has
+// replaced the value, so that a retry has no effect and gets the original reply. A retry with a
+// different value means that the client reused the key for another write.
 //
 // Each entry is encoded in DONE_OPERATION_BYTES. A list is a concatenation of entries, newest last.
 #ifndef BRUSIO_MODEL_DONE_OPERATION_H
@@ -10,10 +10,10 @@
 
 struct done_operation {
     struct operation_id id;
-    struct stamp stamp; // of the version that it wrote
-    bool deleted;       // it was a delete
-    bool replaced;      // there was a value before
-    uint32_t sum;       // checksum of the value that it wrote
+    struct stamp stamp; // the version that the operation wrote
+    bool deleted;       // the operation was a delete
+    bool replaced;      // the key had a value before the operation
+    uint32_t sum;       // checksum of the value that the operation wrote
 };
 
 // Returns a 32-bit checksum of the value.

@@ -1,4 +1,6 @@
-// Changes in place: what a put makes of the value that is there, in the step that orders it.
+// Read-modify-write operations, called edits in the source. The primary computes a put's new value
+// from the key's current value and the put's operand, atomically with assigning the write's
+// version.
 #ifndef BRUSIO_MODEL_EDIT_H
 #define BRUSIO_MODEL_EDIT_H
 
@@ -6,23 +8,27 @@
 #include "base/integer.h"
 
 enum edit {
-    EDIT_NONE,        // the value is the one that the put brings
-    EDIT_ADD,         // the sum of both, which are integers; no value counts as 0
-    EDIT_APPEND,      // the one that is there, and the other behind it
-    EDIT_OVERWRITE,   // the other one from some byte on; zeros fill a gap before it
-    EDIT_STAY,        // the one that is there: only until when it is to be read changes
-    EDIT_ADD_DECIMAL, // the sum of both, which are decimal numbers (decimal.h)
+    EDIT_NONE,        // a plain put: the operand replaces the value
+    EDIT_ADD,         // adds the operand to the value as integers; a missing key counts as 0
+    EDIT_APPEND,      // appends the operand to the value
+    EDIT_OVERWRITE,   // writes the operand at an offset; zero bytes fill any gap before it
+    EDIT_STAY,        // keeps the value and changes only the expiry time
+    EDIT_ADD_DECIMAL, // like EDIT_ADD, but for decimal numbers (decimal.h)
     EDIT_COUNT
 };
 
-// Writes the new value to `out`, which is empty and takes VALUE_BYTES_MAX. `at` is of
-// EDIT_OVERWRITE. ERR_NOT_INTEGER, also when the sum is none of 64 bits (of decimal numbers: when
-// one is none, or too large), or ERR_TOO_LARGE.
+// Applies `edit` with the operand `other` to the current value `former`, and writes the new value
+// to `out`. `out` must be empty and limited to VALUE_BYTES_MAX. `at` is the offset for
+// EDIT_OVERWRITE.
+//
+// An addition returns ERR_NOT_INTEGER if an input is not a valid number or the sum overflows: 64
+// bits for EDIT_ADD, or the limit in decimal.h for EDIT_ADD_DECIMAL. Other edits return
+// ERR_TOO_LARGE if the new value does not fit into `out`.
 WARN_UNUSED enum err edit_make(enum edit edit, uint32_t at, struct slice former, struct slice other,
                                struct buf *out);
 
-// What the client is told of the new value: the sum, else its length, in decimal. Borrows from
-// `value` or `text`.
+// Returns the text of the reply to an edit whose result is `value`: the sum for an addition, and
+// otherwise the length of `value` in decimal. The result points into `value` or `text`.
 struct slice edit_told(enum edit edit, struct slice value, char text[INTEGER_TEXT_BYTES_MAX]);
 
 #endif

@@ -1,20 +1,26 @@
-// Several reads and writes of a strong keyspace as one request: they are done in one step, in their
+// The encoding of transactions, called groups in the source. A transaction is one request that
+// contains several reads and writes of a strong keyspace. These parts execute atomically and in
 // order, or not at all.
 //
-// The request's `value` has the parts, its `key` is the first one that they are about; the reply's
-// `value` has a reply to each part but guards and tests.
+// The request's `value` holds the encoded parts, and its `key` is the first key that they access.
+// The reply's `value` holds one reply for each part, except for GROUP_GUARD and GROUP_TEST parts.
 #ifndef BRUSIO_MODEL_GROUP_H
 #define BRUSIO_MODEL_GROUP_H
 
 #include "model/request.h"
 
 enum group_part_kind {
-    GROUP_REQUEST, // a read, put or delete, as it would be alone
-    GROUP_GUARD,   // a read whose condition must hold, or nothing of the group is done
-    GROUP_TEST,    // a read whose condition is looked at: with all tests just before and after it
-    GROUP_TESTED,  // as GROUP_REQUEST, if the last tests held; else ERR_MISMATCH
-    GROUP_COPY,    // a put of the value that `source` has by then; ERR_NOT_FOUND without one
-    GROUP_MOVE,    // the same, and `source` is deleted
+    GROUP_REQUEST, // an ordinary read, put or delete
+    GROUP_GUARD,   // a precondition, encoded as a read; if it fails, no part executes
+    // a condition, encoded as a read, for later GROUP_TESTED parts; consecutive tests are ANDed
+    GROUP_TEST,
+    // a read, put or delete that executes only if the most recent run of GROUP_TEST parts passed;
+    // otherwise its reply is ERR_MISMATCH
+    GROUP_TESTED,
+    // a put of the value that the key `source` has after the preceding parts; its reply is
+    // ERR_NOT_FOUND if `source` does not exist
+    GROUP_COPY,
+    GROUP_MOVE, // like GROUP_COPY, but also deletes `source`
     GROUP_PART_KIND_COUNT
 };
 
@@ -24,19 +30,20 @@ struct group_part {
     struct request request;
 };
 
-// Whether the part has a reply.
+// Returns true if the transaction's reply includes a reply for this part.
 static inline bool group_part_is_told(const struct group_part *part)
 {
     return part->kind != GROUP_GUARD && part->kind != GROUP_TEST;
 }
 
 void group_part_append(struct buf *out, const struct group_part *part);
-// Takes the next part off `parts`' front; false at the end or when the bytes are bad (then
-// `parts->failed`). Borrows from them.
+// Decodes the next part of a transaction. Returns false at the end, or with `parts->failed` set for
+// malformed bytes. The slices in `out` point into the input.
 bool group_part_next(struct cursor *parts, struct group_part *out);
 
 void group_reply_append(struct buf *out, const struct reply *reply);
-// As above.
+// Decodes the reply to the next part. Returns false at the end, or with `replies->failed` set for
+// malformed bytes. The slices in `out` point into the input.
 bool group_reply_next(struct cursor *replies, struct reply *out);
 
 #endif

@@ -1,8 +1,8 @@
 // A permit is the stored form of a named API token: its role, and optionally the keyspaces and key
 // prefix to which it is restricted.
 //
-// A permit holds only the SHA-256 hash of the token. It is enough to verify a token, but not to
-// reconstruct one.
+// A permit holds only the SHA-256 hash of the token. The hash is enough to verify a token, but not
+// to reconstruct one.
 #ifndef BRUSIO_MODEL_PERMIT_H
 #define BRUSIO_MODEL_PERMIT_H
 
@@ -14,8 +14,8 @@
 #define PERMIT_KEYSPACES_MAX 8
 #define PERMIT_PREFIX_BYTES_MAX 128
 
-// Every role can read. ROLE_WRITE can also write, and ROLE_DRILL can also fail and recover nodes.
-// ROLE_ADMIN can do everything.
+// Every role can read. ROLE_WRITE can also write. ROLE_DRILL can read and run failure drills
+// (`brusio fail` and `brusio recover`). ROLE_ADMIN can do everything.
 enum role { ROLE_NONE, ROLE_READ, ROLE_WRITE, ROLE_DRILL, ROLE_ADMIN, ROLE_COUNT };
 
 struct permit {
@@ -41,10 +41,11 @@ bool role_includes(enum role role, enum role needed);
 // a letter or digit. "default" is reserved, because it is the root token's Redis user name.
 bool permit_name_is_valid(struct slice name);
 
-// Returns whether the permit has a valid name and role. An admin permit must be unrestricted.
+// Returns whether the token's name and role are valid. An admin token is valid only if it is not
+// restricted to keyspaces or a key prefix.
 bool permit_is_valid(const struct permit *permit);
 
-// Returns whether the permit is restricted to some keyspaces or to a key prefix.
+// Returns whether the token is restricted to some keyspaces or to a key prefix.
 static inline bool permit_is_limited(const struct permit *permit)
 {
     return permit->keyspace_count > 0 || permit->prefix_bytes > 0;
@@ -55,11 +56,12 @@ static inline struct slice permit_prefix(const struct permit *permit)
     return slice_of(permit->prefix, permit->prefix_bytes);
 }
 
-// Returns whether the permit grants access to a keyspace. The key prefix still applies there.
+// Returns whether the token may access the keyspace `id`. The caller must still check the key
+// prefix.
 bool permit_has_keyspace(const struct permit *permit, uint32_t id);
 
 void permit_encode(struct buf *out, const struct permit *permit);
-// Validates every field; a bad one fails the cursor.
+// Decodes a stored token and validates every field. Sets `in->failed` if a field is invalid.
 void permit_decode(struct cursor *in, struct permit *out);
 
 #endif

@@ -1,7 +1,7 @@
 // One key of a strong keyspace as a backup stores it: the value, type and expiry time, without the
 // version or the node that wrote it. Clusters with equal contents therefore produce equal entries.
 //
-// The decoder accepts any bytes, and fails the cursor if they are malformed.
+// The decoder accepts any bytes, and sets the cursor's `failed` flag if they are malformed.
 #ifndef BRUSIO_MODEL_SNAPSHOT_ENTRY_H
 #define BRUSIO_MODEL_SNAPSHOT_ENTRY_H
 
@@ -13,7 +13,7 @@
 
 struct snapshot_entry {
     uint32_t keyspace; // keyspace id in the source cluster
-    uint8_t type;      // as in struct record
+    uint8_t type;      // type of the value, as in struct record; 0 is a string
     uint64_t expiry_ms;
     struct slice key;
     struct slice value;

@@ -1,22 +1,26 @@
-// Which nodes answer at the addresses of a host name that is a seed (PEER_SEED in port/net.h).
+// A survey reports which nodes answer at the IP addresses of a host name that was given as a seed
+// address (--join; see PEER_SEED in port/net.h).
 #ifndef BRUSIO_PORT_NET_SURVEY_H
 #define BRUSIO_PORT_NET_SURVEY_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// The addresses of one name: an IPv4 and an IPv6 address for each node of the largest cluster.
+// The maximum number of IP addresses per host name: one IPv4 and one IPv6 address for each node of
+// the largest cluster.
 #define NET_SEED_ADDRESSES_MAX 128
 
 struct net_survey {
-    const char *name;      // "host:port"
-    const uint64_t *peers; // store ids, without this process; may contain duplicates
-    unsigned peer_count;   // at most NET_SEED_ADDRESSES_MAX
-    bool is_complete;      // every node that the name lists has answered
+    const char *name; // "host:port"
+    // persistent IDs of the other nodes that answered; may contain duplicates
+    const uint64_t *peers;
+    unsigned peer_count; // at most NET_SEED_ADDRESSES_MAX
+    bool is_complete;    // every node that the name resolves to has answered
 };
 
-// Called after each lookup of the name and after each answer. A survey replaces the previous one
-// for the same name. It is valid only during the call.
+// Called after each DNS lookup of the host name, and whenever a node answers at one of its
+// addresses. `survey` replaces the previous report for the same name, and is valid only during the
+// call.
 typedef void net_surveyed(void *context, const struct net_survey *survey);
 
 #endif

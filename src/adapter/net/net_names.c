@@ -10,7 +10,7 @@
 // State that the resolver threads share with the event loop.
 struct net_names_mail {
     pthread_mutex_t lock;
-    uv_async_t *bell; // NULL after net_names_close
+    uv_async_t *bell; // wakes the event loop; NULL after net_names_close
     struct list answered;
     unsigned references; // one per thread, plus one until net_names_close
 };
@@ -72,7 +72,8 @@ static void on_bell(uv_async_t *bell)
     CHECK(pthread_mutex_lock(&names->mail->lock) == 0);
     list_move_all(&answered, &names->mail->answered);
     CHECK(pthread_mutex_unlock(&names->mail->lock) == 0);
-    // A callback may start or cancel lookups, or close the resolver.
+    // A `found` callback may start or cancel lookups, or close the resolver. Each loop therefore
+    // takes one item at a time instead of iterating over its list.
     while ((node = list_take_first(&answered)) != NULL) {
         struct name *name = LIST_ITEM(node, struct name, in_mail);
         list_remove(&name->in_names);
@@ -177,7 +178,8 @@ void net_names_close(struct net_names *names, uv_close_cb closed)
 {
     struct list *node;
     struct net_names_mail *mail = names->mail;
-    // From here on, each thread frees its own name.
+    // Detach the names that are still being resolved. Each resolver thread frees its `struct name`
+    // when getaddrinfo returns.
     while ((node = list_take_first(&names->asked)) != NULL)
         CHECK(list_empty(&LIST_ITEM(node, struct name, in_names)->lookups));
     CHECK(pthread_mutex_lock(&mail->lock) == 0);

@@ -26,7 +26,7 @@
 struct net_names_mail;
 
 struct net_names {
-    uv_async_t bell;   // `data` belongs to the caller
+    uv_async_t bell;   // wakes the event loop when a lookup ends; `bell.data` belongs to the caller
     struct list asked; // names that are being looked up
     unsigned asked_count;
     struct net_names_mail *mail;
@@ -50,11 +50,12 @@ void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data);
 WARN_UNUSED enum err net_names_find(struct net_names *names, const char *host,
                                     struct net_lookup *lookup, net_names_found *found, void *owner);
 
-// Cancelling has no effect on a lookup that has completed or was only initialized.
+// net_lookup_cancel has no effect on a lookup that has completed or was never started.
 void net_lookup_init(struct net_lookup *lookup);
 void net_lookup_cancel(struct net_lookup *lookup);
 
-// All lookups must have been cancelled. libuv calls `closed` when `bell` has been closed.
+// Closes the resolver. All lookups must have been cancelled. libuv calls `closed` when it has
+// closed the handle `names->bell`.
 void net_names_close(struct net_names *names, uv_close_cb closed);
 
 #endif

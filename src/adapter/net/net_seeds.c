@@ -47,8 +47,9 @@ static void close_endpoints(struct list *endpoints)
     }
 }
 
-// A node accepts only one connection per peer and lane. Two endpoints that lead to the same node,
-// such as its IPv4 and IPv6 addresses, would keep replacing each other's connection.
+// Returns true if `endpoint` has no connection for `lane` (a priority class), but another endpoint
+// that leads to the same node has one. A node accepts only one connection per peer and lane, so
+// connections to both its IPv4 and its IPv6 address would keep replacing each other.
 static bool is_redundant(const struct net_seeds *seeds, const struct net_endpoint *endpoint,
                          enum net_lane lane)
 {
@@ -73,18 +74,19 @@ const struct net_endpoint *net_seed_next_recipient(const struct net_seed *seed,
     return next;
 }
 
-// --- surveys
+// --- surveys: reports of which nodes answer at the addresses of a host name
 
-// The endpoints of a name in one address family.
+// Counts a host name's endpoints in one address family, IPv4 or IPv6.
 struct family {
     unsigned count;
     unsigned answered;
-    unsigned failed; // has never answered, and a connection attempt has failed
+    unsigned failed; // endpoints that have never answered and have had a failed connection attempt
 };
 
-// A name often has an IPv4 and an IPv6 address for each node, as `localhost` does, while the nodes
-// listen on only one of them. It is therefore enough that all addresses of one family answer,
-// unless the other family lists more addresses or has one that has not been tried yet.
+// Returns true if the answers in one address family account for every node behind the host name. A
+// name often has an IPv4 and an IPv6 address for each node, as `localhost` does, while the nodes
+// listen on only one of the two. It is therefore enough that all addresses of `family` have
+// answered, unless `other` has more addresses, or an address that has neither answered nor failed.
 static bool covers_all_nodes(const struct family *family, const struct family *other)
 {
     return family->answered == family->count && family->count >= other->count &&
@@ -99,7 +101,8 @@ static bool has_failed(const struct net_endpoint *endpoint)
     return false;
 }
 
-// The callback may replace the seeds, so `seed` must not be used afterwards.
+// Tells the `surveyed` callback which nodes have answered at the seed's addresses. The callback may
+// replace the seeds, so `seed` must not be used afterwards.
 static void report_survey(const struct net_seed *seed)
 {
     char name[NET_ADDRESS_TEXT_BYTES];
@@ -139,8 +142,9 @@ void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net
 
 // --- resolving names
 
-// Makes the seed's endpoints match `found`. An address that stays keeps its connection and its
-// answer. Returns false if some address got no endpoint.
+// Makes the seed's endpoints match the resolved addresses in `found`. An address that is still
+// listed keeps its endpoint, including the connection and the ID of the node that answered there.
+// Returns false if some address got no endpoint.
 static bool update_endpoints(struct net_seed *seed, const struct addrinfo *found)
 {
     struct list previous;

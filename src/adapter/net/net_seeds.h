@@ -1,13 +1,14 @@
 // The seed addresses (--join) at which this node looks for its cluster. Messages to PEER_SEED
 // (port/net.h) go to them.
 //
-// One host name can stand for several nodes. If the owner asks for surveys, each address of a name
-// is therefore a separate endpoint, and the name is resolved again while messages are sent to it.
-// Otherwise a seed has one endpoint, which connects to any address of the name.
+// One host name can stand for several nodes. The owner can ask for surveys, which report the nodes
+// that answer at a name's IP addresses. Each IP address is then a separate endpoint, and the name
+// is resolved again periodically while messages are sent to it. Without surveys, a seed has one
+// endpoint, which connects to any address of the name.
 //
 // Invariants
 //  1. Each endpoint has its own route, which accepts any authenticated node at that address.
-//  2. `peer` is the node that last authenticated there, or 0 if none has.
+//  2. An endpoint's `peer` is the ID of the node that last authenticated there, or 0 if none has.
 //
 // This module does not choose which messages are sent.
 #ifndef BRUSIO_ADAPTER_NET_NET_SEEDS_H
@@ -27,7 +28,7 @@ struct net_seed {
     struct net_seeds *seeds;
     struct net_address address;
     struct list endpoints;
-    bool is_surveyed; // the endpoints are the addresses of a host name
+    bool is_surveyed; // the seed is a host name with one endpoint per IP address
     bool is_resolved; // the last lookup succeeded, and each of its addresses has an endpoint
     bool is_resolving;
     uint64_t resolve_at_ms; // the earliest time of the next lookup
@@ -36,7 +37,7 @@ struct net_seed {
 
 struct net_seeds {
     struct net_context *context;
-    net_surveyed *surveyed;         // may be NULL
+    net_surveyed *surveyed;         // receives the reports of which nodes answered; may be NULL
     char text[NET_SEEDS_BYTES_MAX]; // the last argument of net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];
     unsigned count;
@@ -51,14 +52,15 @@ void net_seeds_set(struct net_seeds *seeds, const char *text);
 // Starts a lookup for each host name that has not been resolved recently.
 void net_seeds_refresh(struct net_seeds *seeds);
 
-// Returns the endpoint after `previous` to which a message in `lane` should be sent, or the first
-// one if `previous` is NULL. Returns NULL after the last.
+// Iterates over the seed's endpoints that should receive a message of the priority class `lane`.
+// Returns the endpoint after `previous`, or the first one if `previous` is NULL. Returns NULL after
+// the last.
 const struct net_endpoint *net_seed_next_recipient(const struct net_seed *seed,
                                                    const struct net_endpoint *previous,
                                                    enum net_lane lane);
 
-// Records which node answered at `address`, if that address is an endpoint, and reports the surveys
-// that this changes.
+// Records that node `peer` answered at `address`, if that address is an endpoint. Calls the
+// `surveyed` callback for each host name that has this address.
 void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net_address *address);
 
 #endif

@@ -6,7 +6,8 @@
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 
-// The input buffer holds one socket read plus the unfinished record before it.
+// The input buffer must hold the bytes of one socket read, plus an incomplete TLS record from the
+// previous read.
 enum { INPUT_BYTES_MAX = 1 << 20, PENDING_BYTES_MAX = 1 << 16 };
 
 static const char priorities[] =
@@ -63,7 +64,7 @@ static int provide_secret(gnutls_session_t session, const char *name, gnutls_dat
 {
     const struct net_tls *tls = gnutls_session_get_ptr(session);
     (void)name;
-    out->data = gnutls_malloc(sizeof tls->secret); // the library frees it
+    out->data = gnutls_malloc(sizeof tls->secret); // GnuTLS frees this copy
     if (out->data == NULL)
         return -1;
     memcpy(out->data, tls->secret, sizeof tls->secret);

@@ -17,12 +17,13 @@
 
 struct net_tls;
 
-// The caller frees the result with net_tls_free. Returns ERR_IO if GnuTLS fails.
+// Creates the TLS session for a connection that has completed `handshake`. The caller frees `*out`
+// with net_tls_free. Returns ERR_IO if GnuTLS fails.
 WARN_UNUSED enum err net_tls_new(const struct net_handshake *handshake, struct net_tls **out);
 void net_tls_free(struct net_tls *tls); // accepts NULL
 
-// net_tls_reserve returns space for up to `length` received bytes. net_tls_received then records
-// how many were written there.
+// net_tls_reserve returns a buffer into which the caller reads up to `length` bytes from the
+// socket. The caller then passes the number of bytes read to net_tls_received.
 uint8_t *net_tls_reserve(struct net_tls *tls, size_t length);
 void net_tls_received(struct net_tls *tls, size_t length);
 

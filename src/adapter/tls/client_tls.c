@@ -22,8 +22,8 @@ struct client_tls {
 };
 
 // After a TLS 1.3 KeyUpdate, GnuTLS returns GNUTLS_E_AGAIN even if more records are in the socket.
-// Both servers use edge-triggered epoll and would then wait forever. Setting SO_RCVLOWAT (to its
-// default) makes Linux signal readability again if unread bytes remain.
+// The HTTP and Redis servers use edge-triggered epoll and would then wait forever. Setting
+// SO_RCVLOWAT (to its default) makes Linux signal readability again if unread bytes remain.
 static int on_key_update(gnutls_session_t session, unsigned type, unsigned when, unsigned incoming,
                          const gnutls_datum_t *message)
 {
@@ -36,8 +36,8 @@ static int on_key_update(gnutls_session_t session, unsigned type, unsigned when,
     return 0;
 }
 
-// GnuTLS calls this in every handshake, so it also installs the KeyUpdate hook in the sessions that
-// the HTTP library creates.
+// Gives GnuTLS a copy of the server certificate. GnuTLS calls this in every handshake, even in the
+// sessions that the HTTP library creates, so this is also where the KeyUpdate hook is installed.
 static int provide_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *request,
                                gnutls_pcert_st **chain, unsigned *count, gnutls_ocsp_data_st **ocsp,
                                unsigned *ocsp_count, gnutls_privkey_t *key, unsigned *flags)
@@ -100,8 +100,8 @@ static ssize_t fail(ssize_t result)
     return -1;
 }
 
-// Whether to retry after a warning alert. The count is limited, so that a client cannot keep the
-// event loop busy by sending warnings.
+// Returns true if a GnuTLS call should be retried after a non-fatal error, such as a warning alert.
+// Retries are limited, so that a client cannot keep the event loop busy by sending warnings.
 static bool should_retry(ssize_t result, unsigned *warnings)
 {
     return result < 0 && result != GNUTLS_E_AGAIN && result != GNUTLS_E_REHANDSHAKE &&
@@ -122,14 +122,15 @@ static ssize_t receive(void *pipe, void *into, size_t capacity)
     do
         result = gnutls_record_recv(tls->session, into, capacity);
     while (should_retry(result, &warnings));
-    // Many clients close the connection without sending close_notify.
+    // Many clients close the connection without a TLS close_notify. Treat that as a normal end of
+    // the stream.
     if (result == GNUTLS_E_PREMATURE_TERMINATION)
         return 0;
     return result >= 0 ? result : fail(result);
 }
 
-// After EAGAIN the caller passes the same bytes again. GnuTLS has already encrypted them, so that
-// call only flushes the pending record and returns its length.
+// After EAGAIN the caller passes the same bytes again. GnuTLS has already encrypted them, so the
+// repeated call only flushes the pending record and returns its plaintext length.
 static ssize_t send_encrypted(void *pipe, const void *bytes, size_t length)
 {
     struct client_tls *tls = pipe;

@@ -23,8 +23,9 @@ static void find(struct slice key, struct slice value, struct space_labels *out)
         return;
     for (size_t i = 0; i < annotation.keys.count; i++)
         out->items[out->count++] = link_key_head(&annotation.keys.items[i]);
-    // A restored annotation is also indexed by its original signer. Its current author needs no
-    // index entry, because the key starts with it.
+    // An annotation that was restored from a backup was signed again, so index it by its original
+    // signer too. The current author needs no index entry, because the annotation's key starts with
+    // the author.
     if (annotation.proof.length > 0 && annotation_proof_read(annotation.proof, &proof) == ERR_OK)
         out->items[out->count++] =
             annotation_author_head(slice_of(proof.id.author, sizeof proof.id.author));

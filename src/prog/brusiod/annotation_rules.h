@@ -1,14 +1,15 @@
-// Validation and indexing rules for signed keyspaces, which hold annotations.
+// Validation and indexing rules for signed keyspaces. These are the optimistic keyspaces whose
+// writes carry their author's signature, and they hold annotations.
 #ifndef BRUSIO_PROG_BRUSIOD_ANNOTATION_RULES_H
 #define BRUSIO_PROG_BRUSIOD_ANNOTATION_RULES_H
 
 #include "core/space/space.h"
 
-// Whether the operation's key and value sizes are possible for an annotation.
+// Returns true if the operation's key length and value size are valid for an annotation.
 bool annotation_rules_fit(const struct operation *header);
 
-// Produces a secondary index key for each key of the annotation's link (link.h). A value that is
-// not an annotation is not indexed.
+// Computes an annotation's secondary index keys: one for each lookup key of the link that it
+// annotates (link.h). A value that is not an annotation is not indexed.
 extern const struct space_labelling annotation_rules_labelling;
 
 #endif

@@ -37,7 +37,9 @@ static const char *put_jump(int64_t jump_ms, char text[LINE_BYTES])
     return text;
 }
 
-// Returns the message to log now, or NULL. The message may be written to `text`.
+// Compares the system clock with the other nodes' clocks. Returns a message to log if a skew has
+// begun or ended, or if the clock has jumped with no other node to compare it with. Otherwise
+// returns NULL. The result may point into `text`.
 static const char *judge(struct clock_watch *watch, const struct clocks *clocks, uint64_t now_us,
                          char text[LINE_BYTES])
 {

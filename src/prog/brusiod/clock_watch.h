@@ -9,11 +9,11 @@
 
 struct clock_watch {
     uint64_t look_ms; // time of the next check
-    bool is_wrong;    // a skew has been logged and has not ended
-    int64_t jump_ms;  // the last clock jump that was seen
+    bool is_wrong;    // a clock skew has been logged and has not ended
+    int64_t jump_ms;  // size of the last clock jump that was seen
 };
 
-// Call it in every iteration of the event loop.
+// Checks the system clock, at most once per second. Call it in every iteration of the event loop.
 void clock_watch_poll(struct clock_watch *watch, const struct host *host, uint64_t now_ms);
 
 #endif

@@ -12,7 +12,8 @@ bool option_refuse(const char *option, const char *why)
     return false;
 }
 
-// Expands the short forms that `use` allows into a full HOST:PORT.
+// Expands an abbreviated address, such as ":5000", into a full HOST:PORT. `use` determines which
+// abbreviations are allowed.
 static void complete(enum address_use use, const char *text, char out[NET_ADDRESS_TEXT_BYTES])
 {
     const char *colon = strrchr(text, ':');

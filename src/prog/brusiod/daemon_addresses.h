@@ -19,8 +19,9 @@ bool option_refuse(const char *option, const char *why);
 
 bool address_is_good(enum address_use use, const char *option, const char *text);
 
-// Derives the advertised address from the valid listen address `listen`. If that is a wildcard, its
-// port is combined with the first specific host in `others`, whose entries may be NULL.
+// Derives the address to advertise from `listen`, which must be a valid listen address. If its host
+// is a wildcard, such as 0.0.0.0, that host is replaced by the first non-wildcard host in `others`.
+// Entries of `others` may be NULL.
 void address_reach(const char *listen, const char *const *others, size_t count,
                    char out[NET_ADDRESS_TEXT_BYTES]);
 

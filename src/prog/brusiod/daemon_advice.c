@@ -5,13 +5,14 @@
 
 #include <stdio.h>
 
-// A nearly full store changes state often, so the warning stays in effect for at least this long.
+// A nearly full store often alternates between refusing and accepting writes. To avoid flooding the
+// log, recovery is logged no sooner than this after the "store is full" warning.
 enum { FULL_MS = 10 * 1000 };
 
 enum { ALONE_MS = 5 * 1000, ADDRESSES_BYTES_MAX = 1024 };
 
-// Writes the peer addresses of the other members, as many as fit, and returns the number of
-// members.
+// Writes the peer addresses of the other members to `text`, as many as fit. Returns the number of
+// other members.
 static unsigned list_others(const struct cluster_map *map, uint64_t store_id,
                             char text[ADDRESSES_BYTES_MAX])
 {

@@ -27,7 +27,7 @@ static bool add(struct settings *settings, struct setting setting)
     return true;
 }
 
-// --- flags, and options whose value is optional
+// --- boolean options, and options whose value is optional
 
 static bool is_one_of(const char *value, const char *const words[4])
 {
@@ -47,9 +47,9 @@ static bool is_no(const struct option_spec *spec, const char *value)
     return is_one_of(value, words) && (is_flag || strcmp(value, "0") != 0);
 }
 
-// Validates the value of a flag, or of an option whose value is optional. A synonym of "yes" is
-// replaced by NULL, as if no value had been given. Returns false if the value is invalid or
-// missing.
+// Validates the value of a boolean option, or of an option whose value is optional. A synonym of
+// "yes" is replaced by NULL, as if no value had been given. Returns false if the value is invalid
+// or missing.
 static bool take_yes(const struct option_spec *spec, const char **value)
 {
     static const char *const words[4] = {"yes", "true", "on", "1"};
@@ -129,12 +129,14 @@ static void write_variable(const struct settings_table *table, size_t option,
     }
 }
 
-// Warns about a probable typo. It is not an error, because other software may use the same prefix.
+// Warns if an environment variable looks like a misspelled setting. This is not an error, because
+// other software may use variables with the same prefix.
 static void warn_if_misspelled(const struct settings_table *table, const char *variable)
 {
     char names[OPTIONS_MAX][NAME_BYTES_MAX];
     struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
-    nearest.slips = 3; // the default limit is too lax for names with a common prefix
+    // allow at most 2 edits; the long common prefix would inflate the default limit
+    nearest.slips = 3;
     for (size_t i = 0; i <= table->shared_count; i++) {
         size_t option = i < table->shared_count ? i : table->config;
         write_variable(table, option, names[i]);
@@ -266,14 +268,16 @@ static char *trim(char *text)
     return text;
 }
 
-// "//" needs a blank after it, because a path may start with two slashes.
+// Returns true if a comment starts at `text`. "//" needs a blank after it, because a path may start
+// with two slashes.
 static bool is_comment(const char *text)
 {
     return text[0] == '#' || text[0] == ';' || starts_with(text, "// ");
 }
 
-// Returns the first comment or character of `stops` in unquoted text, or the end of the text. A
-// comment marker must follow a blank, so that a path may contain one.
+// Returns a pointer to the first comment marker or character of `stops` in unquoted text, or to the
+// end of the text. A marker such as '#' starts a comment only at the start or after a blank, so
+// that a path may contain one.
 static char *find_end(char *text, const char *stops)
 {
     bool follows_blank = true;
@@ -284,7 +288,8 @@ static char *find_end(char *text, const char *stops)
     return text;
 }
 
-// Word processors and web pages replace straight quotes with typographic ones.
+// The accepted pairs of quotes. Typographic quotes are included, because word processors and web
+// pages substitute them for straight ones.
 static const struct quotes {
     const char *open;
     const char *close;
@@ -317,7 +322,8 @@ static char *cut_value(char **text, bool is_list)
     return quotes != NULL ? value : trim(value);
 }
 
-// Normalizes a name to the spelling in the option table.
+// Converts a setting's name in place to the option table's spelling: lower case, with '-' instead
+// of '_', and without a leading "--".
 static char *clean_name(char *name)
 {
     name = trim(name);
@@ -358,8 +364,8 @@ static bool add_from_file(struct settings *settings, struct setting setting)
                : bad_line(settings, setting.line, "expected yes or no, not", setting.value);
 }
 
-// Reads the text after the '='. Each value of a list becomes a setting of its own, as if the line
-// had been repeated.
+// Reads the text after the '='. For an option that accepts a list, each value becomes a separate
+// setting, as if the line had been repeated with that value.
 static bool read_values(struct settings *settings, struct setting setting, char *text)
 {
     bool is_list = (settings->table->lists >> setting.option & 1) != 0;

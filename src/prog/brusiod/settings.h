@@ -1,13 +1,13 @@
 // Reads a daemon's settings from its command line, its environment and a settings file.
 //
-// For each option, only the highest-priority source that sets it is used: flags override
-// environment variables, which override the file. Errors go to standard error with the line or
-// variable, and with a suggestion for a misspelled name.
+// For each option, only the highest-priority source that sets it is used: the command line
+// overrides environment variables, which override the file. Errors go to standard error with the
+// line or variable, and with a suggestion for a misspelled name.
 //
 // The file has one `name = value` line per option, such as `http = :5000`. It may be UTF-8 or
 // UTF-16. Names ignore case and a leading `--`. Values may be quoted. A comment starts with `#`,
-// `;` or `// ` at the start of a line or after a blank. A flag stands alone or has the value `yes`
-// or `no`. A list option takes several values, separated by blanks or commas.
+// `;` or `// ` at the start of a line or after a blank. A boolean option stands alone or has the
+// value `yes` or `no`. A list option takes several values, separated by blanks or commas.
 //
 // Environment variables are named like PREFIX_HTTP. An empty variable is ignored.
 //
@@ -25,8 +25,9 @@ struct settings_table {
     const struct option_spec *specs;
     size_t count;
     size_t shared_count; // options below this index may also be set in the environment or the file
-    size_t config;       // index of the option that names the file; not below shared_count
-    size_t alone;        // index of the first standalone option, such as --help
+    size_t config;       // index of the option that names the settings file; at least shared_count
+    // index of the first option, such as --help, that skips the environment and the file
+    size_t alone;
     uint64_t lists;      // bit mask of the options that accept several values
     const char *program; // program name for messages
     const char *prefix;  // prefix of the environment variables, such as "BRUSIOD_"
@@ -44,7 +45,7 @@ struct setting {
 struct settings {
     const struct settings_table *table;
     int argument_count;
-    char **arguments; // borrowed
+    char **arguments; // the command line (argv); borrowed
     const char *path; // path of the settings file, or NULL
     char *text;       // owned contents of the file, split in place
     struct setting items[SETTINGS_MAX];
@@ -64,8 +65,8 @@ const struct setting *settings_next(const struct settings *settings, size_t *at)
 // Whether `option` has the same effective values in `a` and `b`.
 bool settings_agree(const struct settings *a, const struct settings *b, size_t option);
 
-// Prints the line or variable that a setting came from to standard error. Prints nothing for a
-// flag.
+// Prints the file line or environment variable that a setting came from to standard error. Prints
+// nothing for a setting from the command line.
 void settings_print_source(const struct settings *settings, const struct setting *setting);
 
 // Prints the effective settings in the file's format, each with its source in a comment.

@@ -1,9 +1,10 @@
 #include "store/common/store_budget.h"
 
-// The free space under one constraint: the store's size limit or the disk.
+// The free space as measured against one limit: either the store's size limit or the disk's
+// capacity.
 struct margin {
     uint64_t left;
-    uint64_t plenty; // below this amount, space is low
+    uint64_t plenty; // if `left` is below this, the store reports STORE_ROOM_LOW
     bool none;
 };
 
@@ -45,8 +46,9 @@ uint64_t store_budget_left(const struct store_budget *budget)
     return minus(budget->file_bytes_max - slack_of(budget->size_bytes_max) / 4, budget->used_bytes);
 }
 
-// Small pairs count twice because a split leaf is half full. A large value wastes up to one page.
-// The added fractions cover branch pages and the keys of chunks.
+// Keys and small values count twice, because a B+tree leaf is only half full after a split. Each
+// large value wastes up to one page. The extra 1/8 and 1/16 allow for branch pages and for the keys
+// of the chunks into which long values are split.
 uint64_t store_budget_need(const struct store_budget *budget, const struct store_load *load)
 {
     uint64_t leaves = 2 * load->small_bytes;

@@ -8,8 +8,8 @@ struct addition {
     struct store_op op;
     uint64_t hash;
     struct hot_shard *shard;
-    bool seen;                  // the shard probably has the key already
-    struct hot_descent descent; // otherwise, the B+tree lookup to prefetch
+    bool seen;                  // the memtable shard probably has the key already
+    struct hot_descent descent; // if not `seen`, the B+tree path to prefetch for the insertion
 };
 
 static void prefetch_index(struct addition *additions, size_t count)
@@ -26,8 +26,8 @@ static void prefetch_index(struct addition *additions, size_t count)
     }
 }
 
-// Reads the next operations of the open batch and prefetches their memory. Returns their number, or
-// 0 at the end of the batch.
+// Reads up to PREFETCH_GROUP operations of the open batch into `out`, and prefetches the memory
+// that applying them will touch. Returns the number of operations, or 0 at the end of the batch.
 static size_t next_additions(struct hot_store *store, size_t *position, struct addition *out)
 {
     size_t count = 0;
@@ -46,7 +46,7 @@ static size_t next_additions(struct hot_store *store, size_t *position, struct a
     return count;
 }
 
-// Returns true if the key is in neither the frozen memtable nor the base store.
+// Returns true if the key is neither in the memtable that is being flushed (`frozen`) nor in LMDB.
 static bool is_new(const struct hot_store *store, enum store_table table, struct slice key)
 {
     const struct store *base = &store->config.base;
@@ -55,13 +55,14 @@ static bool is_new(const struct hot_store *store, enum store_table table, struct
            base->ops->get(base->self, table, key, &found) == ERR_NOT_FOUND;
 }
 
-// A mark (write intent) is short-lived. Deleting one that was never flushed removes its entry and
+// Applies one operation to the memtable. Write intents (STORE_MARKS) are usually deleted soon after
+// they are written. If one was never flushed, deleting it just removes its memtable entry and
 // leaves no tombstone.
 static void add(struct hot_store *store, const struct addition *addition)
 {
     const struct store_op *op = &addition->op;
     if (store->sequence <= addition->shard->stored)
-        return; // WAL replay of a change that the base store already has
+        return; // WAL replay of a change that is already in LMDB
     if (op->removes && op->table == STORE_MARKS && is_new(store, op->table, op->key))
         hot_shards_forget(&store->shards, addition->shard, op->table, op->key, addition->hash);
     else

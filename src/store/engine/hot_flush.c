@@ -18,7 +18,8 @@ static size_t shard_bytes(const struct hot_store *store)
     return hot_store_table_max(store) / HOT_SHARDS_USUAL;
 }
 
-// Starts to flush the frozen memtable, if there is one and the WAL is synced up to its last record.
+// Starts to write the frozen (read-only) memtable shard to LMDB, if there is one and the WAL is
+// synced up to its last change.
 static void begin(struct hot_store *store)
 {
     if (!store->has_frozen || store->flush_batch > 0 || store->lacks_room ||
@@ -151,9 +152,9 @@ bool hot_store_is_full(const struct hot_store *store)
                store_budget_free(&store->budget) / HOT_FILL_SHARE;
 }
 
-// Returns true if `batch` would push a non-empty memtable past its hard limit. During WAL replay
-// the limit is the backpressure threshold, so that the first clients after a restart do not have to
-// wait.
+// Returns true if `batch` would push a non-empty memtable past its hard size limit. WAL replay uses
+// a lower limit, the size at which backpressure begins. Otherwise replay could leave the memtable
+// so full that the first clients after a restart would have to wait.
 static bool outgrows(const struct hot_store *store, const struct store_batch *batch)
 {
     size_t bytes = store->shards.bytes;

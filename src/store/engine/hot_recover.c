@@ -14,11 +14,12 @@ static enum err replay_record(void *context, const struct log_record *record)
     return store->failed;
 }
 
-// Replays the existing WAL into the memtable, flushing when it fills.
+// Replays the existing WAL into the memtable, and flushes to LMDB whenever the memtable fills.
 static enum err replay(struct hot_store *store, struct log_end *out)
 {
     store->replaying = true;
-    store->synced = UINT64_MAX; // store_log_replay syncs the files first
+    // all records count as synced, because store_log_replay syncs the files first
+    store->synced = UINT64_MAX;
     enum err error = store_log_replay(&store->log, store->sequence + 1, replay_record, store, out);
     store->replaying = false;
     store->synced = store->sequence;
@@ -30,15 +31,16 @@ static enum err replay(struct hot_store *store, struct log_end *out)
 // Returns true if the WAL lacks records that a crash or a power loss cannot explain.
 static bool is_damaged(const struct log_mark *former, const struct log_end *end)
 {
-    // With DURABILITY_COMMIT, unsynced records were never acknowledged, so a gap is just the end of
-    // the WAL. With DURABILITY_INTERVAL, only a reboot can explain a gap.
+    // A gap is a missing record that has later records after it. With DURABILITY_COMMIT, unsynced
+    // records were never acknowledged, so a gap among them just ends the WAL. With
+    // DURABILITY_INTERVAL, a gap is damage unless the machine has rebooted and lost its page cache.
     return end->lost_synced ||
            (end->gap && former->same_boot && former->durability == DURABILITY_INTERVAL);
 }
 
-// Marks the store as suspect if the machine rebooted while a WAL with DURABILITY_INTERVAL was open,
-// because acknowledged writes may then be lost. This must be persisted before the WAL's mark file,
-// which holds the old boot id, is replaced.
+// Flags the store as suspect, that is, possibly missing acknowledged writes, if the machine
+// rebooted while a WAL with DURABILITY_INTERVAL was open. The reboot is detected from the boot ID
+// in LOG_MARK_FILE, so the flag must be persisted before that file is replaced.
 static enum err note_suspicion(struct hot_store *store)
 {
     const struct log_mark *former = &store->log.former;
@@ -50,7 +52,8 @@ static enum err note_suspicion(struct hot_store *store)
     return store_suspicion_raise(&store->config.files);
 }
 
-// Reads the checkpoint and opens the WAL. A WAL that the checkpoint expects must exist.
+// Reads the checkpoint from LMDB and opens the WAL. Fails if the checkpoint says that a WAL exists
+// but its files are missing.
 static enum err open_log(struct hot_store *store, const char *where, struct errmsg *detail)
 {
     struct log_checkpoint checkpoint;

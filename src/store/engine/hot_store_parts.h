@@ -14,27 +14,27 @@ struct hot_store {
     bool suspect;
 
     uint64_t sequence; // sequence number of the latest WAL record
-    uint64_t synced;   // latest record that is known to be synced
-    uint64_t origin;   // latest record before the store was opened
+    uint64_t synced;   // latest WAL record that is known to be synced
+    uint64_t origin;   // latest WAL record at the time the store was opened
 
     struct hot_shards shards; // the active memtable
-    struct hot_table frozen;  // the shard that is being flushed
+    struct hot_table frozen;  // the read-only memtable shard that is being flushed
     bool has_frozen;
-    uint64_t frozen_last;       // latest record when `frozen` was taken
-    uint64_t stored;            // the base store's checkpoint
-    uint64_t wanted;            // a flush was requested up to this record
+    uint64_t frozen_last;       // latest WAL record when `frozen` was set aside
+    uint64_t stored;            // LMDB has all WAL records up to this number
+    uint64_t wanted;            // a flush was requested up to this WAL record
     uint64_t log_due;           // WAL file size that triggers the next flush
-    uint64_t flush_batch;       // the base store's batch in progress, or 0
+    uint64_t flush_batch;       // number of the LMDB batch in progress, or 0
     bool lacks_room;            // the last flush failed with ERR_FULL
     bool replaying;             // WAL replay is in progress
     bool has_log;               // the checkpoint says that a WAL exists
-    struct store_budget budget; // the base store's space after its last batch
+    struct store_budget budget; // LMDB's used and free space after its last batch
 
-    struct read_cache cache; // base store values of keys that are not in a memtable
+    struct read_cache cache; // values read from LMDB, for keys that are not in a memtable
 
     struct store_batch open_batch;
     uint64_t committed;
-    uint64_t applied; // the last batch written to the WAL
+    uint64_t applied; // number of the last batch written to the WAL
     uint64_t reported;
     enum err failed; // the first error; never reset
     bool sync_failed;
@@ -49,30 +49,35 @@ void hot_store_add(struct hot_store *store);
 // Returns the combined size of the unflushed changes.
 struct store_load hot_store_load(const struct hot_store *store);
 
-// Starts to flush the next shard, unless a flush is in progress or there is nothing to flush.
+// Starts to flush the next memtable shard to LMDB, unless a flush is in progress or there is
+// nothing to flush.
 void hot_store_flush_next(struct hot_store *store);
 
-// Returns true if the unflushed changes and `batch` might not fit into the base store.
+// Returns true if the unflushed changes and `batch` together might not fit into LMDB's free space.
 bool hot_store_overflows(const struct hot_store *store, const struct store_batch *batch);
 
-// Flushes and waits until `batch` fits, or until flushing cannot free any more space.
+// Flushes and waits until `batch` fits into both the memtable and LMDB's free space, or until
+// flushing cannot free any more space.
 void hot_store_make_room(struct hot_store *store, const struct store_batch *batch);
 
-// Returns the current size limit of the active memtable, which grows with the base store.
+// Returns the current size limit of the active memtable. The limit grows with the amount of data in
+// LMDB.
 size_t hot_store_table_max(const struct hot_store *store);
 
-// Sets `log_due` so that the flushes of the shards are spread evenly over the time in which a WAL
-// file fills. Otherwise all shards, most of them small, would be flushed at the end of the file.
+// Sets `log_due`, the WAL file size that triggers the next flush. The memtable shards are thus
+// flushed at even intervals while a WAL file fills. Otherwise all shards, most of them small, would
+// be flushed at once when the file is full.
 void hot_store_pace(struct hot_store *store);
 
-// Returns true if a shard is due to be flushed.
+// Returns true if a memtable shard should be flushed now, because the memtable or the WAL file has
+// grown too large, LMDB is short of space, or the only shard is ready to be split.
 bool hot_store_is_full(const struct hot_store *store);
 
-// Flushes all shards and waits. The WAL must be fully synced. Returns ERR_FULL or the store's
-// permanent error on failure.
+// Flushes all memtable shards to LMDB and waits. The WAL must be fully synced. Returns ERR_FULL if
+// LMDB has no space, or the error with which the store has failed.
 WARN_UNUSED enum err hot_store_flush_all(struct hot_store *store);
 
-// Records in the checkpoint whether a WAL exists. Everything must have been flushed.
+// Records in the checkpoint whether a WAL exists. The whole memtable must have been flushed.
 WARN_UNUSED enum err hot_store_note_log(struct hot_store *store, bool has_log);
 
 #endif

@@ -1,8 +1,8 @@
-// A cache of small values that were recently read from the base store. A hit costs two memory
+// A cache of small values that were recently read from LMDB. A hit costs two memory
 // accesses instead of one per level of the B+tree.
 //
 // A lookup returns exactly the value that was stored, or misses. The owner must call
-// read_cache_forget before a key changes in the base store. The owner also computes the hashes, and
+// read_cache_forget before a key changes in LMDB. The owner also computes the hashes, and
 // must always use the same hash for a key.
 #ifndef BRUSIO_STORE_ENGINE_READ_CACHE_H
 #define BRUSIO_STORE_ENGINE_READ_CACHE_H
@@ -28,14 +28,15 @@ struct read_cache {
 void read_cache_init(struct read_cache *cache, size_t bytes_max);
 void read_cache_release(struct read_cache *cache);
 
-// Prefetches the memory of a lookup. `step` has the same meaning as in hot_table_fetch.
+// Prefetches the memory that a lookup of `hash` will read. Step 0 prefetches the tags. Step 1 reads
+// the tags and prefetches the matching slots. Later steps do nothing.
 void read_cache_prefetch(const struct read_cache *cache, uint64_t hash, int step);
 
 // Returns true on a hit. `value` is borrowed until the cache next changes.
 bool read_cache_find(const struct read_cache *cache, uint64_t hash, enum store_table table,
                      struct slice key, struct slice *value);
 
-// Inserts a value. Does nothing if the pair exceeds READ_CACHE_PAIR_BYTES_MAX.
+// Inserts a key and its value. Does nothing if together they exceed READ_CACHE_PAIR_BYTES_MAX.
 void read_cache_keep(struct read_cache *cache, uint64_t hash, enum store_table table,
                      struct slice key, struct slice value);
 

@@ -2,8 +2,9 @@
 
 #include "store/lmdb/store_chunks.h"
 
-// The pages that an operation frees, in addition to the value's overflow pages. A put copies its
-// leaf. A delete may also copy the neighbour that its leaf is merged with.
+// The number of pages that an operation frees, in addition to the old value's overflow pages. LMDB
+// is copy-on-write, so a put copies its leaf page and frees the original. A delete may also copy
+// the neighbour that its leaf is merged with.
 enum { PUT_PAGES = 1, REMOVE_PAGES = 2, PAGE_BYTES_LEAST = 4096 };
 
 static MDB_val value_of(struct slice slice)
@@ -66,10 +67,11 @@ static int drop_chunk(struct store_change *change, const struct store_op *op, ui
     return remove_pair(change, STORE_ENV_PIECES, slice_of(key.bytes, key.length));
 }
 
-// --- the pair itself: a whole value or a head
+// --- the entry under the key itself: a whole value, or the header of a chunked value
 
-// Returns true if `value` is close in memory to the last value written. It is then in LMDB's dirty
-// pages and not in the mapped file, so this transaction has already copied its page.
+// Returns true if `value` lies within one page's distance of the last value written. Such an
+// address is in LMDB's dirty pages and not in the mapped file. This transaction has therefore
+// already copied the page, and writing to it frees no further page.
 static bool is_in_copy(const struct store_change *change, const void *value)
 {
     uintptr_t last = (uintptr_t)change->written;
@@ -77,7 +79,8 @@ static bool is_in_copy(const struct store_change *change, const void *value)
     return last != 0 && (here > last ? here - last : last - here) < PAGE_BYTES_LEAST;
 }
 
-// Sets `*out` to the number of chunks of the key's current value, or to 0.
+// Sets `*out` to the number of chunks of the key's current value, or to 0 if the value is missing
+// or not chunked. Also adds the pages that replacing the value will free to `change->pages`.
 static int count_former(struct store_change *change, const struct store_op *op, uint32_t *out)
 {
     MDB_cursor *cursor = NULL;
@@ -110,7 +113,8 @@ static int put_pair(struct store_change *change, const struct store_op *op)
     if (result != MDB_SUCCESS)
         return result;
     if (change->written == NULL)
-        change->pages += PUT_PAGES; // in case count_former ran in the previous transaction
+        // count the leaf page here, in case count_former counted it in the previous transaction
+        change->pages += PUT_PAGES;
     change->written = sealed.mv_data;
     if (chunked)
         store_head_seal(op->table, op->key, store_head_of(op->table, op->key, op->value),
@@ -122,8 +126,8 @@ static int put_pair(struct store_change *change, const struct store_op *op)
 
 // --- an operation
 
-// Deletes the chunks that the new value will not overwrite, last first. Then puts or removes the
-// pair.
+// Deletes the old value's chunks that the new value will not overwrite, last first. Then writes or
+// removes the entry under the key itself. Stops early if the transaction is full.
 static int step_drop(struct store_change *change, const struct store_op *op,
                      struct store_stage *stage)
 {

@@ -1,4 +1,4 @@
-// An LMDB write transaction that puts and removes pairs atomically.
+// An LMDB write transaction that puts and removes keys atomically.
 //
 // Guarantees
 //  1. The changes become visible when store_change_commit succeeds. Before that, and after
@@ -8,8 +8,9 @@
 //     is safe.
 //
 // Invariants
-//  1. Every stored chunk has an index below the chunk count in its key's head. Chunks are therefore
-//     written after their head and deleted before it.
+//  1. A long value is stored as a header and numbered chunks (store_chunks.h). Every stored chunk
+//     has a number below the chunk count that its header implies. Chunks are therefore written
+//     after their header and deleted before it.
 //
 // Operations are cheapest in key order, because each table has one cursor and the next key is often
 // on the same page. The functions return LMDB result codes.
@@ -28,14 +29,15 @@ struct store_change {
     size_t pages_max;
 };
 
-// The progress of an operation. A zeroed struct means that it has not started.
+// The progress of one put or remove across transactions. A zeroed struct means that the operation
+// has not started.
 struct store_stage {
     enum { STAGE_BEGIN, STAGE_DROP, STAGE_PUT } at;
     uint32_t chunk; // next chunk to write, or number of chunks left to delete
 };
 
-// Begins a transaction and borrows `env`. store_change_step stops once `pages_max` pages are freed.
-// On failure, no transaction is open.
+// Begins a transaction and borrows `env`. store_change_step stops once the transaction has freed
+// `pages_max` pages. On failure, no transaction is open.
 int store_change_begin(struct store_change *change, const struct store_env *env, size_t pages_max);
 
 // Applies as much of `op` as fits into this transaction, and sets `*out_ended` if it is complete.
@@ -52,8 +54,8 @@ static inline bool store_change_is_full(const struct store_change *change)
     return change->pages >= change->pages_max;
 }
 
-// Measures the pages in use and commits. Updates `budget` on success, and aborts the transaction on
-// failure.
+// Commits the transaction. On success, updates `budget` with the space that is now in use. On
+// failure, aborts the transaction.
 int store_change_commit(struct store_change *change, struct store_budget *budget);
 
 void store_change_abort(struct store_change *change);

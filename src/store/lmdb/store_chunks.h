@@ -1,9 +1,9 @@
 // Stores long values in LMDB as chunks of one page each.
 //
 // LMDB needs contiguous pages for a value that exceeds one page, and a fragmented store may have
-// none. Chunks fit into any free pages. The value's own key holds a head with its length and
-// checksum (see store_sum.h). The chunks are in a separate table, keyed by table, key and chunk
-// number, so writing a chunk again is idempotent.
+// none. Chunks fit into any free pages. The value's own key holds a header (struct store_head) with
+// its length and checksum (see store_sum.h). The chunks are in a separate table, keyed by table,
+// key and chunk number, so writing a chunk again is idempotent.
 //
 // store_chunks_read verifies the length and checksum, and so detects chunks that are missing,
 // corrupt or from another value. store_change writes the chunks.

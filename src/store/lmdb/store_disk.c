@@ -8,7 +8,8 @@
 
 enum {
     BLOCK_BYTES = 512, // the unit of st_blocks on every file system
-    STEP_SHARE = 16,   // a shortfall below this fraction is not worth a system call
+    // skip preallocation if at most 1/STEP_SHARE of the preallocated reserve is missing
+    STEP_SHARE = 16,
     LEAST_BYTES = 1 << 16
 };
 
@@ -23,15 +24,16 @@ enum err store_disk_measure(int fd, struct store_budget *budget)
     return ERR_OK;
 }
 
-// Only three quarters of the reserve are preallocated. When another program fills the disk, the
-// missing quarter makes the store refuse new user writes immediately.
+// Returns how many bytes to preallocate: three quarters of the disk reserve. If another program
+// fills the disk, the store's free space is then already below the full reserve, so the store
+// refuses new user writes immediately.
 static uint64_t ahead_of(const struct store_budget *budget)
 {
     return budget->disk_reserve_bytes / 4 * 3;
 }
 
-// Preallocates a range without changing the file size. Returns false if a smaller range is worth
-// trying.
+// Preallocates a byte range without changing the file size. Returns false only if the disk has too
+// little space, in which case a smaller range may succeed.
 static bool take(int fd, uint64_t from, uint64_t to)
 {
     int result;

@@ -1,7 +1,8 @@
 // Measures and preallocates disk space for a store's data file.
 //
-// Most of the store's reserve is allocated to the file in advance. Deletes, and writes that other
-// replicas have accepted, can therefore continue when another program fills the disk.
+// The store holds back a reserve of disk space that new user writes cannot use. Most of that
+// reserve is allocated to the file in advance. Deletes, and writes that other replicas have
+// accepted, can therefore continue when another program fills the disk.
 //
 // On a file system without fallocate, nothing is reserved, and writes fail when the disk is full.
 #ifndef BRUSIO_STORE_LMDB_STORE_DISK_H
@@ -9,10 +10,12 @@
 
 #include "store/common/store_budget.h"
 
-// Sets `budget->disk_bytes`. The call may block on a slow file system. Fails with ERR_IO.
+// Sets `budget->disk_bytes` to the space allocated to the file plus the free space on its disk. The
+// call may block on a slow file system. Fails with ERR_IO.
 WARN_UNUSED enum err store_disk_measure(int fd, struct store_budget *budget);
 
-// Preallocates the reserve. The file's unused pages count towards it. `budget` must be up to date.
+// Preallocates disk space for the store's reserve. The file's unused pages count towards the
+// reserve. `budget` must be up to date.
 void store_disk_reserve(int fd, const struct store_budget *budget);
 
 // Returns true if the file cannot grow. LMDB reports a short write as a generic I/O error, and this

@@ -1,6 +1,7 @@
 #include "store/lmdb/store_flush.h"
 
-// If the current store table has no entries left, advances to the next one that has some.
+// The memtable has a separate index for each store table (enum store_table). If the current table
+// has no entries left, advances the cursor to the next table that has some.
 static void skip_empty_tables(struct store_flush *flush)
 {
     while (hot_cursor_entry(&flush->next) == NULL && ++flush->at < STORE_TABLE_COUNT)
@@ -36,8 +37,8 @@ static int put_entries(struct store_flush *flush, struct store_change *change)
     return result;
 }
 
-// Only the last transaction syncs LMDB's meta page. Losing the meta page of an earlier one just
-// rolls that transaction back.
+// Commits one transaction of a flush. Only the last transaction syncs LMDB's meta page. If a power
+// loss drops the meta page of an earlier transaction, that transaction is just rolled back.
 static int commit(struct store_change *change, struct store_budget *budget, bool last)
 {
     MDB_env *lmdb = change->env->lmdb;

@@ -1,14 +1,15 @@
 // Flushes a memtable into LMDB in a series of small transactions.
 //
-// The transactions are small for two reasons. A WAL sync has to wait for their pages to reach the
-// disk. And LMDB stores the list of a transaction's freed pages as one value, which above about 500
-// pages needs contiguous free pages that may not exist.
+// The transactions are small for two reasons. First, a concurrent WAL fsync has to wait until a
+// transaction's pages have reached the disk. Second, LMDB stores the list of a transaction's freed
+// pages as one value. A list of more than about 500 pages needs contiguous free pages, which may
+// not exist.
 //
 // Guarantees
 //  1. After the last step, the store has every change of the memtable. The checkpoint is written in
 //     the last transaction.
-//  2. A power loss rolls back to the state between two steps. After the last step, it loses
-//     nothing.
+//  2. A power loss rolls back to the state between two steps. A power loss after the last step
+//     loses nothing.
 //  3. Restarting the flush at any point gives the same result.
 //
 // Older formats stored long values unchunked. Such a value is freed in one transaction, whose free
@@ -21,18 +22,21 @@
 #include "store/memtable/hot_table.h"
 #include "store/lmdb/store_change.h"
 
-// The maximum number of pages that one transaction frees. Branch pages add at most a seventh.
+// The maximum number of leaf and overflow pages that one transaction frees. Freed branch pages add
+// at most a seventh to this number.
 #define STORE_FLUSH_PAGES_MAX 120u
 
-// In a nearly full store, a transaction frees at most this fraction of the remaining pages, but no
-// fewer than the minimum. Freed pages become reusable only two transactions later.
+// In a nearly full store, a transaction is limited to freeing 1/STORE_FLUSH_FREE_SHARE of the
+// remaining pages, or STORE_FLUSH_PAGES_LEAST if that is more. Each freed page is replaced by a
+// copy, and LMDB can reuse the original only two transactions later.
 #define STORE_FLUSH_FREE_SHARE 8u
 #define STORE_FLUSH_PAGES_LEAST 16u
 
 struct store_flush {
     const struct hot_table *table;
-    const struct store_batch *last; // the checkpoint, for the last transaction
-    int at;                         // the store table that `next` is in
+    // the batch with the checkpoint, written in the last transaction
+    const struct store_batch *last;
+    int at; // the table (enum store_table) that the cursor `next` is in
     struct hot_cursor next;
     struct store_stage stage; // progress of the entry at `next`
     size_t pages_max;

@@ -4,8 +4,8 @@
 #include "store/lmdb/store_chunks.h"
 #include "base/check.h"
 
-// One read under page_guard: a point lookup, the first pair of a scan at or after `key`, or the
-// next pair of that scan.
+// The arguments and result of one read under page_guard_run: a point lookup, the first entry of a
+// scan at or after `key`, or the next entry of that scan.
 struct reading {
     struct store_reader *reader;
     enum store_table table;
@@ -54,7 +54,8 @@ static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out
     return mdb_cursor_renew(reader->txn, *out);
 }
 
-// Verifies a stored value, reassembles it if it is chunked, and copies it into `reader->value`.
+// Verifies a stored value's checksum and copies the value into `reader->value`, reassembling it if
+// it is stored in chunks.
 static enum err open_value(struct store_reader *reader, enum store_table table, struct slice key,
                            MDB_val stored)
 {

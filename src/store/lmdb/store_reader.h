@@ -12,8 +12,11 @@
 #include "base/buf.h"
 
 struct store_reader {
-    struct store_env *env;                                                   // borrowed
-    bool (*covers)(void *context, enum store_table table, struct slice key); // see store_lmdb.h
+    // the LMDB environment; borrowed
+    struct store_env *env;
+    // optional; returns true if the caller has a newer version of the key, so that a scan can
+    // tolerate a corrupt stored value (see store_lmdb.h)
+    bool (*covers)(void *context, enum store_table table, struct slice key);
     void *context;
     MDB_txn *txn;
     bool live; // if false, `txn` must be renewed before use

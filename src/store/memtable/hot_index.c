@@ -5,10 +5,12 @@
 
 #include <endian.h>
 
-// A node is at least half full, unless it was split off by an append or has had entries removed.
+// A B+tree node has SLOTS slots. It is at least half full, unless it was created by an insertion
+// after the last slot of a full node, or has had entries removed.
 enum { SLOTS = 24, HEIGHT_MAX = 16 };
 
-// An entry and the first 16 bytes of its key as big-endian integers, which decide most comparisons.
+// An entry, with the first 16 bytes of its key as two big-endian integers. Most comparisons need
+// only these integers and do not read the entry.
 struct slot {
     uint64_t head;
     uint64_t tail;
@@ -19,8 +21,8 @@ struct child {
     struct hot_node *node;
 };
 
-// In an inner node, slot i holds the separator of child i: that child's first entry at the time
-// when it was created. Searches ignore slot 0.
+// In an inner node, slot i holds the separator key of child i, which is the first entry that the
+// child had when it was created. Searches ignore slot 0 of an inner node.
 struct hot_node {
     struct hot_node *next; // leaves only: the next leaf
     uint16_t count;
@@ -60,8 +62,8 @@ static int compare(const struct slot *slot, const struct slot *wanted, struct sl
     return slice_compare(hot_entry_key(slot->entry), key);
 }
 
-// Returns the first slot at or after `from` whose key is at least `key`. If `beyond` is set, the
-// key must be greater than `key`.
+// Returns the index of the first slot at or after `from` whose key is at least `key`, or strictly
+// greater than `key` if `beyond` is set.
 static unsigned search(const struct hot_node *node, unsigned from, const struct slot *wanted,
                        struct slice key, bool beyond)
 {
@@ -113,7 +115,8 @@ static void find_path(const struct hot_index *index, struct slice key, struct pa
     path->at[0] = search(node, 0, &wanted, key, false);
 }
 
-// Returns a cursor at the given position, skipping exhausted and empty leaves.
+// Returns a cursor at slot `at` of `leaf`. If that is past the leaf's end, the cursor moves to the
+// start of the next non-empty leaf.
 static struct hot_cursor cursor_of(const struct hot_node *leaf, unsigned at)
 {
     while (leaf != NULL && at == leaf->count) {
@@ -219,7 +222,8 @@ void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allo
             open_slot(node, at, &slot, child);
             return;
         }
-        // An append leaves the old node full, so that ascending inserts fill nodes completely.
+        // If the new key goes after the last slot, keep the old node full instead of halving it.
+        // Keys that arrive in ascending order then fill every node completely.
         unsigned kept = at == SLOTS ? SLOTS : SLOTS / 2;
         struct hot_node *right = split(node, kept, inner, allocate, context);
         if (at > kept || kept == SLOTS)

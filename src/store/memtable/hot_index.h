@@ -42,7 +42,7 @@ struct hot_descent hot_index_descent(const struct hot_index *index);
 bool hot_index_descend(struct hot_descent *descent, struct slice key);
 
 // Removes the entry of `key`, which must be present. If the entry has `is_separator` set, the tree
-// still refers to its key, so the caller must not modify or reuse it.
+// still refers to its key, so the caller must not modify or reuse the entry.
 void hot_index_remove(struct hot_index *index, struct slice key);
 
 // Returns a cursor at the first entry whose key is not less than `key`.

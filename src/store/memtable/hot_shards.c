@@ -2,8 +2,10 @@
 
 #include "base/check.h"
 
-// Split and merge thresholds, as multiples or fractions of the target size. Under random writes, a
-// shard normally has twice the average size when its turn comes.
+// A shard is split at FAR_MORE times the target size, and merged below 1/FAR_LESS of it. The
+// initial single shard is split at 1/FIRST_SHARE of the target size. FAR_MORE is well above 2,
+// because under random writes a shard normally has twice the average size just before it is
+// flushed.
 enum { FAR_MORE = 4, FAR_LESS = 4, FIRST_SHARE = 4 };
 
 void hot_shards_init(struct hot_shards *shards, uint64_t seed, uint64_t stored)
@@ -56,7 +58,7 @@ struct slice hot_shards_end(const struct hot_shards *shards, const struct hot_sh
     return slice_of(next->first_key, next->first_length);
 }
 
-// Subtracts a table from the sums. count_in adds it back.
+// Subtracts one shard's table from the totals `bytes` and `load`. count_in adds it back.
 static void leave_out(struct hot_shards *shards, const struct hot_table *table)
 {
     shards->bytes -= table->bytes;
@@ -158,8 +160,9 @@ static void open_gap(struct hot_shards *shards, unsigned at, unsigned count)
     shards->count += count;
 }
 
-// Splits the empty shard at index `at` into `parts` shards. The split points are quantiles of its
-// former contents, `taken`, in the store table that had the most keys.
+// Splits the shard at index `at`, whose contents were just moved to `taken`, into at most `parts`
+// shards. The split points are quantiles of the keys in `taken`. Only the store table (enum
+// store_table) with the most keys is considered.
 static void split(struct hot_shards *shards, unsigned at, size_t parts,
                   const struct hot_table *taken)
 {
@@ -191,7 +194,8 @@ static void split(struct hot_shards *shards, unsigned at, size_t parts,
 }
 
 // Merges the empty shard at index `at` into its predecessor, or into its successor if it is the
-// first. During WAL replay the neighbour may have a higher `stored`, so the lower number is kept.
+// first. During WAL replay the neighbour may be flushed up to a higher sequence number (`stored`).
+// The merged shard gets the lower of the two numbers, which holds for its whole range.
 static void merge(struct hot_shards *shards, unsigned at)
 {
     struct hot_shard *shard = &shards->shards[at];
@@ -211,8 +215,9 @@ bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes
     return shards->count == 1 && shards->bytes >= usual_bytes / FIRST_SHARE;
 }
 
-// Returns the index of the next non-empty shard, if there is one. Empty shards are marked as
-// flushed up to `last`. If `rebalance` is set, the empty shards that are skipped are merged away.
+// Returns the index of the next non-empty shard in round-robin order, or of an empty shard if all
+// are empty. Marks empty shards as flushed up to WAL sequence number `last`. If `rebalance` is set,
+// each empty shard that is skipped is merged into a neighbour.
 static unsigned choose(struct hot_shards *shards, uint64_t last, bool rebalance)
 {
     unsigned at = shards->next;

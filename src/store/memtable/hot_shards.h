@@ -1,7 +1,7 @@
 // The active memtable, divided into shards by key range. The shards are flushed to the base store
-// (LMDB) in round-robin order. Each flush therefore writes a range that has accumulated changes for
-// a full round, and each page written carries more keys than if the whole memtable were flushed at
-// once.
+// (LMDB) in round-robin order. Each flush therefore writes a key range that has accumulated changes
+// for a full round. For the same memory, each LMDB page written carries more changed keys than if
+// the whole memtable were flushed at once.
 //
 // Guarantees
 //  1. A change stays in its shard's table until hot_shards_take removes that table.
@@ -19,7 +19,7 @@
 #include "base/buf.h"
 
 #define HOT_SHARDS_MAX 32u
-#define HOT_SHARDS_USUAL 16u // typical count under uniformly random writes
+#define HOT_SHARDS_USUAL 16u // typical number of shards under uniformly random writes
 
 struct hot_shard {
     struct hot_table table;
@@ -37,12 +37,13 @@ struct hot_shards {
     struct store_load load;
 };
 
-// `seed` is passed to hot_table_init. The base store has all WAL records up to `stored`.
+// Starts with one empty shard. `seed` is the hash seed for hot_table_init. LMDB has all WAL records
+// up to sequence number `stored`.
 void hot_shards_init(struct hot_shards *shards, uint64_t seed, uint64_t stored);
 void hot_shards_release(struct hot_shards *shards);
 
-// These call hot_table_apply, hot_table_forget and hot_table_order on a shard from hot_shards_find,
-// and update the sums.
+// These functions call hot_table_apply, hot_table_forget and hot_table_order on a shard from
+// hot_shards_find, and update the totals `shards->bytes` and `shards->load`.
 void hot_shards_apply(struct hot_shards *shards, struct hot_shard *shard, const struct store_op *op,
                       uint64_t hash);
 void hot_shards_forget(struct hot_shards *shards, struct hot_shard *shard, enum store_table table,
@@ -59,7 +60,7 @@ struct slice hot_shards_end(const struct hot_shards *shards, const struct hot_sh
                             enum store_table table);
 
 // Moves the table of the next non-empty shard into `out`, which must be empty. `out` stays empty if
-// all shards are. `last` is the sequence number of the latest WAL record.
+// all shards are empty. `last` is the sequence number of the latest WAL record.
 //
 // `usual_bytes` is the target size of a shard. A much larger shard is split, and a much smaller one
 // is merged with its neighbour. Pass 0 while flushing everything, to keep the boundaries unchanged.
@@ -67,18 +68,20 @@ void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_byte
                      struct hot_table *out);
 
 // Returns true if there is only one shard and it has enough keys to choose split points. Splitting
-// early avoids one large flush that writes many pages for few keys each.
+// early avoids one large flush across the whole key range, which would write many LMDB pages with
+// few changed keys on each.
 bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes);
 
-// Serializes each shard's start key and `stored` number for the checkpoint. Clears `out` if they do
-// not fit.
+// Serializes, for the checkpoint, each shard's start key and the WAL sequence number up to which
+// the shard is flushed. Clears `out` if the result does not fit.
 void hot_shards_append(const struct hot_shards *shards, struct buf *out);
 
-// Restores empty shards from the output of hot_shards_append. `stored` is the lower bound for every
-// shard. Empty or invalid input results in a single shard.
+// Recreates the shards, all empty, from the output of hot_shards_append. `stored` is the WAL
+// sequence number up to which all shards are flushed. If the input is empty or invalid, or gives a
+// shard a lower number, the result is a single shard.
 void hot_shards_resume(struct hot_shards *shards, struct slice bytes, uint64_t stored);
 
-// Returns the sequence number up to which the base store has all changes once the pending flush
+// Returns the WAL sequence number up to which LMDB has all changes once the pending flush
 // completes.
 uint64_t hot_shards_stored(const struct hot_shards *shards);
 

@@ -4,8 +4,8 @@
 #include "store/wal/store_log.h"
 #include "base/check.h"
 
-// Format: the sequence number in host byte order. If a WAL exists, one zero byte and the ranges
-// follow.
+// The stored checkpoint is the WAL sequence number in host byte order. If a WAL exists, one zero
+// byte follows, and then the flush progress of each memtable shard (`ranges`).
 enum { NUMBER_BYTES = sizeof(uint64_t) };
 
 _Static_assert(NUMBER_BYTES + 1 + LOG_CHECKPOINT_RANGES_BYTES_MAX == LOG_CHECKPOINT_BYTES_MAX,

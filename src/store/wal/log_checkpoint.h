@@ -1,7 +1,7 @@
-// The WAL checkpoint. The base store saves it in the same transaction that completes a flush. It
+// The WAL checkpoint. It is saved in LMDB, in the transaction that completes a flush. It
 // holds the sequence number up to which all records are flushed, and whether a WAL exists.
 //
-// Because the flag is in the base store, a deleted WAL is always detected.
+// Because LMDB records that a WAL exists, deleted WAL files are always detected.
 //
 // Reads through hot_store do not see the checkpoint's key.
 #ifndef BRUSIO_STORE_WAL_LOG_CHECKPOINT_H
@@ -10,9 +10,9 @@
 #include "port/store.h"
 
 struct log_checkpoint {
-    uint64_t sequence; // 0 if no record has been flushed
+    uint64_t sequence; // all WAL records up to this number are flushed; 0 if none is
     bool has_log;
-    struct slice ranges; // per-shard progress, from hot_shards_append; borrowed
+    struct slice ranges; // flush progress of each memtable shard, from hot_shards_append; borrowed
 };
 
 // Returns the checkpoint's key in STORE_META.
