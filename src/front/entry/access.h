@@ -18,7 +18,7 @@
 // A zeroed value describes an unauthenticated client, which has no role and no scope.
 struct access {
     struct permit permit; // has an empty name for the root token
-    uint64_t epoch;       // of the last cluster map in which the token was found
+    uint64_t epoch;       // epoch of the last cluster map that contained the token
 };
 
 // Returns the permissions of the root token.
@@ -28,15 +28,15 @@ struct access access_of_root(void);
 struct access access_of_permit(const struct cluster_map *map, const struct permit *permit);
 
 // Authenticates the token `given`. `root` is the root token, and `map` is NULL until the node has a
-// cluster map. Returns ERR_DENIED for an unknown token, and ERR_UNAVAILABLE for what looks like a
-// named token while there is no map to check it against.
+// cluster map. Returns ERR_DENIED for an unknown token, and ERR_UNAVAILABLE if `map` is NULL and
+// the token starts with ACCESS_TOKEN_START.
 WARN_UNUSED enum err access_find(struct slice given, struct slice root,
                                  const struct cluster_map *map, struct access *out);
 
 // Whether the client authenticated with the root token.
 bool access_is_root(const struct access *access);
 
-// Returns false if `map` shows that the named token was revoked. Call it for every new map.
+// Returns false if `map` shows that the named token was revoked. Call it for every new cluster map.
 bool access_is_valid(struct access *access, const struct cluster_map *map);
 
 // Applies the token's scope to a request. Returns the request itself, or a copy in `copy` (a

@@ -15,7 +15,7 @@ static struct slice address_key(const struct sockaddr *address)
     if (address->sa_family != AF_INET6)
         return slice_of(NULL, 0);
     const struct in6_addr *six = &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
-    // An IPv4 client of a dual-stack socket.
+    // A dual-stack socket reports an IPv4 client as ::ffff:a.b.c.d. Use the four IPv4 bytes.
     if (IN6_IS_ADDR_V4MAPPED(six))
         return slice_of(six->s6_addr + 12, 4);
     return slice_of(six->s6_addr, NETWORK_BYTES);

@@ -18,8 +18,8 @@ struct sockaddr;
 // an address that collides with another one.
 struct login_limiter {
     uint64_t seed;
-    uint64_t expiry_us[LOGIN_LIMITER_BUCKETS]; // when all recorded failures have expired
-    uint64_t last[LOGIN_LIMITER_BUCKETS]; // hash of the last token in login_limiter_add_distinct
+    uint64_t expiry_us[LOGIN_LIMITER_BUCKETS]; // per bucket: when its failures will have expired
+    uint64_t last[LOGIN_LIMITER_BUCKETS];      // per bucket: hash of the last wrong token
 };
 
 // Returns the microseconds until the address may try again, or 0 if it may try now.

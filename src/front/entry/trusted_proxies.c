@@ -27,7 +27,8 @@ static bool parse_range(struct slice text, struct ip_range *out)
     unsigned bits = written_bits;
     if (slash != NULL && !parse_bits(slice_of(slash + 1, text.length - length - 1), &bits))
         return false;
-    // The prefix length of an IPv4-mapped range includes the 96 bits of the mapping.
+    // An IPv4-mapped range such as ::ffff:10.0.0.0/104 is stored as IPv4, so subtract the 96
+    // leading bits from its prefix length.
     unsigned mapping_bits = written_bits - 8 * (unsigned)ip_address_bytes(&out->address).length;
     if (bits < mapping_bits || bits > written_bits)
         return false;

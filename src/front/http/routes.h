@@ -8,7 +8,8 @@
 extern const struct routes server_routes;
 
 // Finds the route for `path` in server_routes and in `added`, which may be NULL. Returns NULL if no
-// route matches. `rest` borrows the part of `path` between the route's path and its suffix.
+// route matches. Sets `rest` to the variable part of `path`, which lies between the route's fixed
+// prefix and suffix.
 const struct route *route_find(const struct routes *added, const char *path, struct slice *rest);
 
 #endif

@@ -58,7 +58,8 @@ struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
 void client_outdate(struct client *client)
 {
     int unread = 0;
-    // With TLS the unread plaintext length is unknown, so disconnect.
+    // FIONREAD counts encrypted bytes, so with TLS the end of the stale input cannot be determined.
+    // Disconnect the client instead.
     if (client->resp->pipes != NULL) {
         client->stale = SIZE_MAX / 2;
         client_disconnect(client);
@@ -325,8 +326,9 @@ static bool receive(struct client *client)
     client->in.length -= bytes - (got > 0 ? (size_t)got : 0);
     if (client->in.length == 0)
         give_back(&client->in, &client->resp->spares);
-    // After a short read, epoll reports new data, but it does not report a hangup a second time.
-    // TLS returns one record per read, so more may be buffered.
+    // A short read normally means that the socket is drained, and epoll will report new data. Keep
+    // reading in two cases: after a hangup, which epoll reports only once, and with TLS, which
+    // returns one record per read and may have buffered more.
     bool may_have_more = got == (ssize_t)bytes || client->hung_up || client->pipe != NULL;
     client->readable = (got > 0 && may_have_more) || (got < 0 && errno == EINTR);
     client->has_ended |= got == 0;
@@ -445,7 +447,7 @@ void client_run(struct client *client)
     bool more = true;
     borrow(&client->out.bytes, &client->resp->spares);
     client->is_running = true;
-    // A continuation step can be slow, so yield to other clients after each one.
+    // A step scheduled with client_then can be slow, so yield to other clients after each one.
     for (unsigned i = 0; more && client->step == NULL && i < COMMANDS_PER_TURN; i++)
         more = advance(client);
     if (more && client->step != NULL)

@@ -11,7 +11,8 @@
 //     disconnected client are dropped.
 //  4. A client that can make progress is in the run queue.
 //  5. Push messages are written between replies, never inside one.
-//  6. A write that contains stale bytes is never submitted to the host (rule 37).
+//  6. A write is never submitted to the host if it began to arrive before the end of a process
+//     pause that outlasted the node's lease (rule 37). Such input is called stale.
 #ifndef BRUSIO_FRONT_RESP_CLIENT_H
 #define BRUSIO_FRONT_RESP_CLIENT_H
 
@@ -29,13 +30,14 @@ struct client;
 typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
 typedef void client_step(struct client *client);
 
-// The callback context of one host request. Its index in `questions` identifies the request.
+// The callback context of one request to the host. Its index in client->questions is the `place`
+// that is passed to the client_respond callback.
 struct question {
     struct client *client;
 };
 
 struct client {
-    struct resp *resp; // borrowed
+    struct resp *resp; // the server's shared state; not owned
     struct list link;  // in resp->clients
     struct list turn;  // in the run queue, resp->turns
     int socket;        // -1 after disconnecting
@@ -57,12 +59,12 @@ struct client {
     bool ends;                       // close the connection after sending the pending output
     struct transaction *transaction; // owned; NULL outside a transaction
     unsigned singles;                // number of upcoming commands that must not be batched
-    struct buf watched;              // guards for the watched keys (model/group.h)
+    struct buf watched;              // version checks of the watched keys (model/group.h)
     unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
 
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
-    size_t stale; // bytes after `taken` that arrived before a process pause ended
+    size_t stale; // bytes after `taken` that arrived before a process pause ended (invariant 6)
     struct command_reader reader;
     struct writer out;
     size_t sent;     // bytes of `out` that have been sent
@@ -93,7 +95,8 @@ struct client {
 struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
 void client_end(struct client *client);
 
-// Marks all input received so far as stale. Call it after a process pause.
+// Marks all input received so far as stale, so that the writes in it fail with TRYAGAIN. A TLS
+// client is disconnected instead. Call it after a process pause that outlasted the node's lease.
 void client_outdate(struct client *client);
 
 // Runs the client for a bounded time without blocking. It may close and free the client.
@@ -125,8 +128,9 @@ static inline bool client_is_subscriber(const struct client *client)
 // Compares argument `i` with the lowercase `word`, ignoring case.
 bool client_argument_is(const struct client *client, size_t i, const char *word);
 
-// Submits a request to the host. The slices in `request` need not outlive the call. Concurrent
-// requests must use different values of `place`, below CLIENT_ASKED_MAX.
+// Submits a request to the host. The slices in `request` need not outlive the call. `place` is
+// passed to `respond` to identify the request. It must be below CLIENT_ASKED_MAX and differ between
+// concurrent requests.
 void client_ask(struct client *client, unsigned place, const struct request *request,
                 client_respond *respond);
 

@@ -107,7 +107,8 @@ static int compare(const void *name, const void *doc)
     return strcmp(name, ((const struct doc *)doc)->name);
 }
 
-// All arguments are described as a single one whose name is the usage string.
+// Writes one entry of COMMAND DOCS. The whole usage string is reported as the name of a single
+// argument.
 static void write_doc(struct writer *out, const char *name)
 {
     static const struct doc none = {NULL, "generic", "See docs/redis.md", ""};

@@ -4,7 +4,7 @@
 // those of inline commands.
 //
 // Invariants
-//  1. `arguments` points into the input or into `typed`.
+//  1. `arguments` points into the input, or into `typed` for an inline command.
 //  2. An unauthenticated client can send only commands that are small enough for a login.
 //
 // The parser knows nothing about individual commands.
@@ -50,11 +50,11 @@ struct command_reader {
     size_t missing;
     struct errmsg problem;
 
-    struct span *spans; // owned
+    struct span *spans; // the position of each argument; owned
     size_t span_capacity;
     struct buf typed; // the unquoted words of an inline command
     size_t announced; // the argument count in the array header; 0 until it is read
-    bool in_argument; // waiting for the bytes of the last span
+    bool in_argument; // an argument's length has been read, but not yet its bytes
 };
 
 void command_reader_init(struct command_reader *reader);

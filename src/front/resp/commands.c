@@ -125,7 +125,8 @@ static int compare(const void *name, const void *entry)
     return strcmp(name, ((const struct command *)entry)->name);
 }
 
-// Copies an argument in lowercase, truncated to a length that no command name reaches.
+// Copies argument `i` in lowercase. A long argument is truncated, but stays longer than any command
+// name, so it cannot match one.
 static void take_name(const struct client *client, size_t i, char out[NAME_BYTES_MAX])
 {
     struct slice text = client_argument(client, i);

@@ -37,7 +37,8 @@ bool commands_may_join(const struct client *client);
 void commands_execute(struct client *client);
 
 // Whether the client's token has the role `needed`. If not, replies with NOPERM for the command
-// `name`. Handlers call this when a subcommand needs more than the table specifies.
+// `name`. Handlers call this when a subcommand needs a higher role than the command table
+// specifies.
 bool commands_allow(struct client *client, const char *name, enum role needed);
 
 // Logs that the command is outside the scope of the client's token, and replies with NOPERM.

@@ -13,8 +13,9 @@ enum { ADDRESS_TEXT_BYTES = INET6_ADDRSTRLEN + 10, LINE_BYTES_MAX = 1024 };
 
 // --- AUTH
 
-// Authenticates the client. Named tokens are random and cannot be guessed, so a valid one is
-// accepted even while the address is throttled.
+// Authenticates the client. An address with too many failed logins is throttled, even for the
+// correct root token. A valid named token is still accepted, because named tokens are random and
+// cannot be guessed.
 static bool authenticate(struct client *client, size_t user, size_t password)
 {
     struct resp *resp = client->resp;
@@ -272,7 +273,8 @@ static void client_info(struct client *client)
     buf_release(&text);
 }
 
-// A scoped token sees only the connections that use the same token.
+// A client whose token is limited to some keyspaces or keys sees only the connections that use that
+// token.
 static bool may_see(const struct client *client, const struct client *other)
 {
     return !permit_is_limited(&client->access.permit) ||

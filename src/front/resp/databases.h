@@ -12,7 +12,7 @@
 
 struct database {
     uint32_t number;
-    const char *name; // borrowed from the map
+    const char *name; // points into the cluster map
     bool is_optimistic;
     bool has_one_primary; // one node orders all writes, so a transaction may use any keys
     bool is_here;         // this node can serve the keyspace
@@ -21,8 +21,8 @@ struct database {
 // Returns the highest database number plus one.
 uint32_t databases_end(const struct cluster_map *map);
 
-// Returns false if there is no such keyspace, or if it is a family of channels and so holds no
-// keys.
+// Looks up database `number`. Returns false if no keyspace has this id, or if the keyspace is only
+// a namespace for channels and has no keys of its own.
 bool database_find(const struct host *host, uint32_t number, struct database *out);
 
 #endif

@@ -1,26 +1,26 @@
-// Commands on several keys that ask for each by itself, some at a time: each key's answer is
-// linearizable, and the keys are not looked at, or deleted, in one moment.
+// MGET, EXISTS and DEL. Each key is a separate request, and up to CLIENT_ASKED_MAX requests run
+// concurrently. The result for each key is linearizable, but the command as a whole is not atomic.
 #include "base/check.h"
 #include "front/resp/handlers.h"
 
 #include <stdlib.h>
 
-// Values that one answer may hold.
+// The maximum total size of the values in one reply.
 enum { ANSWER_BYTES_MAX = 64 << 20 };
 
 struct found {
     bool is_there;
-    struct buf value; // if it is wanted
+    struct buf value; // the key's value; filled only for MGET
 };
 
 struct each {
     enum request_kind kind;
     uint32_t keyspace;
     bool wants_values;
-    size_t next; // the first key that was not asked for yet
+    size_t next; // index of the next argument to request
     int64_t count;
     size_t value_bytes;
-    enum err error; // the first that there was
+    enum err error; // the first error that a request returned
     struct writer values;
     struct found found[CLIENT_ASKED_MAX];
 };

@@ -1,5 +1,5 @@
-// Commands that change a value in place, or tell the one that they replace: one step at the key's
-// primary, which is never done twice.
+// Read-modify-write commands such as INCR and APPEND, and commands that return the value they
+// replace. The key's primary executes each one atomically and at most once.
 #include "base/integer.h"
 #include "front/resp/handlers.h"
 
@@ -13,7 +13,7 @@ static void respond_number(struct client *client, unsigned place, const struct r
         client_fail(client, reply->error);
 }
 
-// --- INCR and its like
+// --- INCR, DECR and their variants
 
 static void add(struct client *client, int64_t amount)
 {
@@ -91,7 +91,7 @@ void handle_setrange(struct client *client)
     } else if (at < 0) {
         writer_error(&client->out, "ERR offset is out of range");
     } else if (client_argument(client, 3).length == 0) {
-        handle_strlen(client); // it makes no key
+        handle_strlen(client); // an empty write must not create the key
     } else if (at > VALUE_BYTES_MAX) {
         client_fail(client, ERR_TOO_LARGE);
     } else if (client_value(client, 3, &request.value) && client_key(client, 1, &request)) {
@@ -100,7 +100,7 @@ void handle_setrange(struct client *client)
     }
 }
 
-// --- what tells the former value
+// --- commands that return the previous value
 
 void respond_former(struct client *client, unsigned place, const struct reply *reply)
 {
@@ -128,7 +128,7 @@ void handle_getdel(struct client *client)
         client_ask(client, 0, &request, respond_former);
 }
 
-// --- a delete that compares
+// --- conditional deletes
 
 static void respond_delifeq(struct client *client, unsigned place, const struct reply *reply)
 {

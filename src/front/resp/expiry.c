@@ -1,4 +1,4 @@
-// Commands about when keys expire. The key's primary ends them, as a delete.
+// Commands that set and report expiry times. When a key expires, its primary deletes it.
 #include "front/resp/expiry.h"
 
 #include "base/integer.h"
@@ -10,12 +10,12 @@
 
 enum { SECOND_MS = 1000 };
 
-// --- times that are told
+// --- parsing time arguments
 
 enum unit { UNIT_MS = 1, UNIT_S = SECOND_MS };
 
-// The argument as milliseconds, from now on or absolute. False when it has answered what is wrong
-// with it.
+// Converts argument `i` from `unit` to milliseconds. Replies with an error and returns false if the
+// argument is not an integer, or if the resulting expiry time would overflow.
 static bool read_time(struct client *client, const char *command, size_t i, enum unit unit,
                       bool is_absolute, int64_t *out)
 {
@@ -32,7 +32,8 @@ static bool read_time(struct client *client, const char *command, size_t i, enum
     return false;
 }
 
-// What passed already is as good as the beginning of time: the key ends at once.
+// Clamps a time to the range 1 to REQUEST_EXPIRY_MS_MAX. A zero or negative time becomes 1, because
+// a request uses 0 for "no expiry". As a Unix time, 1 ms makes the key expire immediately.
 static uint64_t bounded(int64_t time_ms)
 {
     if (time_ms <= 0)
@@ -48,7 +49,8 @@ void expiry_set(struct request *request, bool is_absolute, int64_t time_ms)
         request->ttl_ms = bounded(time_ms);
 }
 
-// A time that a command demands to come.
+// Sets the request's expiry from argument `i`, which must be a positive integer. Otherwise replies
+// with an error and returns false.
 static bool take_time(struct client *client, const char *command, size_t i, enum unit unit,
                       bool is_absolute, struct request *request)
 {
@@ -119,7 +121,7 @@ void handle_psetex(struct client *client)
     set_for(client, "psetex", UNIT_MS);
 }
 
-// The value stays, and its expiry changes.
+// A request template that changes the expiry of an existing key and keeps its value.
 static const struct request stays = {
     .kind = REQUEST_PUT, .edit = EDIT_STAY, .condition = CONDITION_PRESENT};
 
@@ -147,7 +149,7 @@ void handle_getex(struct client *client)
         client_ask(client, 0, &request, respond_former);
 }
 
-// --- EXPIRE and its like, PERSIST
+// --- EXPIRE, its variants, and PERSIST
 
 void respond_changed(struct client *client, unsigned place, const struct reply *reply)
 {
@@ -158,7 +160,8 @@ void respond_changed(struct client *client, unsigned place, const struct reply *
         client_fail(client, reply->error);
 }
 
-// NX, XX, GT and LT. False when it has answered what is wrong.
+// Parses the options NX, XX, GT and LT into EXPIRY_LIMIT_* flags. Replies with an error and returns
+// false if an option is unknown or conflicts with another.
 static bool take_limits(struct client *client, uint8_t *out)
 {
     static const struct {
@@ -232,9 +235,10 @@ void handle_persist(struct client *client)
         client_ask(client, 0, &request, respond_changed);
 }
 
-// --- TTL and its like
+// --- TTL, PTTL, EXPIRETIME and PEXPIRETIME
 
-// By the clock that the node itself goes by.
+// Returns the current Unix time in milliseconds. This is the local clock, unless a majority of the
+// cluster's clocks contradicts it (core/gossip/clocks.h).
 static uint64_t utc_ms(const struct client *client)
 {
     const struct clock *clock = &client->resp->clock;

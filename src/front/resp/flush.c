@@ -1,5 +1,5 @@
-// FLUSHDB and FLUSHALL: every key is deleted by itself, so that others are served meanwhile. Keys
-// that come while it goes on may stay.
+// FLUSHDB and FLUSHALL. They list the keys page by page and delete each key with a separate
+// request, so other clients are served in between. Keys written during the flush may survive it.
 #include "base/check.h"
 #include "front/resp/handlers.h"
 
@@ -8,8 +8,8 @@
 struct flush {
     uint32_t database;
     uint32_t end;     // one past the last database that is emptied
-    struct buf page;  // list entries,
-    struct cursor in; // of which these are left
+    struct buf page;  // the current page of the key listing
+    struct cursor in; // the entries of `page` that remain to be deleted
     struct list_cursor next;
     uint8_t next_key[KEY_BYTES_MAX];
     enum err error;
@@ -56,7 +56,7 @@ static void delete_some(struct client *client)
     }
 }
 
-// The next database that there is here.
+// Advances to the next database that this node can serve, or to `end` if there is none.
 static void move_on(struct client *client)
 {
     struct flush *flush = client->work;

@@ -185,9 +185,10 @@ static void answer(struct client *client)
     buf_release(&text);
 }
 
-// Updates the cached key count from the first page of a listing. The count is exact if that page is
-// the only one. Otherwise the larger of the page size and the last DBSIZE result is kept. Only the
-// first CLIENT_ASKED_MAX databases are listed.
+// Updates the cached key count of database `place` from the first page of its key listing. If that
+// page is the only one, its count is exact and replaces the cached count. Otherwise its count is a
+// lower bound, and can only raise the cached count. INFO lists only the first CLIENT_ASKED_MAX
+// databases.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
     struct cursor in = cursor_of(reply->entries);

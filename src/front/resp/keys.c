@@ -1,4 +1,4 @@
-// Commands on one key, whatever its value is.
+// TYPE and MEMORY USAGE, which describe a key without returning its value.
 #include "front/resp/handlers.h"
 
 static void respond_type(struct client *client, unsigned place, const struct reply *reply)

@@ -15,7 +15,9 @@ struct lcs {
     int64_t least_length;
     struct buf values[2];
     bool has_failed;
-    uint32_t *lengths; // LCS length of the prefixes of i and j bytes, at i * (j_max + 1) + j
+    // The dynamic-programming table: length_at(i, j) is the LCS length of the first i bytes of one
+    // value and the first j bytes of the other.
+    uint32_t *lengths;
 };
 
 // A range of bytes, from `first` to `last` inclusive, that is equal in both values.

@@ -22,7 +22,7 @@ struct throughput {
     uint64_t command_count;
     uint64_t received_count;
     uint64_t sent_count;
-    uint64_t commands; // this and the following rates are per second
+    uint64_t commands; // commands per second; the byte counts below are also per second
     uint64_t received_bytes;
     uint64_t sent_bytes;
 };
@@ -50,12 +50,12 @@ struct spares {
 };
 
 struct resp {
-    struct host *host; // borrowed
+    struct host *host; // executes the requests; not owned
     struct clock clock;
     size_t token_bytes;
     uint8_t token[TOKEN_BYTES_MAX];
     struct refusals refusals;
-    uint64_t epoch; // of the last map that was checked for revoked tokens
+    uint64_t epoch; // epoch of the last cluster map that was checked for revoked tokens
     struct resp_port ports[PORT_KINDS];
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
@@ -69,11 +69,11 @@ struct resp {
     size_t held_bytes; // memory used by all clients' input and unsent replies
     size_t held_bytes_max;
     struct spares spares;
-    uint64_t pauses; // process pauses that have been handled
+    uint64_t pauses; // the value of host_pauses at the last resp_look_for_pause
 
     uint64_t run_us; // start of the current resp_server_run
     uint64_t began_us;
-    uint64_t connection_count; // total; also the id of the newest client
+    uint64_t connection_count; // connections accepted so far; also the id of the newest client
     uint64_t refused_count;
     uint64_t command_count;
     uint64_t received_bytes;
@@ -93,8 +93,9 @@ void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 // Updates `throughput`. Call it periodically.
 void resp_update_throughput(struct resp *resp);
 
-// Checks whether the process was paused for longer than its lease. If so, writes that were received
-// before the pause ended must not be executed (rule 37). Call it before submitting a write.
+// Checks whether the process was paused for longer than its lease. If so, marks all input received
+// so far as stale, so that its writes are rejected: their clients may have timed out and written
+// elsewhere (rule 37). Call it before submitting a write.
 void resp_look_for_pause(struct resp *resp);
 
 // Disconnects clients whose named token was revoked. Call it before running clients.
@@ -109,7 +110,8 @@ static inline bool resp_has_new_map(const struct resp *resp)
 uint64_t resp_login_wait_us(const struct resp *resp, int socket);
 void resp_add_failed_login(struct resp *resp, int socket, struct slice given);
 
-// Logs a refusal (refusals.h) with the socket's peer address.
+// Logs a refused login or command with the socket's peer address. The log is rate-limited
+// (refusals.h).
 void resp_log_refusal(struct resp *resp, int socket, const char *who, const char *what);
 
 #endif

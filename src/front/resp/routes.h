@@ -2,9 +2,9 @@
 // the slots of the cluster map (model/slot.h).
 //
 // Guarantees
-//  1. A slot has one owner while any of its replicas is up. The owner is the primary if that has a
-//     Redis Cluster port. Otherwise it is the node being asked, which forwards the requests. A
-//     client is therefore never redirected to a node that it cannot use.
+//  1. A slot has one owner while any of its replicas is up. The owner is the slot's primary if the
+//     primary has a Redis Cluster port. Otherwise the owner is this node, which forwards the
+//     requests. A client is therefore never redirected to a node that it cannot use.
 //  2. Only clients of the Redis Cluster port are redirected.
 #ifndef BRUSIO_FRONT_RESP_ROUTES_H
 #define BRUSIO_FRONT_RESP_ROUTES_H
@@ -35,10 +35,11 @@ WARN_UNUSED bool routes_find(const struct client *client, struct routes *out);
 
 node_id routes_owner(const struct routes *routes, uint16_t slot);
 
-// Returns the longest range that starts at slot `first`.
+// Returns the longest range of slots that starts at `first` and has the same owner and replicas.
 struct route routes_from(const struct routes *routes, uint16_t first);
 
-// If `node` owns no slots, returns an owner whose slots it replicates. Otherwise returns NODE_NONE.
+// Returns the node to report as the Redis master of `node`: the owner of a slot that `node`
+// replicates. Returns NODE_NONE if `node` owns slots itself or replicates none.
 node_id routes_followed(const struct routes *routes, node_id node);
 
 // Whether a key scan on this node includes the slot. Each owner reports only its own slots, so that

@@ -17,7 +17,7 @@
 
 enum {
     EVENTS_MAX = 256,
-    ACCEPTED_MAX = 64, // per resp_server_run
+    ACCEPTED_MAX = 64, // connections accepted per port in one resp_server_run
     HELD_BYTES_MAX = 256 << 20,
     // File descriptors that are reserved for stores, peers and HTTP clients.
     OTHER_DESCRIPTORS = 1792,
@@ -145,7 +145,7 @@ static void take_events(struct resp_server *server)
         else
             take_event(&server->resp, &events[i]);
     }
-    // This frees clients, so it must wait until `events` is no longer used.
+    // expire_handshakes frees clients that `events` may point to, so it runs after the loop.
     if (timer_fired)
         expire_handshakes(server);
     for (enum port_kind kind = 0; has_backlog && kind < PORT_KINDS; kind++)
@@ -238,7 +238,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     list_init(&resp->turns);
 }
 
-// Does nothing if `address` is NULL.
+// Listens on `address` and adds the listener to epoll. Does nothing if `address` is NULL.
 static enum err open_port(struct resp_server *server, enum port_kind kind, const char *address,
                           struct errmsg *detail)
 {

@@ -9,7 +9,8 @@
 //  2. Only AUTH, HELLO, QUIT and RESET work before authentication. A client is disconnected when
 //     its token is revoked or replaced.
 //  3. The number of clients, the size of a command, each client's unread replies and the total
-//     memory are limited. Above the total, the client that uses the most memory is disconnected.
+//     memory are limited. When the memory limit is exceeded, the client that uses the most memory
+//     is disconnected.
 //  4. If the process is paused for longer than its lease, writes that it received before resuming
 //     are not executed (rule 37).
 #ifndef BRUSIO_FRONT_RESP_SERVER_H

@@ -22,7 +22,7 @@ static void write_command(struct writer *out, const struct command *command)
     writer_integer(out, command->first_key);
     writer_integer(out, command->last_key);
     writer_integer(out, command->key_step);
-    // ACL categories, tips, key specifications and subcommands.
+    // Empty arrays for the ACL categories, tips, key specifications and subcommands.
     for (int i = 0; i < 4; i++)
         writer_array(out, 0);
 }

@@ -1,4 +1,4 @@
-// Commands that change several keys in one step, as a group of changes.
+// MSET, MSETNX, RENAME, RENAMENX and COPY. Each runs as one atomic transaction (model/group.h).
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/resp/handlers.h"
@@ -20,13 +20,14 @@ static void ask_group(struct client *client, const struct request *first, struct
     buf_release(parts);
 }
 
-// The reply to the group's first part; its errors are answered.
+// Sets `first` to the result of the transaction's first operation. Returns true for success, a
+// failed condition or a missing key. For any other error, replies to the client and returns false.
 static bool take_first(struct client *client, const struct reply *reply, struct reply *first)
 {
     struct cursor replies = cursor_of(reply->value);
     *first = *reply;
     if (reply->error == ERR_OK && !group_reply_next(&replies, first))
-        first->error = ERR_NOT_FOUND; // a transaction gathers
+        first->error = ERR_NOT_FOUND; // the reply contains no results
     if (first->error == ERR_OK || first->error == ERR_MISMATCH || first->error == ERR_NOT_FOUND)
         return true;
     client_fail(client, first->error);
@@ -141,7 +142,8 @@ void handle_renamenx(struct client *client)
     ask_copy(client, GROUP_MOVE, false, respond_renamenx);
 }
 
-// False when it has answered what is wrong with them.
+// Parses the REPLACE and DB options of COPY. Replies with an error and returns false if an option
+// is invalid or names another database.
 static bool take_copy_options(struct client *client, bool *replaces)
 {
     size_t count = client_argument_count(client);

@@ -1,4 +1,4 @@
-// Commands on one key's value.
+// Commands that read or set one string value: GET, STRLEN, GETRANGE, SET and SETNX.
 #include "base/integer.h"
 #include "front/resp/expiry.h"
 #include "front/resp/handlers.h"
@@ -35,7 +35,7 @@ void handle_strlen(struct client *client)
     client_read(client, respond_strlen);
 }
 
-// Counts from the end if it is negative.
+// Converts a GETRANGE index to a byte offset. A negative index counts from the end of the value.
 static int64_t place_in(int64_t at, int64_t length)
 {
     return at >= 0 ? at : at + length < 0 ? 0 : at + length;
@@ -87,7 +87,9 @@ static void respond_set(struct client *client, unsigned place, const struct repl
         client_fail(client, reply->error);
 }
 
-// The option at `*i`, behind which it moves; false when it cannot be.
+// Parses the SET option at argument `*i` (NX, XX, IFEQ, IFNE, GET or KEEPTTL) and advances `*i`
+// past it. Returns false if the option is unknown, lacks its value or conflicts with an earlier
+// one.
 static bool take_option(struct client *client, size_t *i, struct request *request)
 {
     bool has_next = *i + 1 < client_argument_count(client);

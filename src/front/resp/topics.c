@@ -72,8 +72,9 @@ static size_t bytes_of(const struct topic *topic)
     return sizeof *topic + topic->name_length + sizeof(struct subscription);
 }
 
-// Starts to follow the host's messages and change feed from their current ends, so that a new
-// subscriber gets no old events. topics_run calls this again if the node had not started yet.
+// Makes the host buffer published messages and key changes, and skips those already buffered, so
+// that a new subscriber gets no old events. If the node has not started yet, topics_run calls this
+// again later.
 static void follow(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
@@ -186,8 +187,8 @@ static void deliver(const struct topic *topic, struct slice channel, struct slic
     buf_release(&words[1].bytes);
 }
 
-// Delivers a message to the channel and to matching patterns. Unless `is_general` is set, only
-// patterns that start with "__key" are considered.
+// Delivers a message to the channel and to matching patterns. Unless `is_general` is set, a pattern
+// must also start with "__key", which explicitly requests keyspace notifications.
 static void deliver_all(const struct topics *topics, struct slice channel, struct slice text,
                         bool is_general)
 {

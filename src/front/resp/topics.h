@@ -51,7 +51,7 @@ struct subscription {
 
 struct topics {
     struct table tables[TOPIC_KINDS];
-    uint64_t delivered_posts; // sequence numbers of the last delivered message and change
+    uint64_t delivered_posts; // sequence number of the last published message that was delivered
     uint64_t delivered_commits;
     char notices[NOTICES_BYTES_MAX + 1];
 };
@@ -68,8 +68,8 @@ void topics_init(struct topics *topics);
 // All clients must have disconnected.
 void topics_release(struct topics *topics);
 
-// Both return false if nothing changed. The first subscription makes the node start buffering
-// events.
+// Add or remove a subscription, and return false if nothing changed. The first subscription makes
+// the node start buffering published messages and key changes.
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name);
 bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name);
 // Removes all of the client's subscriptions.

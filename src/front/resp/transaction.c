@@ -18,15 +18,15 @@ enum phase { QUEUEING, GATHERING, ANSWERING };
 struct transaction {
     enum phase phase;
     bool is_broken;
-    bool is_joint;       // of writes in a pipeline, without MULTI
-    size_t first_length; // of these, the first one's
-    size_t count;        // of commands
-    struct buf queued;   // as they were sent
-    struct buf parts;    // guards of watched keys first
-    size_t part_count;   // that the command under way has asked for,
-    struct buf counts;   // and each before it
+    bool is_joint;       // a batch of pipelined writes, not a MULTI block
+    size_t first_length; // in such a batch, the first command's size in bytes
+    size_t count;        // number of queued commands
+    struct buf queued;   // the queued commands, as the client sent them
+    struct buf parts;    // the request's operations: WATCH checks, then those of the commands
+    size_t part_count;   // number of results that belong to the current command
+    struct buf counts;   // `part_count` of each queued command, as 32-bit integers
     struct buf replies;
-    struct cursor told; // of these, what is still to be told
+    struct cursor told; // the results in `replies` that no command has consumed yet
 };
 
 static struct transaction *transaction_new(void)
@@ -97,7 +97,7 @@ void transaction_queue(struct client *client, const struct command *command)
     }
 }
 
-// --- what commands ask
+// --- intercepting the requests of queued commands
 
 static void gather(struct transaction *transaction, const struct request *request)
 {
@@ -113,7 +113,7 @@ static void gather(struct transaction *transaction, const struct request *reques
         transaction->part_count += group_part_is_told(&part);
 }
 
-// The replies to so many parts, as the bytes that have them.
+// Consumes the next `count` results of the transaction and returns them, still encoded.
 static struct slice take_replies(struct transaction *transaction, size_t count)
 {
     struct cursor from = transaction->told;
@@ -147,7 +147,8 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 {
     struct transaction *transaction = client->transaction;
     struct reply reply = {.error = ERR_NOT_FOUND};
-    // What is published goes out in its turn, and is answered at once.
+    // PUBLISH is not part of the atomic request. It goes directly to the host in the second pass,
+    // and the host replies to it immediately.
     if (transaction == NULL || transaction->phase == QUEUEING || request->kind == REQUEST_POST)
         return false;
     if (transaction->phase == GATHERING)
@@ -160,7 +161,8 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 
 // --- EXEC
 
-// Carries out the command that `reader` has, and all that it does later.
+// Runs the queued command that `reader` has parsed, including the steps it schedules with
+// client_then. The gathering pass skips commands without keys.
 static void carry_out(struct client *client, const struct command_reader *reader, bool is_gathering)
 {
     const struct command_reader own = client->reader;
@@ -178,7 +180,8 @@ static void carry_out(struct client *client, const struct command_reader *reader
     client->reader = own;
 }
 
-// All queued commands in turn: to gather what they ask for, or to answer them.
+// Runs every queued command. GATHERING collects their requests and discards their output. ANSWERING
+// passes the transaction's results to the commands, which write their replies.
 static void carry_out_all(struct client *client, enum phase phase)
 {
     struct transaction *transaction = client->transaction;
@@ -198,7 +201,7 @@ static void carry_out_all(struct client *client, enum phase phase)
             client->out.bytes.length = written;
             buf_append_u32_be(&transaction->counts, (uint32_t)transaction->part_count);
         } else {
-            // What it did not ask any more, after an error.
+            // Skip the results that the command did not consume because it stopped at an error.
             take_replies(transaction, transaction->part_count);
         }
         left = slice_of(left.bytes + reader.length, left.length - reader.length);
@@ -223,7 +226,9 @@ static void carry_out_alone(struct client *client)
     commands_find(client)->handle(client);
 }
 
-// What keeps one of them from being done may not keep the others.
+// Handles a failed batch of pipelined writes. If the error is temporary or the outcome is unknown,
+// every command gets that error. Otherwise a single command may be the cause, so the commands are
+// executed again one by one.
 static void part_ways(struct client *client, enum err error)
 {
     const struct transaction *transaction = client->transaction;
@@ -267,7 +272,7 @@ static void ask_group(struct client *client)
     struct request request = {.kind = REQUEST_GROUP};
     struct group_part first = {0};
     struct cursor parts = cursor_of(buf_slice(&transaction->parts));
-    if (!group_part_next(&parts, &first)) { // about no key
+    if (!group_part_next(&parts, &first)) { // no command accesses a key
         answer(client);
         return;
     }
@@ -321,9 +326,10 @@ void handle_discard(struct client *client)
         transaction_end(client);
 }
 
-// --- writes in a pipeline
+// --- batching pipelined writes
 
-// How many commands behind the client's own may join it, and how many bytes all of them have.
+// Returns how many of the buffered commands after the current one can be batched with it, and adds
+// their size in bytes to `*length`.
 static size_t count_joining(struct client *client, size_t *length)
 {
     const struct command_reader own = client->reader;
@@ -381,7 +387,8 @@ bool transaction_joins(struct client *client)
 
 // --- WATCH
 
-// What the next key of several is asked for; `next` and the first error.
+// The progress of a WATCH command, which reads its keys in batches. `next` is the next argument to
+// read, and `base` is the first argument of the current batch.
 struct watching {
     size_t next;
     size_t base;
@@ -434,7 +441,7 @@ void handle_watch_keys(struct client *client)
         writer_error(&client->out, "ERR WATCH inside MULTI is not allowed");
         return;
     }
-    client->failed_watches++; // until it succeeds
+    client->failed_watches++; // watch_some undoes this once every key has been read
     for (size_t i = 1; i < client_argument_count(client); i++)
         if (!client_key(client, i, &request))
             return;

@@ -1,16 +1,16 @@
-// A client's transaction: commands that wait for EXEC, and are then done in one step.
+// MULTI/EXEC transactions: commands are queued, and EXEC executes them atomically.
 //
-// EXEC carries each command out twice. First, to gather: whatever it asks of the host is written
-// down as a part of a group (model/group.h), answered with "there is no such key", and what it says
-// is dropped. Then the host is asked for the group; and once that is done each command is carried
-// out again, and asks the group's replies.
+// EXEC runs each command's handler twice. The first pass records the handler's requests, answers
+// each with "key not found", and discards the handler's output. EXEC then submits all recorded
+// requests to the host as one atomic request (model/group.h). The second pass gives each handler
+// the real results, from which it writes its reply.
 //
-// Writes that follow one another in a pipeline go the same way, for one step costs far less than
-// many. They are answered one by one, and if the step cannot be done, each is carried out by
-// itself.
+// Consecutive writes in a pipeline are batched by the same mechanism, because one atomic request
+// costs far less than many separate ones. Each write still gets its own reply. If the batch is
+// rejected, each write is executed separately.
 //
-// So a command may be queued if what it asks for does not depend on what it is told. Those without
-// keys are carried out the second time only.
+// Both passes must make the same requests, so a command can be queued only if its handler does not
+// choose its requests based on results. Commands without keys run only in the second pass.
 #ifndef BRUSIO_FRONT_RESP_TRANSACTION_H
 #define BRUSIO_FRONT_RESP_TRANSACTION_H
 
@@ -18,29 +18,30 @@
 
 struct transaction;
 
-// Whether it has begun one.
+// Whether the client has an open transaction.
 static inline bool client_queues(const struct client *client)
 {
     return client->transaction != NULL;
 }
 
-// Keeps the command that is under way for EXEC, and answers so, or says why it cannot be one of a
-// transaction.
+// Queues the current command for EXEC and replies QUEUED. If the command is not allowed in a
+// transaction or the queue is full, replies with an error and makes EXEC fail.
 void transaction_queue(struct client *client, const struct command *command);
-// A command was refused: EXEC will do nothing.
+// Makes EXEC fail with EXECABORT. Call it when a command inside MULTI is rejected.
 void transaction_break(struct client *client);
 size_t transaction_count(const struct client *client);
-// Memory that it and the watched keys hold.
+// Returns the bytes allocated for the client's transaction and watched keys.
 size_t transaction_held(const struct client *client);
 
-// Carries out the client's command together with the writes that have come behind it; false when it
-// has to go by itself.
+// Executes the current command in one batch with the pipelined writes that follow it. Returns false
+// if no batch is possible; the caller must then execute the command itself.
 bool transaction_joins(struct client *client);
 
-// Ends it, and forgets the keys that are watched.
+// Frees the client's transaction, if any, and unwatches all keys.
 void transaction_end(struct client *client);
 
-// True when the client's question was taken for its transaction; it has its answer then.
+// Intercepts a request that a handler makes during either pass of EXEC: calls `respond` and returns
+// true. Returns false if the caller must submit the request to the host.
 bool transaction_takes(struct client *client, unsigned place, const struct request *request,
                        client_respond *respond);
 

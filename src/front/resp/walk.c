@@ -1,7 +1,8 @@
-// Commands that go through all keys: SCAN, KEYS and DBSIZE.
+// Commands that iterate over all keys: SCAN, KEYS and DBSIZE.
 //
-// A cursor of SCAN is a slot's number. So it is good at every node and over every connection, and
-// whatever was there all the time is told; a slot is told as a whole, however many keys it has.
+// A SCAN cursor is a slot number, so it is valid on every node and connection. A full scan returns
+// every key that existed throughout the scan. One reply contains all matching keys of a slot,
+// even if that exceeds COUNT.
 #include "base/check.h"
 #include "base/integer.h"
 #include "front/resp/glob.h"
@@ -13,16 +14,18 @@
 enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
 
 struct walk {
-    bool is_scan; // ends with the slot in which it has enough
-    bool counts;  // and does not tell the keys
+    bool is_scan; // SCAN: reply as soon as a page ends beyond slot `from`
+    bool counts;  // DBSIZE: count the keys without returning them
     struct slice pattern;
-    uint16_t from; // slot
+    uint16_t from; // the first slot to list
     struct list_cursor cursor;
     uint8_t cursor_bytes[KEY_BYTES_MAX];
     uint32_t limit;
     uint64_t count;
     struct writer found;
-    uint16_t last_slot; // of the key that was told last; before it there were
+    // The slot of the latest key; the next two fields hold `count` and the length of `found` from
+    // before that slot.
+    uint16_t last_slot;
     uint64_t count_before;
     size_t length_before;
 };
@@ -54,7 +57,8 @@ static void answer_scan(struct client *client)
     struct walk *walk = client->work;
     char cursor[INTEGER_TEXT_BYTES_MAX];
     bool is_within = walk->cursor.key.length > 0;
-    // What was told of the last slot is told again, with the rest of it.
+    // The page ended inside a slot. Drop that slot's keys from the reply, because the next SCAN
+    // call starts at the beginning of the slot.
     if (is_within && walk->last_slot == walk->cursor.slot && walk->count > 0) {
         walk->count = walk->count_before;
         walk->found.bytes.length = walk->length_before;
@@ -130,7 +134,7 @@ static void begin(struct client *client, const struct walk *first)
     writer_init(&walk->found);
     client->work = walk;
     client->end_work = end_walk;
-    // No key is so long.
+    // A prefix longer than the key size limit matches no key, and neither does the empty pattern.
     if (glob_prefix(walk->pattern).length > KEY_BYTES_MAX)
         walk->pattern = slice_of_text("");
     ask_page(client);

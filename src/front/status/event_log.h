@@ -1,8 +1,8 @@
 // The cluster event log, which this node derives by comparing successive cluster maps.
 //
-// Each update records the nodes and keyspaces that differ from the previous map. A change that is
-// reverted between two updates is not recorded. The last EVENT_LOG_MAX events are kept, in memory
-// only.
+// Each update records the nodes and keyspaces that differ from the previous cluster map. A change
+// that is reverted between two updates is not recorded. The last EVENT_LOG_MAX events are kept, in
+// memory only.
 #ifndef BRUSIO_FRONT_STATUS_EVENT_LOG_H
 #define BRUSIO_FRONT_STATUS_EVENT_LOG_H
 
@@ -37,7 +37,7 @@ struct cluster_event {
     char text[CLUSTER_EVENT_TEXT_BYTES];
 };
 
-// A node's state in the previous map.
+// A node's state in the cluster map of the last update.
 struct event_log_node {
     uint64_t store_id; // 0 if no node has this id
     enum node_state state;
@@ -47,9 +47,9 @@ struct event_log_node {
 };
 
 struct event_log {
-    uint64_t epoch; // of the previous map; 0 before the first update
+    uint64_t epoch; // epoch of the last cluster map seen; 0 before the first update
     struct event_log_node nodes[NODES_MAX + 1];
-    struct keyspace keyspaces[KEYSPACES_MAX]; // in the order of the map
+    struct keyspace keyspaces[KEYSPACES_MAX]; // in the same order as in the cluster map
     unsigned keyspace_count;
     struct optimistic_keyspace optimistic[OPTIMISTIC_MAX];
     unsigned optimistic_count;
@@ -64,7 +64,7 @@ struct event_log {
     struct cluster_event events[EVENT_LOG_MAX];
 };
 
-// Records the differences between `map` and the previous map. Does nothing if the epoch is
+// Records the differences between `map` and the previous cluster map. Does nothing if the epoch is
 // unchanged. `self` is this node's id.
 void event_log_update(struct event_log *event_log, const struct cluster_map *map, node_id self,
                       uint64_t wall_ms);

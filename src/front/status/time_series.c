@@ -49,8 +49,9 @@ static uint64_t count(const struct request_stats *now, const struct request_stat
     return sum;
 }
 
-// Counts successful requests. Returns NAN instead of 0 if the node is not serving. Such a node
-// can still complete requests to optimistic keyspaces.
+// Counts successful requests. If there were none and the node is not serving, returns NAN (no
+// sample). A node that is not serving can still have a count, from requests to optimistic
+// keyspaces.
 static double count_succeeded(const struct time_series_state *state,
                               const struct request_stats *before, const enum request_kind *kinds,
                               size_t kind_count)
@@ -121,7 +122,8 @@ void time_series_record(struct time_series *time_series, const struct time_serie
         time_series->step = step - TIME_SERIES_STEPS;
     while (time_series->step < step)
         clear_step(time_series, ++time_series->step);
-    // After a pause, the counters span several steps, so no sample is recorded.
+    // If a step was missed, as in a process pause, the counter differences span several steps. No
+    // sample is recorded in that case.
     if (!missed)
         add(time_series, state, now_us);
     time_series->sampled_us = now_us;

@@ -7,7 +7,8 @@
 // The interval at which the health summary is recomputed while a stream is open.
 #define CLUSTER_PUBLISH_INTERVAL_US (UINT64_C(250) * 1000)
 
-// Publishes new events and changes. The server calls it whenever cluster_publisher_is_due.
+// Publishes new cluster events, and the health summary if it changed. The server calls it whenever
+// cluster_publisher_is_due returns true.
 void cluster_publisher_run(struct front *front);
 bool cluster_publisher_is_due(const struct front *front);
 

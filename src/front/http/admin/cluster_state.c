@@ -24,7 +24,8 @@ static json_t *take_text(struct buf *text)
     return string;
 }
 
-// Appends a list such as "nodes 2 and 3" or "node 1, 2 or 3". `last` precedes the last id.
+// Appends a list such as "nodes 2 and 3" or "node 1, 2 or 3". `last` is the separator before the
+// last id.
 static void append_nodes(struct buf *out, const char *noun, node_set nodes, const char *last)
 {
     unsigned left = node_set_count(nodes);
@@ -75,7 +76,8 @@ static void append_limit(struct buf *out, const struct tolerance *tolerance)
         buf_append_format(out, ": writes need %u copies", tolerance->needed);
 }
 
-// The tolerance counts the votes of drilled nodes, so it can be higher than after real crashes.
+// Appends a note that names the voters in a failure drill. They still vote, so the reported failure
+// tolerance can be higher than if they had really crashed.
 static void append_drilled_voters(struct buf *out, const struct cluster_map *map)
 {
     node_set drilled = map->voters & cluster_map_in_state(map, NODE_FAILED);
@@ -314,7 +316,8 @@ json_t *cluster_state_to_json(const struct front *front)
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();
-    // A roaming peer contacts only a few members, so silence from the others is not a fault.
+    // An edge replica, which is not a member itself, contacts only a few members, so silence from
+    // the others is not a fault.
     if (view.status.roams)
         view.status.unheard = 0;
     json_t *nodes = json_array();

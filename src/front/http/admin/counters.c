@@ -1,4 +1,6 @@
-// Reads and raises the cluster map's epoch and next keyspace id (rule 48).
+// Reads and raises two counters in the cluster map: the epoch and the next keyspace id. A restore
+// raises them so that the new cluster does not reissue old versions, and keyspaces keep their ids
+// (rule 48).
 #include "base/log.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"

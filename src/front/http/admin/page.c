@@ -24,8 +24,8 @@ static const struct page_file *find(struct slice name)
     return NULL;
 }
 
-// Returns whether the header contains `word`, ignoring case. Quality values are not parsed,
-// because browsers do not send q=0.
+// Returns whether the header contains `word`, ignoring case. A value with ";q=0" (not acceptable)
+// also matches, which is harmless because browsers do not send it.
 static bool header_contains(const struct exchange *exchange, const char *header, const char *word)
 {
     struct slice text = exchange_header(exchange, header);

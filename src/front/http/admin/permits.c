@@ -1,5 +1,6 @@
 // Lists, creates and revokes named tokens. The cluster stores only a token's hash, so the token
-// appears only in the response that creates it. A restore creates tokens from their hashes.
+// appears only in the response that creates it. Restoring a backup recreates tokens from their
+// hashes.
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -18,7 +19,7 @@ enum { SECRET_BYTES = 20, TOKEN_TEXT_BYTES = sizeof ACCESS_TOKEN_START + 2 * SEC
 
 // --- listing
 
-// Returns NULL if the keyspace was deleted.
+// Returns the name of the keyspace with this id, or NULL if the keyspace was deleted.
 static const char *keyspace_name(const struct cluster_map *map, uint32_t id)
 {
     const struct map_keyspace *strong = cluster_map_keyspace(map, id);
@@ -104,7 +105,8 @@ static void respond_make(struct exchange *exchange, const struct reply *reply)
     exchange_answer(exchange, 201, answer);
 }
 
-// Keeps the token's text in `exchange->work` for the response.
+// Generates a random token and stores its hash in `permit`. The token's text is saved in
+// `exchange->work` for the response.
 static bool generate_token(struct exchange *exchange, struct permit *permit)
 {
     uint8_t secret[SECRET_BYTES];
@@ -241,7 +243,8 @@ void handle_token_make(struct exchange *exchange)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
     else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET}); // rule 48
+        // Importing a token requires a newer cluster version (rule 48).
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
     else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);
     json_decref(fields);

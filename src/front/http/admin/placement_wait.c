@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-// The wait ends this long before the request would time out with an unknown outcome.
+// Stop waiting this long before the request's deadline, so that the client gets a normal reply
+// instead of a timeout.
 enum { TIMEOUT_MARGIN_US = 500 * 1000 };
 
 struct wait {

@@ -2,7 +2,7 @@
 
 #include "json/members.h"
 
-// Each count is the minimum over all slots.
+// The replica counts of a keyspace. Each count is the minimum over all its slots.
 struct replica_counts {
     unsigned wanted; // the desired replicas, capped by the cluster's size
     unsigned held;   // the in-sync replicas

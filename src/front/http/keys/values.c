@@ -1,7 +1,7 @@
 // GET /v1/values/<keyspace>?key=a&key=b reads many keys in one request, for exports.
 //
 // Each key is a separate read, so the result is not a snapshot. The reads run one at a time,
-// because a reply from the host does not identify its key.
+// because the reply to a read does not say which key was read.
 #include "base/check.h"
 #include "base/percent.h"
 #include "front/http/server/handlers.h"
@@ -15,11 +15,11 @@
 enum { KEYS_MAX = 128, FULL_BYTES = 256 << 10, BUDGET_US = 500 * 1000 };
 
 struct work {
-    struct request request; // for the current key
-    struct buf keys;        // as buf_append_counted writes them
+    struct request request; // the read request for the current key
+    struct buf keys;        // the requested keys, each prefixed with its length
     size_t key_count;
     bool has_bad_key;
-    struct cursor unread; // of `keys`
+    struct cursor unread; // cursor over the keys not yet read
     struct buf response;  // the number of keys read, in one byte, and then the entries
     uint64_t deadline_us;
     bool in_loop; // read_more is running, so a reply must not call it again

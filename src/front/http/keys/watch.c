@@ -7,13 +7,16 @@
 //     event: current   data: {}; the listing is complete
 //
 // The versions of each key arrive in order. event_id.h describes the event ids. Events between
-// `reset` and `current` have no id, so a client that is disconnected there gets a new listing.
+// `reset` and `current` have no id, so a client that reconnects during a listing gets a new
+// listing.
 //
 // The listing is sent in pages, ordered by slot and key, while writes continue. A change to a key
-// that was already listed is sent as an event. A change to a later key is left to its page.
+// that was already listed is sent as an event. A change to a key that has not been listed yet needs
+// no event, because a later page includes it.
 //
-// Only an in-sync replica sees every commit. A node that is not one, or that has lost its quorum,
-// closes its watches and rejects new ones with 503, so that silence always means "no changes".
+// Only an in-sync replica sees every commit. A node that is out of sync, or that cannot reach a
+// quorum, closes its watches and rejects new ones with 503, so that silence always means "no
+// changes".
 #include "base/check.h"
 #include "base/percent.h"
 #include "front/http/server/event_id.h"
@@ -32,7 +35,7 @@ struct watch {
     uint64_t position; // the number of the last commit that was examined
     bool must_reset;   // a new listing must start
     bool is_listing;   // a listing is in progress
-    uint16_t slot;     // with `key`, the listing's cursor
+    uint16_t slot;     // the listing continues in this slot, after `key`
     size_t key_bytes;
     uint8_t key[KEY_BYTES_MAX];
     size_t prefix_bytes;
@@ -81,7 +84,8 @@ static bool is_wanted(const struct watch *watch, const struct commit *commit)
            (!watch->is_listing || is_before_cursor(watch, commit->key));
 }
 
-// Returns whether `page`, which was requested before the commit, already includes it.
+// Returns whether the listing page already shows the commit's key at the commit's version or a
+// newer one. The commit then needs no event.
 static bool is_listed(struct slice page, const struct commit *commit)
 {
     struct cursor in = cursor_of(page);
@@ -184,8 +188,9 @@ static bool is_interrupted(const struct exchange *exchange, const struct watch *
     return status.self == NODE_NONE || !node_set_has(complete, status.self);
 }
 
-// An idle stream is checked again on every change of the cluster's state (cluster_publisher.h), and
-// after every heartbeat.
+// Returns whether the stream has events to send or must be closed. The server calls this for an
+// idle stream on every change of the cluster's state (cluster_publisher.h), and after every
+// heartbeat.
 static bool is_ready(const struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
@@ -291,7 +296,8 @@ void handle_watch(struct exchange *exchange)
     watch->run = event_run_of(host);
     if (!take_arguments(exchange, watch) || !stream_begin(exchange, &source))
         return;
-    // An event without data is not dispatched, but it sets the client's last event id.
+    // Send an event with only an id. An SSE client does not dispatch it, but resumes from that id
+    // after reconnecting.
     if (!watch->must_reset)
         event_id_append(stream_out(exchange), &watch->run, watch->position);
     buf_append_slice(stream_out(exchange), slice_of_text("\n"));

@@ -3,10 +3,10 @@
 // Guarantees
 //  1. Sessions are stateless. A cookie is valid at every node of the cluster, also after a restart,
 //     until it expires, the root token changes, or its named token is revoked.
-//  2. The cookie contains no token. A thief could still use it, or guess a weak root token offline,
-//     so it is HttpOnly and expires.
+//  2. The cookie contains no token. A stolen cookie could still be replayed, or be used to guess a
+//     weak root token offline. The cookie is therefore HttpOnly and expires.
 //
-// Browsers share cookies between all ports of a host, so the name includes the cluster id:
+// Browsers share cookies between all ports of a host, so the cookie's name includes the cluster id:
 //
 //     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<HMAC>
 //     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token name>.<HMAC>
@@ -36,7 +36,7 @@ bool browser_session_is_early(const struct exchange *exchange);
 // Whether the request has the X-Brusio-Page header, which a cross-origin page cannot send.
 bool browser_session_is_of_page(const struct exchange *exchange);
 
-// browser_session_begin adds a new cookie to the response and returns its expiry in Unix
+// browser_session_begin adds a new session cookie to the response and returns its expiry in Unix
 // milliseconds. browser_session_end deletes the cookie. `map` is the current cluster map.
 uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_map *map,
                                const struct access *access);

@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-// How often a conditional write is attempted when concurrent writes keep changing the key.
+// The maximum number of attempts at a conditional write while concurrent writes keep changing the
+// key.
 enum { TRIES_MAX = 16 };
 
 // The combined contents of all If-Match lines, or of all If-None-Match lines.
@@ -118,8 +119,9 @@ static void on_written(struct exchange *exchange, const struct reply *reply)
         checked_write->respond(exchange, &(struct reply){.error = ERR_RETRY});
 }
 
-// Called when the preconditions fail. A write with an idempotency key may be a retry of one that
-// succeeded, so it is submitted with an impossible version to obtain the stored reply.
+// Rejects a write whose preconditions failed. A write with an idempotency key may be a retry of one
+// that already succeeded, and must then get the original reply. To find out, submit it with a
+// version that never matches: the result is either the stored reply or ERR_MISMATCH.
 static void refuse(struct exchange *exchange, struct stamp present)
 {
     const struct checked_write *checked_write = exchange->work;

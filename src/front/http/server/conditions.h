@@ -2,8 +2,8 @@
 // of tags and header lines.
 //
 // A precondition is never ignored, because that could overwrite the data it was meant to protect.
-// Weak or foreign tags never satisfy If-Match. A read compares the tag of the requested
-// representation (raw or JSON), while a write accepts the tag of either.
+// Weak tags, and tags that are not in this server's format, never satisfy If-Match. A read compares
+// the tag of the requested representation (raw or JSON), while a write accepts the tag of either.
 //
 // If one compare-and-set cannot express the preconditions, the write reads the key, evaluates them,
 // and then does a compare-and-set on that version. It retries if the key changed in between.
@@ -12,7 +12,7 @@
 
 #include "front/http/server/exchange.h"
 
-// Validates both headers. Responds with 400 and returns false if one is malformed.
+// Validates If-Match and If-None-Match. Responds with 400 and returns false if one is malformed.
 bool conditions_take(struct exchange *exchange);
 
 // Evaluates the preconditions of a read that found version `stamp`. `form` identifies the JSON
@@ -21,7 +21,8 @@ bool conditions_take(struct exchange *exchange);
 bool conditions_check_read(struct exchange *exchange, struct stamp stamp, uint64_t form);
 
 // Submits a put or delete under the request's preconditions. `request` must have no condition yet.
-// Returns true if its value must stay valid until the exchange ends. The body is then kept.
+// Returns true if the key must be read first. The request's value must then stay valid until the
+// exchange ends, so the HTTP body is not freed early.
 bool conditions_ask(struct exchange *exchange, const struct request *request,
                     exchange_respond *respond);
 

@@ -5,7 +5,7 @@
 
 #include "front/http/server/exchange.h"
 
-// Identifies one run of one node. Event numbers are meaningful only within a run.
+// Identifies a run: one process lifetime of one node. Event numbers are valid only within a run.
 struct event_run {
     uint64_t store_id;
     uint64_t incarnation;
@@ -16,9 +16,10 @@ struct event_run event_run_of(const struct host *host);
 // Appends the "id:" line of an event.
 void event_id_append(struct buf *out, const struct event_run *run, uint64_t number);
 
-// Sets `told` to the event number in `text`, or to `last` if `text` is empty. If the id is
-// malformed or from another run, the client may have missed events: it sets `told` to `last` and
-// returns false.
+// Parses the id of the last event that a client received, and sets `told` to its number. `last` is
+// the number of the newest event, and is used if `text` is empty. If the id is malformed, above
+// `last` or from another run, the client may have missed events: sets `told` to `last` and returns
+// false.
 bool event_id_read(struct slice text, const struct event_run *run, uint64_t last, uint64_t *told);
 
 // Applies event_id_read to the request's Last-Event-ID header.

@@ -6,7 +6,7 @@
 // Guarantees
 //  1. The client is the rightmost address that is not a trusted proxy. If every address is
 //     trusted, the client is the leftmost one.
-//  2. A malformed entry hides all entries to its left.
+//  2. All entries to the left of a malformed entry are ignored.
 //
 // The caller must check that the connection comes from a trusted proxy. The Forwarded header of
 // RFC 7239 is not read, because a proxy that does not set it passes on the client's own value.
@@ -19,7 +19,7 @@
 
 // The client according to the X-Forwarded-For lines so far. Start with only `proxies` set.
 struct forwarded_for {
-    const struct trusted_proxies *proxies; // borrowed
+    const struct trusted_proxies *proxies; // the trusted proxies; not owned
     bool has_client;
     union ip_address client;
 };

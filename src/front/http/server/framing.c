@@ -13,7 +13,8 @@ static bool is_named(struct slice name, const char *as, size_t length)
     return name.length == length && strncasecmp((const char *)name.bytes, as, length) == 0;
 }
 
-// Runs for every header. The lengths of the four names differ, so most comparisons are skipped.
+// Records one header if it is Content-Length, Transfer-Encoding, If-Match or If-None-Match. These
+// names differ in length, so each header needs at most one string comparison.
 static bool look_at(void *context, struct slice name, struct slice value)
 {
     static const char length[] = "Content-Length", coding[] = "Transfer-Encoding";

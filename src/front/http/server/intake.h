@@ -3,11 +3,12 @@
 //
 // Guarantees
 //  1. A body of up to FRONT_SMALL_BYTES never waits.
-//  2. Each queue is first in, first out. It admits at most `bytes_max` at a time, or a single body
-//     that is larger.
+//  2. Each queue is first in, first out. The admitted bodies total at most `bytes_max`, except that
+//     a larger body is admitted when it is the only one.
 //  3. A request that waits too long gets a "busy" response and has no effect.
 //
-// A body is counted against both limits until its processing ends, even if the client disconnects.
+// A body counts against the limits of both queues until its processing ends, even if the client
+// disconnects.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_INTAKE_H
 #define BRUSIO_FRONT_HTTP_SERVER_INTAKE_H
 

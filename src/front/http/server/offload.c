@@ -17,7 +17,7 @@ struct task {
     struct parsed parsed;
     // Used when rendering a response.
     offload_render *render;
-    uint32_t conflicts; // copied from the reply, whose encoding omits it
+    uint32_t conflicts; // saved separately, because reply_encode omits this field
     uint8_t key[KEY_BYTES_MAX];
     size_t key_bytes;
     struct buf out;

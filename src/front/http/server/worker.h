@@ -23,7 +23,8 @@ struct job {
 // Starts a worker, which the caller frees with worker_free. Returns ERR_IO on failure.
 WARN_UNUSED enum err worker_new(struct worker **out, struct errmsg *detail);
 
-// Waits for the running job. Jobs that have not started get `done` without `work`. Accepts NULL.
+// Waits for the running job and frees the worker. For jobs that have not started, calls `done`
+// without calling `work`. Accepts NULL.
 void worker_free(struct worker *worker);
 
 // Submits a job, which must stay alive until its `done` is called.
