@@ -1,4 +1,4 @@
-// Tells whether two versions of an annotation have the same content.
+// A hash for testing whether two versions of an annotation have the same content.
 #ifndef BRUSIO_APP_ANNOTATIONS_ANNOTATION_CONTENT_H
 #define BRUSIO_APP_ANNOTATIONS_ANNOTATION_CONTENT_H
 

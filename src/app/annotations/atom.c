@@ -7,7 +7,7 @@
 
 enum { TITLE_BYTES_MAX = 100 };
 
-// The characters that XML allows (XML 1.0, section 2.2).
+// Returns true if the code point can be written unchanged in XML text (XML 1.0, section 2.2).
 static bool is_carried(uint32_t point)
 {
     return (point >= 0x20 && point != 0xFFFE && point != 0xFFFF) || point == '\t' || point == '\n';
@@ -49,7 +49,8 @@ static void append_rating(struct buf *out, const json_t *annotation)
         buf_append_format(out, "%d of %d", (int)json_integer_value(rating), ANNOTATION_RATING_MAX);
 }
 
-// An entry's title is the first line of its text, with a fallback for annotations without text.
+// Appends an entry's <title>: the first line of the annotation's text, or its rating if that line
+// is empty.
 static void append_title(struct buf *out, const json_t *annotation)
 {
     struct slice text = members_slice(annotation, "text");

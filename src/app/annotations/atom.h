@@ -9,14 +9,14 @@
 #include <jansson.h>
 
 struct atom_feed {
-    struct slice id;    // a URN that never changes
-    struct slice title; // of the feed, in UTF-8
+    struct slice id;    // the feed's permanent identifier, a URN
+    struct slice title; // the feed's title, in UTF-8
     struct slice self;  // the feed's URL, relative to the host
     // JSON annotations (annotation_json.h), newest first, with "author_name" where it is known.
     const json_t *annotations;
 };
 
-// Appends the whole document.
+// Appends the feed to `out` as a complete XML document.
 void atom_append(struct buf *out, const struct atom_feed *feed);
 
 #endif

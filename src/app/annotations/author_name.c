@@ -3,7 +3,8 @@
 #include "app/annotations/annotation.h"
 #include "base/text.h"
 
-// The first byte of an encoded name. An annotation has its format version in this position.
+// The first byte of an encoded display name. An encoded annotation starts with its format version,
+// which is a smaller number, so a name cannot be mistaken for an annotation.
 enum { MARK = 'N' };
 _Static_assert(MARK > ANNOTATION_FORMAT, "the first byte is not an annotation version");
 

@@ -12,19 +12,24 @@
 #include "app/annotations/annotation_id.h"
 
 #define AUTHOR_NAME_BYTES_MAX 64u
-// The channel that holds the names. Its name is not valid for an annotation channel.
+// The reserved channel that stores all display names. Users cannot create an annotation channel
+// with this name, because the name is invalid for one.
 #define AUTHOR_NAMES_CHANNEL "authors/names"
 
-// Returns ERR_INVALID or ERR_TOO_LARGE, with the reason in `problem`.
+// Validates a display name. If it is invalid, returns ERR_INVALID or ERR_TOO_LARGE, with the reason
+// in `problem`.
 WARN_UNUSED enum err author_name_check(struct slice name, struct errmsg *problem);
 
-// Returns the id under which a name is stored: the author with the number zero.
+// Returns the id under which an author's display name is stored. An annotation id consists of an
+// author and a number, and display names use the number zero.
 struct annotation_id author_name_id(const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
 
-// Encodes a name. Annotation decoders see its first byte as an unknown version.
+// Appends the stored form of a display name: a marker byte, then the name. annotation_decode
+// rejects this value, because it reads the marker as an unknown format version.
 void author_name_encode(struct buf *out, struct slice name);
 
-// Decodes a name, which borrows from `value`. Returns ERR_INVALID for any other value.
+// Decodes a stored display name. `*name` points into `value`. Returns ERR_INVALID if `value` is not
+// a valid encoded name.
 WARN_UNUSED enum err author_name_decode(struct slice value, struct slice *name);
 
 #endif

@@ -40,7 +40,7 @@ static bool is_tracking(struct slice parameter)
     return false;
 }
 
-// Sorts by name. Parameters with the same name keep their order in the URL.
+// Orders URL parameters by name. Parameters with the same name keep their order in the URL.
 static int compare_parameters(const void *a, const void *b)
 {
     const struct slice *left = a;
@@ -49,8 +49,8 @@ static int compare_parameters(const void *a, const void *b)
     return order != 0 ? order : (left->bytes > right->bytes) - (left->bytes < right->bytes);
 }
 
-// Appends `sign` and the significant parameters of `text`, or nothing if there are none. Query
-// parameters (`sign` is `?`) are sorted.
+// Appends `sign` ('?' or '#') and the parameters in `text`, except empty and tracking parameters.
+// Appends nothing if none remain. Query parameters (after '?') are sorted by name.
 static void append_parameters(struct buf *out, struct slice text, const struct page_site *site,
                               char sign)
 {
@@ -85,7 +85,7 @@ static void append_host(struct buf *out, const struct url *url)
     CHECK(!out->overflown);
     while (out->length > from + 1 && out->bytes[out->length - 1] == '.')
         out->length--;
-    // In "www.org", "www" is the domain name and must stay.
+    // Remove leading "www." labels, except in a host such as "www.org", where "www" is the domain.
     while (text_begins(slice_of(out->bytes + from, out->length - from), www)) {
         size_t rest = out->length - from - strlen(www);
         if (rest == 0 || memchr(out->bytes + from + strlen(www), '.', rest) == NULL)
@@ -151,7 +151,7 @@ static void append_fragment(struct buf *out, struct slice fragment)
     size_t from = out->length;
     buf_init(&text, URL_ESCAPED_BYTES(fragment.length));
     url_append_escaped(&text, fragment, "!/=:");
-    // A text fragment directive only tells the browser which passage to highlight.
+    // Drop a text fragment directive (":~:text=..."), which only selects a passage to highlight.
     struct slice route = slice_of(text.bytes, find_word(buf_slice(&text), ":~:"));
     if (begins_route(route)) {
         buf_append_u8(out, '#');
@@ -176,8 +176,8 @@ static bool is_word(struct slice path)
     return path.length > 1;
 }
 
-// Expands a short URL, with its query in `query`. Returns false if the URL is an ordinary page on
-// the same host.
+// If the site is a URL shortener, rewrites `url` to the long form and builds its query string in
+// `query`. Returns false if the path is not a short code but an ordinary page of the shortener.
 static bool expand(const struct page_site *site, struct url *url, struct buf *query)
 {
     if (site->parameter == NULL)

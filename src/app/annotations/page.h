@@ -1,7 +1,8 @@
 // Canonicalizes an http or https URL, so that different spellings of one page share their
 // annotations.
 //
-// The identity of a page is its https URL in normal form (url.h), with these changes:
+// The identity of a page, that is, its canonical URL, is its https URL in normal form (url.h), with
+// these changes:
 //
 //  1. "www.", trailing dots in the host, ports 80 and 443, and trailing slashes are removed.
 //  2. Query parameters are sorted by name. Empty parameters and tracking parameters ("utm_source",
@@ -18,8 +19,8 @@
 
 #include "app/annotations/url.h"
 
-// Appends the identity of a URL for which url_is_http is true. The length limit of url_normalize
-// applies.
+// Appends the canonical form of a URL for which url_is_http is true. The length limit of
+// url_normalize applies.
 void page_identify(const struct url *url, struct buf *out);
 
 #endif

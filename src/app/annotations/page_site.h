@@ -1,7 +1,7 @@
 // Site-specific URL rules: mirror hosts, and the parameters that a site adds to shared links.
 //
-// A host is mapped only to a host that serves the same content under the same path, and that host
-// is never mapped again.
+// A host is mapped only to a host that serves the same content under the same path, and the
+// canonical host is never itself mapped to a third one.
 #ifndef BRUSIO_APP_ANNOTATIONS_PAGE_SITE_H
 #define BRUSIO_APP_ANNOTATIONS_PAGE_SITE_H
 
@@ -10,9 +10,9 @@
 struct page_site {
     const char *host;   // a host name, or a host suffix if it starts with a dot
     const char *name;   // the canonical replacement for `host`
-    const char *shared; // parameters that do not affect the page, each between spaces
-    // For a URL shortener whose path is the value of a parameter: where that value goes in the
-    // expanded URL. NULL for other hosts.
+    const char *shared; // query parameters to remove, with a space around each name
+    // For a URL shortener, the query parameter and the path of the long URL. With "v" and "/watch",
+    // youtu.be/ID becomes youtube.com/watch?v=ID. Both are NULL for other hosts.
     const char *parameter;
     const char *path;
 };
@@ -20,7 +20,8 @@ struct page_site {
 // Returns the rules for a lower-case host without "www.", or NULL if it has none.
 const struct page_site *page_site_of(struct slice host);
 
-// Replaces the host, which is the text from `at` on, with its canonical name.
+// Replaces the host name at the end of `text` with the site's canonical host. The host name starts
+// at offset `at`.
 void page_site_rename(const struct page_site *site, struct buf *text, size_t at);
 
 // Returns true if the site adds this parameter to shared links. The site may be NULL.

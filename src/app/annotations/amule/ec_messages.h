@@ -17,7 +17,8 @@ enum ec_operation {
     EC_SALT = 0x4F,
 };
 
-// The password hash is its MD5 in lowercase hexadecimal, as stored in amule.conf.
+// Length of the password hash, which is the password's MD5 in lowercase hexadecimal, as stored in
+// amule.conf.
 #define EC_PASSWORD_DIGITS 32
 void ec_hash_password(struct slice password, char out[EC_PASSWORD_DIGITS + 1]);
 
@@ -28,7 +29,7 @@ void ec_ask_shared(struct buf *out);
 void ec_set_opinion(struct buf *out, const uint8_t hash[ED2K_HASH_BYTES], struct slice comment,
                     uint64_t rating);
 
-// Returns the reason in an EC_REFUSED packet, or an empty slice. It points into the packet.
+// Returns the reason in an EC_REFUSED packet, or an empty slice. The slice points into the packet.
 struct slice ec_refusal(struct ec_tags tags);
 
 // Adds the files of an EC_DOWNLOADS or EC_SHARED packet to `files`. Returns ERR_INVALID if the

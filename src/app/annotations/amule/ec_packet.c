@@ -29,7 +29,8 @@ enum err ec_body_read(struct slice body, uint8_t *operation, struct ec_tags *tag
     return tags->in.failed ? ERR_INVALID : ERR_OK;
 }
 
-// Reads a tag's header. Returns the length of its contents, which include `child_count` children.
+// Reads a tag's header. Returns the length in bytes of the tag's contents: `*child_count` child
+// tags, followed by the value.
 static size_t read_head(struct cursor *in, struct ec_tag *tag, uint16_t *child_count)
 {
     uint16_t name = cursor_u16_be(in);

@@ -8,7 +8,7 @@
 //
 // Invariants
 //  1. A tag's value and children point into the packet.
-//  2. Tags are read up to the end of the packet, because the 16-bit tag count can overflow.
+//  2. The reader ignores the packet's 16-bit tag count, which can overflow, and reads to the end.
 #ifndef BRUSIO_APP_ANNOTATIONS_AMULE_EC_PACKET_H
 #define BRUSIO_APP_ANNOTATIONS_AMULE_EC_PACKET_H
 
@@ -44,11 +44,12 @@ bool ec_tags_next(struct ec_tags *tags, struct ec_tag *tag);
 // Finds the first tag with this name. Returns false if there is none.
 bool ec_tags_find(struct ec_tags tags, uint16_t name, struct ec_tag *tag);
 
-// Return a tag's value as an integer (0 for other types), or as text without the terminating NUL.
+// ec_tag_number returns the value of an integer tag, or 0 for another type. ec_tag_text returns the
+// value of a string tag without the terminating NUL, or an empty slice for another type.
 uint64_t ec_tag_number(const struct ec_tag *tag);
 struct slice ec_tag_text(const struct ec_tag *tag);
 
-// --- writing: ec_packet_begin, the tags, ec_packet_end
+// --- writing: call ec_packet_begin, then ec_put_* for each tag, then ec_packet_end
 
 void ec_packet_begin(struct buf *out, uint8_t operation); // `out` must be empty
 void ec_packet_end(struct buf *out);

@@ -1,6 +1,7 @@
 // Reads the remote-access settings from aMule's configuration file, amule.conf.
 //
-// The parser accepts arbitrary bytes. Missing or invalid settings get aMule's defaults.
+// The parser accepts arbitrary bytes. Missing or invalid settings get aMule's defaults. The slices
+// in struct mule_config point into the parsed text.
 #ifndef BRUSIO_APP_ANNOTATIONS_AMULE_MULE_CONFIG_H
 #define BRUSIO_APP_ANNOTATIONS_AMULE_MULE_CONFIG_H
 
@@ -9,12 +10,12 @@
 struct mule_config {
     bool takes_connections; // External Connections (EC) are enabled
     uint64_t port;          // the EC port
-    struct slice address;   // the EC listen address; borrowed, empty for all interfaces
-    struct slice password;  // MD5 of the EC password in hexadecimal; borrowed, empty if not set
+    struct slice address;   // the EC listen address; empty for all interfaces
+    struct slice password;  // MD5 of the EC password in hexadecimal; empty if not set
     bool has_rest;          // amuleapi, the REST server, is enabled
     bool needs_rest;        // EC uses a newer login scheme that brusio does not support
     uint64_t rest_port;
-    struct slice rest_address; // the address that amuleapi binds to; borrowed, empty if not set
+    struct slice rest_address; // the address that amuleapi binds to; empty if not set
 };
 
 void mule_config_read(struct slice text, struct mule_config *out);

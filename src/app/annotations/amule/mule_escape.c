@@ -2,7 +2,8 @@
 
 #include <ctype.h>
 
-// Shorter names after '%' are percent-encoded bytes or format specifiers.
+// Minimum length of NAME for %NAME to be treated as a Windows environment variable. One or two
+// characters after '%' are assumed to be a percent-encoded byte or a printf format.
 enum { WINDOWS_NAME_BYTES_MIN = 3 };
 
 static const struct {
@@ -27,7 +28,8 @@ static size_t name_length(struct slice text)
     return length;
 }
 
-// Whether aMule could change the text around `sign`. It also removes a backslash before a sign.
+// Returns true if aMule might alter the text at this '$' or '%', either by expanding a variable
+// name that follows the sign or by removing a backslash that precedes it.
 static bool is_special(char sign, bool follows_backslash, struct slice after)
 {
     if (follows_backslash)
@@ -38,8 +40,9 @@ static bool is_special(char sign, bool follows_backslash, struct slice after)
            (after.length > 0 && (after.bytes[0] == '{' || after.bytes[0] == '('));
 }
 
-// Appends the replacement for a special sign at `at`. Returns the number of bytes that it replaced,
-// or 0 if there is no such sign.
+// If offset `at` holds a '$' or '%' that aMule might alter, appends the sign's fullwidth form. If
+// `escapes` is false, converts in the opposite direction. Returns the number of input bytes
+// consumed, or 0 if there is nothing to convert.
 static size_t replace_sign(struct slice text, size_t at, bool escapes, struct buf *out)
 {
     bool follows_backslash = at > 0 && text.bytes[at - 1] == '\\';

@@ -1,4 +1,5 @@
-// The list of an aMule's files, as a JSON object that is keyed by link identity (link.h):
+// The files that aMule shares or downloads, as a JSON object. Each key is a file's identity, that
+// is, the canonical form of its ed2k link (link.h):
 //
 //     "ed2k:<hash>:<size>": {"link": "ed2k://|file|...|/", "name": "a b.avi", "shared": true,
 //                            "comment": "", "rating": 0}
@@ -21,11 +22,12 @@ struct mule_file {
     uint64_t rating; // 0 to 5
 };
 
-// Adds or replaces a file, except that a download never replaces a shared file. A file without a
-// size or name is skipped, because it has no valid link.
+// Adds `file` to `files`, replacing an entry with the same hash and size. The entry of a shared
+// file is never replaced by that of a download. A file without a size or name is skipped, because
+// it has no valid link.
 void mule_files_add(json_t *files, const struct mule_file *file);
 
-// Extracts the eD2k hash from a file's identity.
+// Extracts the eD2k hash from a file's identity, a string of the form "ed2k:<hash>:<size>".
 void mule_files_hash(const char *identity, uint8_t out[ED2K_HASH_BYTES]);
 
 #endif

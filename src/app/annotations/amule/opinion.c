@@ -11,7 +11,7 @@
 
 enum { RATING_POOR = 2, LONG_SEQUENCE = 4, TEXT_ROOM_BYTES = 1024 * 1024 };
 
-// --- converting a note for aMule
+// --- converting a note to an aMule comment and rating
 
 // Returns a new, trimmed JSON string in which control characters are replaced by spaces.
 static json_t *one_line(struct slice text)
@@ -149,7 +149,7 @@ enum opinion_change opinion_compare(const char *name, const json_t *mule, const 
     bool note_changed = !is_same(name, note, note_then);
     if (is_same(name, mule, note) || (!mule_changed && !note_changed))
         return OPINION_SAME;
-    // If one side deleted the field and the other edited it, the edit wins.
+    // If aMule and the note both changed the field, an edit takes precedence over a deletion.
     if (mule_changed && note_changed && !is_same(name, mule, NULL) && !is_same(name, note, NULL))
         return OPINION_OF_BOTH;
     if (mule_changed && note_changed)

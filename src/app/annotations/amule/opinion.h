@@ -1,12 +1,13 @@
-// An opinion is the part of a note that aMule can store: a one-line comment of at most 50
-// characters and a rating from 0 to 5. It is a JSON object with the members "comment" and "rating".
+// An opinion is the part of a note (an annotation) that aMule can store: a one-line comment of at
+// most 50 characters and a rating from 0 to 5. It is a JSON object with the members "comment" and
+// "rating".
 //
 // In aMule, 0 means unrated and 1 means fake or corrupt, which a note expresses with the tag
-// OPINION_FAKE. Ratings from 2 (poor) to 5 (excellent) are the same on both sides. A note's ratings
-// 0 and 1 become 2.
+// OPINION_FAKE. Ratings from 2 (poor) to 5 (excellent) mean the same in aMule and in a note. A note
+// that is rated 0 or 1 is rated 2 in aMule.
 //
-// A note that is too long for aMule loses no text by being synchronized, and a second
-// synchronization changes nothing.
+// aMule gets a truncated copy of a long note, but synchronization never truncates the note itself.
+// Repeating a synchronization changes nothing.
 //
 // A note is the JSON object that the HTTP API returns, with "text", "rating" and "tags". The caller
 // owns every json_t that these functions return.
@@ -20,27 +21,32 @@
 #define OPINION_FAKE "fake"
 enum { OPINION_COMMENT_CHARACTERS_MAX = 50, OPINION_RATING_FAKE = 1, OPINION_RATING_MAX = 5 };
 
-// Creates an opinion from arbitrary bytes. Control characters become spaces. It does not truncate.
+// Returns a new {"comment", "rating"} object. `comment` may hold any bytes. Its control characters
+// become spaces, and it is not truncated.
 json_t *opinion_new(struct slice comment, uint64_t rating);
 
-// Returns a copy whose comment is safe from variable expansion in aMule (mule_escape.h).
+// Returns a copy of `opinion` whose comment is safe from variable expansion in aMule
+// (mule_escape.h).
 json_t *opinion_escaped(const json_t *opinion);
 
-// Converts a note to an opinion whose comment is truncated and escaped. NULL gives an empty
-// opinion.
+// Returns the aMule comment and rating for a note. The comment is the note's first line, truncated
+// and escaped. If `note` is NULL, the comment is empty and the rating is 0.
 json_t *opinion_of_note(const json_t *note);
 
-// Whether two opinions are equal. NULL equals the empty opinion.
+// Returns true if `a` and `b` have the same comment and rating. NULL stands for an empty comment
+// and the rating 0.
 bool opinion_is_same(const json_t *a, const json_t *b);
 
 // Whether the note marks its file as fake or corrupt.
 bool opinion_is_warning(const json_t *note);
 
-// Which side changed a field since the last synchronization. If both did, the note wins.
+// Where a comment or rating has changed since the last synchronization: nowhere, in aMule, in the
+// note, or in both. If both changed, the note's value overwrites aMule's.
 enum opinion_change { OPINION_SAME, OPINION_OF_MULE, OPINION_OF_NOTE, OPINION_OF_BOTH };
 
-// Compares the field `name` on both sides with its value at the last synchronization (`*_then`,
-// NULL if there was none).
+// Determines whether aMule, the note or both have changed the field `name` ("comment" or "rating").
+// `mule_then` and `note_then` are their values at the last synchronization, or NULL if none were
+// saved.
 enum opinion_change opinion_compare(const char *name, const json_t *mule, const json_t *mule_then,
                                     const json_t *note, const json_t *note_then);
 

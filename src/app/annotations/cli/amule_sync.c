@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-// --watch pauses for at least PAUSE_MS, and for at least PAUSE_RUNS times the duration of the last
-// run.
+// With --watch, the pause between two synchronizations is PAUSE_RUNS times the duration of the last
+// one, but at least PAUSE_MS.
 enum { PAUSE_MS = 2000, PAUSE_RUNS = 20 };
 
 static bool is_transient(enum err e)
@@ -30,8 +30,8 @@ static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *det
     return e == ERR_OK ? mule_sync_run(sync, news, detail) : e;
 }
 
-// Repeats until interrupted. If aMule or the node is unreachable, it reports that once and keeps
-// trying.
+// Synchronizes repeatedly until interrupted. If aMule or the node is unreachable, prints the error
+// once and keeps trying.
 static enum err watch(const struct session *session, struct mule_sync *sync,
                       struct mule_report *report, struct errmsg *detail)
 {

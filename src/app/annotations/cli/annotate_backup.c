@@ -12,7 +12,8 @@
 
 enum { PROOF_BYTES_MAX = 1 << 20 };
 
-// An item's id is the hash of the author's original signed write, which is the same in every
+// Computes the id that identifies an annotation in a backup: the SHA-256 of the write that its
+// author originally signed. The id stays the same when the annotation is imported into another
 // cluster.
 static enum err read_id(const json_t *item, struct sha256 *out, struct errmsg *detail)
 {

@@ -44,7 +44,7 @@ static enum err save_names(struct client *client, json_t *state, struct errmsg *
     members_put(state, "names", reader.names);
     enum err error = key_pages_walk(client, NAMES_KEYSPACE, NULL, read_name, &reader, detail);
     error = error == ERR_OK ? reader.error : error;
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // no author has a name
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // the names channel does not exist yet
 }
 
 static enum err save_subscriptions(struct client *client, json_t *state, struct errmsg *detail)
@@ -99,7 +99,8 @@ struct restorer {
     json_t *omissions;
 };
 
-// Sends one change, with `name` in the body unless it is NULL.
+// Restores one setting with an HTTP request, whose body is {"name": name} unless `name` is NULL. If
+// the cluster is not new or the request fails, lists the setting as not restored.
 static void apply(const struct restorer *restorer, enum method method, const char *path,
                   const char *name, const char *what, const char *which)
 {
@@ -119,7 +120,8 @@ static bool contains(const json_t *array, const json_t *item)
     return false;
 }
 
-// Returns the item `index` of the saved list `list` if the node lacks it, or NULL.
+// Returns item `index` of the backup's list `list` ("subscriptions" or "muted"), or NULL if the
+// node's current list already contains that item.
 static const char *missing(const struct restorer *restorer, const char *list, size_t index)
 {
     const json_t *item = json_array_get(json_object_get(restorer->saved, list), index);

@@ -15,7 +15,7 @@ struct exporter {
     const struct note_format *format; // NULL for a Web Annotation document
     struct export_output output;
     FILE *stream;
-    size_t total; // annotations received
+    size_t total; // number of annotations received from the server
 };
 
 // --- Web Annotation documents
@@ -58,7 +58,8 @@ static void write_document_tail(struct export_output *output)
 
 // --- all formats
 
-// part_file_end reports a failed write.
+// Writes out the buffered bytes. The result of fwrite is not checked here, because part_file_end
+// reports write errors.
 static void flush(struct exporter *exporter)
 {
     struct buf *bytes = &exporter->output.bytes;
@@ -85,7 +86,8 @@ static enum err write_item(void *context, json_t *item, struct errmsg *detail)
     return ERR_OK;
 }
 
-// The head stays in the buffer until the server has replied, so a failed request prints nothing.
+// Downloads the channel and writes it in the chosen format. The file's header stays buffered until
+// the server has replied, so nothing is written if the first request fails.
 static enum err write_channel(struct session *session, struct exporter *exporter,
                               struct errmsg *detail)
 {

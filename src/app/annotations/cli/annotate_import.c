@@ -17,13 +17,13 @@ enum { URL_BYTES_SHOWN = 300 };
 
 struct import {
     struct session *session;
-    const char *channel; // NULL if a Brusio export goes to the channel that it names
+    const char *channel; // target channel; if NULL, the one named in the Brusio export
     struct import_source source;
     struct import_plan plan;
     long long sums[CHANNEL_SUMS];
 };
 
-// Puts the name of the input before an error about its content.
+// If `e` is an error, prefixes its message with "cannot import <input name>: ".
 static enum err name_source(const struct import *import, enum err e, struct errmsg *detail)
 {
     const char *name = import->session->words[0];
@@ -63,7 +63,7 @@ static bool is_brusio_export(const json_t *document)
            (text_begins(members_slice(document, "id"), CHANNEL_URN) && items_of(document) != NULL);
 }
 
-// Returns the channel of the document's first annotation, or NULL.
+// Returns the channel name of the document's first annotation, or NULL.
 static const char *channel_of(const json_t *document)
 {
     struct slice id =
@@ -87,7 +87,8 @@ static void report_skipped(void *context, size_t index, const char *reason)
                                         : "does not match its author's signature"));
 }
 
-// The items are sent unchanged, so that the server can verify their signatures.
+// Imports a Brusio export. Its annotations are uploaded unchanged, so that the server can verify
+// their signatures.
 static enum err import_document(struct import *import, struct errmsg *detail)
 {
     json_t *document = import->source.file.json;

@@ -1,6 +1,6 @@
 #include "app/annotations/cli/annotate_commands.h"
 
-// In the order of their ids in annotate_commands.h.
+// The options must be listed in the order of their OPTION_* constants in annotate_commands.h.
 static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
     SPEC_TEXT("channel", "NAME", "the annotation channel"),
     SPEC_TEXT("link", "LINK", "only annotations on this URL, magnet or\ned2k link"),

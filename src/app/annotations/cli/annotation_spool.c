@@ -13,9 +13,9 @@ enum { ITEMS_MAX = 50000000 };
 
 struct sort_key {
     uint64_t time_ms;
-    uint64_t offset; // of the annotation in the file
+    uint64_t offset; // byte offset of the annotation in the temporary file
     uint32_t length;
-    uint8_t rank; // see struct annotation_place
+    uint8_t rank; // rating + 1 when sorting by rating; otherwise, or if unrated, 0
     struct annotation_id id;
 };
 

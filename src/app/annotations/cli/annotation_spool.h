@@ -15,18 +15,19 @@ struct annotation_spool {
     bool ascending;
     FILE *file;
     uint64_t file_bytes;
-    struct buf keys; // an array of sort keys
+    struct buf keys; // an array with one sort key per annotation
     size_t count;
 };
 
-// Call annotation_spool_close afterwards, even after an error.
+// Creates the temporary file. Call annotation_spool_close afterwards, even after an error.
 WARN_UNUSED enum err annotation_spool_open(struct annotation_spool *spool,
                                            enum annotation_sort sort, bool ascending,
                                            struct errmsg *detail);
 void annotation_spool_close(struct annotation_spool *spool);
 
-// Copies an annotation in the JSON of the REST API. Add channels in the order of their names,
-// because the order of insertion breaks ties.
+// Appends `item`, an annotation as the REST API returns it, to the temporary file. Annotations with
+// equal sort keys are ordered by insertion, so add the channels in name order to match the server's
+// order.
 WARN_UNUSED enum err annotation_spool_add(struct annotation_spool *spool, const json_t *item,
                                           struct errmsg *detail);
 

@@ -16,7 +16,8 @@ const char *const channel_sum_names[CHANNEL_SUMS] = {"items",     "created", "re
 
 // --- download
 
-// `document` is either a collection that embeds its only page, or one page of a collection.
+// Calls `visit` for each annotation in `document`, which is either a collection that embeds its
+// only page, or one page of a collection.
 static enum err visit_page(const json_t *document, channel_visit *visit, void *context,
                            struct errmsg *detail)
 {

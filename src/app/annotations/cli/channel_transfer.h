@@ -5,7 +5,8 @@
 
 #include "cli/client/client.h"
 
-// Borrows `item` for the call. An error stops the download.
+// Callback for each downloaded annotation. `item` is valid only during the call. Returning an error
+// stops the download.
 typedef enum err channel_visit(void *context, json_t *item, struct errmsg *detail);
 
 // Calls `visit` for every item of the channel. The items include their authors' signatures. Returns
@@ -26,8 +27,8 @@ enum channel_sum {
 extern const char *const channel_sum_names[CHANNEL_SUMS];
 
 struct channel_upload {
-    struct client *client; // borrowed
-    const char *channel;   // borrowed; if NULL, each item goes to the channel that it names
+    struct client *client; // connection to the node; not owned
+    const char *channel;   // target channel, not owned; if NULL, each item names its own channel
     bool is_dry_run;
     // Returns a new reference to item `index`.
     json_t *(*item_at)(const void *items, size_t index);

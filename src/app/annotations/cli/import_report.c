@@ -29,7 +29,8 @@ static const char *plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-// Prints nothing for an empty list. The heading is "<count> <noun>s<rest>:".
+// Prints the heading "<count> <noun>s<rest>:" and the first LINES_SHOWN_MAX lines. Prints nothing
+// for an empty list.
 static void print_list(const json_t *lines, const char *noun, const char *rest)
 {
     size_t count = json_array_size(lines);

@@ -6,7 +6,7 @@
 #include "app/annotations/files/import_plan.h"
 #include "cli/session/command.h"
 
-// The text shows the first lines of each list in `report`. The JSON has all of them.
+// Text output shows only the first lines of each list in `report`. JSON output has the full lists.
 void import_report_print(const struct session *session, const long long sums[CHANNEL_SUMS],
                          const struct import_report *report);
 

@@ -17,7 +17,7 @@ static enum err read_more(struct buf *out, FILE *stream, size_t count, struct er
         return errmsg_set(
             problem, ERR_TOO_LARGE,
             "the file is larger than the limit of 1 GiB: split it into smaller files");
-    // A buffer grows to the next power of two.
+    // The buffer's capacity grows to the next power of two, which can be up to twice `length`.
     enum err e = length > out->capacity ? source_check_memory(2 * length, problem) : ERR_OK;
     if (e != ERR_OK)
         return e;
@@ -30,7 +30,8 @@ static enum err read_stream(struct buf *out, FILE *stream, struct errmsg *proble
 {
     struct stat status;
     enum err e = ERR_OK;
-    // One byte more than the size, so that the first read also finds the end of the file.
+    // Request one byte more than the file's size, so that the first read also finds the end of the
+    // file.
     if (fstat(fileno(stream), &status) == 0 && S_ISREG(status.st_mode))
         e = read_more(out, stream, (size_t)status.st_size + 1, problem);
     while (e == ERR_OK && !feof(stream))

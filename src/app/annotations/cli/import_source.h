@@ -8,7 +8,7 @@
 
 struct import_source {
     struct buf bytes;
-    struct source_file file; // borrows from `bytes`
+    struct source_file file; // the decoded input; points into `bytes`
 };
 
 // `name` is a path, "-" or a URL. For a Web Annotation collection at a URL, all pages are fetched.

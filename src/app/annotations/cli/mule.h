@@ -10,10 +10,10 @@
 #include "cli/client/connection.h"
 #include "cli/session/session.h"
 
-// The address and credentials of an aMule.
+// The address and credentials of an aMule instance.
 struct mule_place {
     char address[ENDPOINT_BYTES_MAX]; // "host:port", or "http://host:port" for the REST API
-    char password[SECRET_BYTES_MAX];  // empty if only the hash is known
+    char password[SECRET_BYTES_MAX];  // plain text; empty if only `password_hash` is known
     char password_hash[EC_PASSWORD_DIGITS + 1];
 };
 
@@ -25,12 +25,13 @@ struct mule {
     struct client client;         // for the REST API
 };
 
-// The operations of one transport. `files` has the format in mule_files.h, and `identity` is one of
-// its keys.
+// The operations of one transport. `files` has the format in mule_files.h, and `identity` is the
+// key of one file in that JSON object.
 struct mule_transport {
     enum err (*open)(struct mule *mule, struct errmsg *detail);
     enum err (*list)(struct mule *mule, json_t *files, struct errmsg *detail);
-    // Sets a comment and rating. aMule does not confirm this, so list the files again to check it.
+    // Sets a comment and rating. aMule does not confirm the change, so call `list` afterwards to
+    // verify it.
     enum err (*say)(struct mule *mule, const char *identity, const json_t *opinion,
                     struct errmsg *detail);
     void (*close)(struct mule *mule);
@@ -39,7 +40,8 @@ struct mule_transport {
 extern const struct mule_transport mule_transport_ec;   // mule_ec.c
 extern const struct mule_transport mule_transport_rest; // mule_rest.c
 
-// Chooses the transport from the address and logs in. Call `way->close` even if this fails.
+// Chooses the transport from the address and logs in. Call `mule->transport->close` even if this
+// fails.
 WARN_UNUSED enum err mule_open(struct mule *mule, long timeout_ms, struct errmsg *detail);
 
 // Determines the address and password from the options, the environment and amule.conf (see 'brusio

@@ -7,7 +7,7 @@
 
 enum { QUESTION_BYTES_MAX = 64 * 1024, REASON_SHOWN = 200, TRIES = 4 };
 
-// A response. `tags` points into `body`.
+// A response packet from aMule. `tags` points into `body`.
 struct packet {
     struct buf body;
     uint8_t operation;
@@ -103,7 +103,8 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     return e;
 }
 
-// aMule 2.3.3 occasionally closes a new connection for no reason, so this retries.
+// Connects and logs in. Tries up to TRIES times, because aMule 2.3.3 occasionally closes a new
+// connection for no reason.
 static enum err open_ec(struct mule *mule, struct errmsg *detail)
 {
     enum err e = ERR_NETWORK;

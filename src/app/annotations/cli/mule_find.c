@@ -136,8 +136,8 @@ enum err mule_find(const struct session *session, struct mule_place *place, stru
     bool has_directory = options_have(&session->options, OPTION_AMULE_DIR);
     *place = (struct mule_place){.address = ""};
     enum err e = read_password(session, place, detail);
-    // Never send the local aMule's password hash to another address, unless --amule-dir asks for
-    // it.
+    // amule.conf holds the local aMule's password hash, which must not leak to another host. With
+    // --amule, read the file only if the user also passed --amule-dir.
     if (e == ERR_OK && (address == NULL || has_directory))
         e = read_config(session, place, detail);
     if (e == ERR_OK && address != NULL)

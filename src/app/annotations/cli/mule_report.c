@@ -16,7 +16,7 @@ void mule_report_release(struct mule_report *report)
     json_decref(report->told);
 }
 
-// Returns whether this version of the note was already reported, and marks it as reported.
+// Returns whether this version of the note was already printed, and records it as printed.
 static bool was_reported(struct mule_report *report, const json_t *note)
 {
     const char *id = json_string_value(json_object_get(note, "id"));
@@ -27,7 +27,8 @@ static bool was_reported(struct mule_report *report, const json_t *note)
     return false;
 }
 
-// Returns a new array of the file's unreported notes, warnings first.
+// Returns a new array of the notes in `thread` that have not been printed yet. Notes that flag the
+// file as fake or corrupt come first.
 static json_t *news_of(struct mule_report *report, const json_t *thread)
 {
     json_t *warnings = json_array();
@@ -50,7 +51,8 @@ static json_int_t count_warnings(const json_t *thread)
     return count;
 }
 
-// Returns a new array of the files that have unreported notes, those with warnings first.
+// Returns a new array of the files that have notes not yet printed. Files that a note flags as fake
+// or corrupt come first.
 static json_t *gather(struct mule_report *report, const struct mule_sync *sync)
 {
     json_t *warned = json_array();

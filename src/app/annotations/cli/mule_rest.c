@@ -141,8 +141,8 @@ static enum err open_rest(struct mule *mule, struct errmsg *detail)
     return e == ERR_OK ? log_in(mule, detail) : e;
 }
 
-// Fetches a file's comment and rating, which the list omits. A file that is no longer shared is
-// marked as not shared.
+// Fetches a file's comment and rating, which aMule's file list omits. If aMule no longer shares the
+// file, clears `file->shared` and returns ERR_OK.
 static enum err read_opinion(struct mule *mule, const struct ed2k *ed2k, struct mule_file *file,
                              json_t **answer, struct errmsg *detail)
 {

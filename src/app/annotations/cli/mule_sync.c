@@ -10,13 +10,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-// If one side had at least this many opinions and now has none, it was reset rather than edited.
+// If aMule or the channel had comments or ratings on at least this many files and now has none,
+// assume that it lost its data, not that the user deleted them.
 enum { LOST_MIN = 3 };
 
 // --- notes
 
-// Fetches a file's notes, newest first: from all channels, or with `own` only the user's notes in
-// the synchronized channel.
+// Fetches a file's notes, newest first. If `own` is set, fetches only the user's notes in the
+// synchronized channel. Otherwise fetches all authors' notes from all channels.
 static enum err ask_notes(struct mule_sync *sync, const char *identity, bool own, json_t **notes,
                           bool *more, struct errmsg *detail)
 {
@@ -42,7 +43,9 @@ static bool is_text(const json_t *object, const char *name, const char *text)
     return value != NULL && strcmp(value, text) == 0;
 }
 
-// Returns the note that corresponds to aMule's comment (borrowed), or NULL.
+// Returns the note to synchronize with aMule: the first of `notes` that the user wrote in the
+// synchronized channel and that is not a reply. Returns NULL if there is none. The result is owned
+// by `notes`.
 static json_t *own_among(const struct mule_sync *sync, const json_t *notes)
 {
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -150,8 +153,8 @@ static bool is_of_note(enum err e)
            e == ERR_EXISTS;
 }
 
-// Returns the merged opinion: the selected fields come from the note (`said`), the others from
-// aMule.
+// Returns a new {"comment", "rating"} object. Each member is taken from the note (`said`) if the
+// flag of the same name is set, and otherwise from aMule (`file`).
 static json_t *wanted(const json_t *file, const json_t *said, bool comment, bool rating)
 {
     return json_pack("{sO,sO}", "comment", json_object_get(comment ? said : file, "comment"),
@@ -163,7 +166,8 @@ static bool goes_to_amule(enum opinion_change change)
     return change == OPINION_OF_NOTE || change == OPINION_OF_BOTH;
 }
 
-// Applies aMule's changes to the note, and replaces `said` with the note's resulting opinion.
+// Applies aMule's changes to the note, and replaces `*said` with the comment and rating of the
+// updated note.
 static enum err take_from_amule(struct mule_sync *sync, const char *identity, const json_t *file,
                                 const json_t *own, bool comment, bool rating, json_t **said,
                                 struct errmsg *detail)
@@ -196,7 +200,7 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
     enum opinion_change rating = opinion_compare("rating", file, amule_then, said, note_then);
     json_t *merged = wanted(file, said, goes_to_amule(comment), goes_to_amule(rating));
     json_t *opinion = opinion_escaped(merged);
-    // A comment that was typed in aMule is written back if it needs escaping.
+    // Also write to aMule if the user typed a comment there that needs escaping (mule_escape.h).
     bool to_amule =
         goes_to_amule(comment) || goes_to_amule(rating) || !opinion_is_same(opinion, merged);
     json_decref(merged);
@@ -219,8 +223,9 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
 
 // --- all files
 
-// Clears the sync state if one side has lost all its opinions, as with a new aMule or a new
-// cluster. The other side's opinions are then restored instead of being deleted.
+// Clears the sync state if aMule or the channel has lost all its comments and ratings, as after a
+// reinstallation. The merge then copies them back from the other side, instead of treating the loss
+// as deletions and propagating those.
 static void forget_lost(struct mule_sync *sync, json_t *owns)
 {
     const char *identity;
@@ -262,7 +267,8 @@ static enum err look_at_all(struct mule_sync *sync, json_t *owns, struct errmsg 
     return e;
 }
 
-// Verifies that aMule accepted a write. If it did, its current opinion is saved in the sync state.
+// Verifies that aMule accepted a write. If so, saves the file's current comment and rating in the
+// sync state. Otherwise reports the write as refused.
 static void check_taken(struct mule_sync *sync, const char *identity, const json_t *asked,
                         const json_t *now)
 {
@@ -341,8 +347,8 @@ enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail
     json_object_clear(sync->threads);
     *news = true;
     e = run_all(sync, detail);
-    // The file list that was read last may contain unmerged changes, so force a full comparison in
-    // the next run.
+    // After an error or a write, sync->files may hold changes that have not been merged. Drop the
+    // cached channel list, so that the next run does not conclude that nothing has changed.
     if (e != ERR_OK || json_array_size(sync->events) > 0) {
         json_decref(sync->server);
         sync->server = NULL;

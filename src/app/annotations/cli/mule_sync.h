@@ -1,11 +1,12 @@
 // Two-way synchronization between a channel's notes and aMule's comments.
 //
-// Each shared file's comment and rating correspond to the user's most recently changed note on that
-// file in the channel, excluding replies. A change on one side is copied to the other. If both
-// sides changed, the note wins and aMule's value is reported. An edit wins over a deletion.
+// Each shared file's comment and rating are kept equal to those of the user's most recently changed
+// note on that file in the channel, excluding replies. A change on one side is copied to the other.
+// If both sides changed, the note wins and aMule's value is reported. An edit wins over a deletion.
 //
-// A second run changes nothing. A note that is too long for aMule loses no text (opinion.h). If one
-// side loses all of its several entries at once, they are restored from the other.
+// A second run changes nothing. A note that is too long for aMule is truncated only in aMule
+// (opinion.h). If one side had several comments or ratings and loses all of them at once, they are
+// restored from the other side.
 //
 // Other people's notes are reported but not written to aMule, which has no place for them.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_MULE_SYNC_H
@@ -15,17 +16,17 @@
 #include "app/annotations/cli/mule_memory.h"
 
 struct mule_sync {
-    struct client *client; // borrowed
-    const char *channel;   // borrowed
-    struct mule mule;      // open
+    struct client *client; // connection to the node; not owned
+    const char *channel;   // name of the synchronized channel; not owned
+    struct mule mule;      // the open connection to aMule
     struct mule_memory memory;
     char *author;    // the node's author id
     json_t *server;  // the node's channel list at the last run, to detect changes
     json_t *files;   // aMule's files (mule_files.h)
-    json_t *threads; // the notes on each file that has any, keyed by identity
+    json_t *threads; // maps a key of `files` to the notes on that file, if it has any
     // The changes made since the caller last cleared this array. Each has the members "file"
     // (identity), "done" ("to_amule", "from_amule", "both_changed" or "refused"), "amule" and
-    // "note" (opinions), and for a refusal "reason".
+    // "note" (each side's comment and rating), and for a refusal "reason".
     json_t *events;
 };
 

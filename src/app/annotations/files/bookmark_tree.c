@@ -1,22 +1,23 @@
 // Bookmarks in a program's own JSON: Firefox backups, Chrome's Bookmarks file, and the exports of
 // Omnivore, Karakeep, Linkwarden, Wallabag and similar services.
 //
-// A bookmark is any object with a link. The objects around it are folders. Their names become tags,
-// except for a browser's built-in folders, and their privacy marks apply to everything inside.
+// A bookmark is any object with a link. The objects around it are folders. Folder names become
+// tags, except for a browser's built-in folders. Everything inside a private folder is private.
 #include "app/annotations/files/importer_field.h"
 #include "app/annotations/files/note_format.h"
 
 #include "base/text.h"
 #include "json/members.h"
 
-// One more than an annotation has tags, so that the excess is reported. The JSON parser limits the
-// depth of the recursion.
+// How many enclosing folders are kept as tags. This is one more than an annotation's tag limit, so
+// that the import detects deeper nesting and warns about it. The recursion below needs no limit of
+// its own, because the JSON parser limits the nesting depth.
 enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
 
 struct reader {
     struct importer *importer;
     const json_t *root;
-    size_t count; // of items so far
+    size_t count; // number of bookmarks read so far
     bool is_private;
     size_t folder_count;
     struct slice folders[FOLDER_TAGS_MAX];
@@ -43,7 +44,7 @@ static bool has_children(const json_t *object)
     return false;
 }
 
-// Karakeep has the link in "content".
+// A bookmark is an object with a link and no children. Karakeep nests the link in "content".
 static bool is_bookmark(json_t *json)
 {
     return (has_link(json) || has_link(json_object_get(json, "content"))) && !has_children(json);
@@ -98,7 +99,7 @@ static void read_member(struct importer *importer, const char *name, const json_
                 read_highlight(importer, json_array_get(value, i));
             else
                 importer_add_member(importer, name, json_array_get(value, i));
-    } else if (role == FIELD_AUTHOR) { // these services name the author of the page here
+    } else if (role == FIELD_AUTHOR) { // the page's author, not the bookmark's
         importer_skip_member(importer, name, value);
     } else {
         importer_add_member(importer, name, value);
@@ -122,7 +123,8 @@ static void read_bookmark(struct reader *reader, json_t *json)
 
 static void read_any(struct reader *reader, json_t *json, unsigned built_in_levels);
 
-// The names of the first `built_in_levels` levels were chosen by the browser.
+// Reads the bookmarks in a folder. The next `built_in_levels` levels of folders, starting with this
+// one, are built into the browser, so their names do not become tags.
 static void read_folder(struct reader *reader, json_t *json, unsigned built_in_levels)
 {
     const char *name;
@@ -157,7 +159,8 @@ static bool is_folder_or_separator(const json_t *json)
 }
 
 // In a list that contains bookmarks, an element without a link is an incomplete bookmark. The
-// top-level list may also consist of plain URLs. Elsewhere those are settings, such as feeds.
+// top-level list may also consist of plain URLs. Plain URLs in a nested list without bookmarks are
+// not imported, because they are settings such as feed addresses.
 static void read_list(struct reader *reader, json_t *list, unsigned built_in_levels)
 {
     bool has_bookmark = false;

@@ -20,12 +20,13 @@
 #include "base/check.h"
 #include "base/text.h"
 
-// One more than an annotation has tags, so that the excess is reported.
+// FOLDER_TAGS_MAX is one more than an annotation's tag limit, so that the import detects deeper
+// folder nesting and warns about it.
 enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1, FOLDER_NAME_BYTES_MAX = 256 };
 
 struct folder {
     struct buf name;
-    size_t depth; // of its list
+    size_t depth; // nesting depth of the folder's <DL> list
     bool is_built_in;
     bool is_private;
 };
@@ -40,7 +41,7 @@ struct reader {
     size_t private_depth; // the depth of the outermost open private folder, or 0
     size_t folder_count;
     struct folder folders[FOLDER_TAGS_MAX]; // the open folders that have a name
-    struct folder next;                     // the heading whose list has not started yet
+    struct folder next;                     // the folder whose <H3> was read, before its <DL>
 };
 
 static size_t line_at(struct reader *reader, size_t at)
@@ -59,7 +60,8 @@ static void end_note(struct reader *reader)
     reader->has_note = false;
 }
 
-// In HTML the mere presence of an attribute means "yes".
+// Returns the attribute's value, or "yes" for an attribute such as PRIVATE that has no value. In
+// HTML, a boolean attribute is true if it is present.
 static struct slice mark_value(struct slice name, struct slice value)
 {
     return value.length == 0 && field_role_of(name) == FIELD_PRIVATE ? slice_of_text("yes") : value;
@@ -74,7 +76,9 @@ static void detect_entry(void *is_entry, struct slice name, struct slice value)
                          field_is_private(name, value);
 }
 
-// Distinguishes a bookmark or folder that lacks its <DT> from a link or heading inside a comment.
+// Returns true if an <A> or <H3> tag starts a bookmark or folder although no <DT> precedes it. Such
+// a tag is malformed or has bookmark attributes such as ADD_DATE, unlike a link or heading inside a
+// comment.
 static bool starts_entry(struct slice html, const struct markup_tag *tag)
 {
     bool is_entry = tag->is_damaged;
@@ -150,7 +154,8 @@ static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
     return tag->end + comment.length;
 }
 
-// A <DT> is normally followed directly by a link or a heading.
+// Reads a <DT>. A link or a heading should follow directly, so any other text is reported as an
+// entry without a link.
 static size_t read_term(struct reader *reader, const struct markup_tag *tag)
 {
     struct slice text = text_until(reader->html, tag->end, " a h3 hr /dt ");
@@ -180,7 +185,7 @@ static size_t read_folder(struct reader *reader, const struct markup_tag *tag)
     end_note(reader);
     buf_clear(&folder->name);
     folder->is_built_in = false;
-    folder->is_private = tag->is_damaged; // its marks cannot be read
+    folder->is_private = tag->is_damaged; // assume private if the attributes are unreadable
     if (!tag->is_damaged)
         markup_visit_attributes(reader->html, tag, add_folder_attribute, folder);
     if (!tag->is_damaged && !folder->is_built_in)

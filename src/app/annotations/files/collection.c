@@ -27,7 +27,7 @@ enum {
     TYPE_SHORT = 0x80, // flag: the name is a single byte
 };
 
-// Tag names.
+// One-byte names of the tags (fields) in a collection file.
 enum {
     TAG_NAME = 0x01,
     TAG_SIZE = 0x02,
@@ -36,7 +36,8 @@ enum {
     TAG_RATING = 0xf7,
 };
 
-// In eMule a rating of 1 means "fake or corrupt", not one star. Brusio represents it as a tag.
+// In eMule a rating of 1 means "fake or corrupt", not one star. Brusio represents that rating as
+// the annotation tag "fake".
 #define FAKE 1
 #define FAKE_TAG "fake"
 
@@ -45,8 +46,8 @@ enum {
     FILES_MAX = 1 << 20,
     TAGS_MAX = 64,
     HASH_BYTES = 16,
-    WRITTEN_MAX = 1024,           // aMule's limit on files
-    COMMENT_CHARACTERS_MAX = 128, // eMule's limit
+    WRITTEN_MAX = 1024,           // aMule's limit on files per collection
+    COMMENT_CHARACTERS_MAX = 128, // eMule's limit on the length of a comment
 };
 
 // --- reading
@@ -198,7 +199,7 @@ static unsigned rating_of(const struct annotation *annotation)
     for (unsigned i = 0; i < annotation->tag_count; i++)
         if (slice_equal(annotation->tags[i], slice_of_text(FAKE_TAG)))
             return FAKE;
-    // One star becomes "poor", because eMule would show a rating of 1 as a warning.
+    // Export one star as 2 ("poor"), because eMule shows a rating of 1 as "fake or corrupt".
     return annotation->rating == FAKE ? FAKE + 1 : annotation->rating;
 }
 
@@ -218,7 +219,7 @@ static bool append_comment(struct buf *out, struct slice text)
     return text.length == 0;
 }
 
-// Returns false if the format cannot hold all of the annotation.
+// Appends one file entry. Returns false if the format cannot hold all of the annotation.
 static bool write_file(struct buf *out, const struct annotation *annotation,
                        const struct ed2k *file)
 {
@@ -251,7 +252,8 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
     return is_complete;
 }
 
-// Holds back the most recently modified annotation on each file.
+// Writes nothing yet. Keeps the most recently modified annotation on each ed2k file in
+// `output->held`, for write_tail to write.
 static void write_note(struct export_output *output, const struct annotation *annotation)
 {
     struct link link;
@@ -269,7 +271,8 @@ static void write_note(struct export_output *output, const struct annotation *an
         members_put(output->held, name, annotation_to_jsonld(annotation, false));
 }
 
-// The header depends on the files, so the whole collection is written here.
+// Writes the whole collection. The header cannot be written earlier, because it holds the file
+// count and a format version that depends on the file sizes.
 static void write_tail(struct export_output *output)
 {
     struct buf *out = &output->bytes;

@@ -9,7 +9,7 @@
 #define NO_BREAK_SPACE 0xa0u
 #define ELLIPSIS "\xe2\x80\xa6"
 
-enum { COMPOSED_BYTES_MAX = 8 << 20 }; // a title, a comment, and a quotation with its prefixes
+enum { COMPOSED_BYTES_MAX = 8 << 20 }; // fits a title, a comment and a "> "-prefixed quotation
 
 void draft_init(struct draft *draft, struct slice channel)
 {
@@ -48,7 +48,8 @@ static bool starts_with_any(struct slice text, const char *const *prefixes)
     return false;
 }
 
-// `rest` follows "://". Returns true if it starts with "user:password@" or "token@".
+// `rest` is the part of a URL after the scheme. Returns true if it starts with "user:password@" or
+// "token@".
 static bool has_userinfo(struct slice rest)
 {
     for (size_t i = 0; i < rest.length && rest.bytes[i] > ' '; i++)
@@ -81,7 +82,8 @@ static bool is_local_file(struct slice link)
     return has_drive || starts_with_any(link, schemes);
 }
 
-// "admin:secret@router.example" parses as a URL with the scheme "admin".
+// Detects credentials in a link without a scheme, such as "admin:secret@router.example". The URL
+// parser would take "admin" for the scheme.
 static bool starts_with_password(struct slice link)
 {
     static const char *const with_addresses[] = {"mailto:", "xmpp:", "sip:", "acct:", NULL};
@@ -97,7 +99,8 @@ const char *draft_privacy_of(const struct source_note *note)
     struct slice link = buf_slice(&note->link);
     if (note->is_private)
         return "is marked private";
-    // The parser strips quotes and invisible characters that would hide the scheme.
+    // Check the parsed link, because link_parse strips quotes and invisible characters that would
+    // hide a scheme such as "file:" from the checks below.
     if (link_parse(link, &parsed, &fault) == ERR_OK)
         link = parsed.text;
     if (is_local_file(link))
@@ -140,7 +143,8 @@ static void append_clean(struct buf *out, struct slice text, bool keeps_lines)
         out->length--;
 }
 
-// Brusio's own exports are valid already, and must come back byte for byte.
+// Returns true if `text` is valid and comes from a Brusio export. Such text is not cleaned up, so
+// that an export followed by an import preserves it byte for byte.
 static bool is_verbatim(const struct source_note *note, struct slice text, const char *allowed)
 {
     return text_begins(buf_slice(&note->name), ANNOTATION_URN) &&
@@ -170,7 +174,8 @@ static void append_quote(struct buf *out, struct slice quote)
     buf_release(&clean);
 }
 
-// Returns true if `text` was longer than `bytes_max`. It then ends with an ellipsis.
+// Truncates `text` to `bytes_max` bytes, including a final ellipsis. Returns false if it already
+// fits.
 static bool truncate_text(struct buf *text, size_t bytes_max)
 {
     if (text->length <= bytes_max)

@@ -7,8 +7,8 @@
 #include "app/annotations/files/importer.h"
 
 struct draft {
-    struct annotation annotation; // borrows from the members below and from the note
-    struct buf warnings;          // a sequence of counted strings, one for each truncation
+    struct annotation annotation; // the result; points into the members below and the source note
+    struct buf warnings;          // length-prefixed messages, one for each truncation
     struct buf text;
     struct buf via;
     uint8_t tags[ANNOTATION_TAGS_MAX][ANNOTATION_TAG_BYTES_MAX];
@@ -20,13 +20,15 @@ void draft_release(struct draft *draft);
 // Returns why the note must not be published, such as "is marked private", or NULL.
 const char *draft_privacy_of(const struct source_note *note);
 
-// `importer` is not recorded as the original author, and a note without a time gets `undated_ms`.
+// Builds `draft->annotation` from `note`. The note's author is recorded as the original author
+// (`via`), unless it is `importer`, the importing user. A note without a time gets `undated_ms`.
 // Returns false with a `reason` such as "has no link" if the note cannot become an annotation.
 bool draft_compose(struct draft *draft, const struct source_note *note,
                    const uint8_t importer[ANNOTATION_AUTHOR_BYTES], uint64_t undated_ms,
                    struct errmsg *reason);
 
-// Adds a borrowed tag unless the annotation already has it. Returns false if there is no room.
+// Adds `tag`, without copying it, unless the annotation already has it. Returns false if the tag
+// would exceed ANNOTATION_TAGS_MAX.
 bool draft_add_tag(struct annotation *annotation, struct slice tag);
 
 #endif

@@ -1,5 +1,5 @@
-// Hypothesis annotations in JSON: a client export ("annotations"), an API reply ("rows"), or a bare
-// array. A note is private unless everybody may read it.
+// Hypothesis annotations in JSON: a client export ("annotations"), an API reply ("rows"), or a
+// top-level array. A note is private unless everybody may read it.
 #include "app/annotations/files/importer_field.h"
 #include "app/annotations/files/note_format.h"
 
@@ -13,7 +13,8 @@ static json_t *items_of(json_t *json)
     return json_is_array(items) ? items : json_object_get(json, "rows");
 }
 
-// Other programs have arrays of objects with a "uri" too, so a bare array needs more evidence.
+// Returns true if `item` looks like a Hypothesis annotation. Other programs also export top-level
+// arrays of objects with a "uri", so in such an array (`is_bare`) a "uri" alone is not enough.
 static bool is_annotation(const json_t *item, bool is_bare)
 {
     return json_is_array(json_object_get(item, "target")) ||
@@ -54,7 +55,7 @@ static void read_item(struct importer *importer, json_t *item, size_t place)
     note->is_private = importer_json_has_content(group) &&
                        !slice_equal(slice_of_json(group), slice_of_text("__world__"));
     importer_append(&note->name, members_slice(item, "id"));
-    // The references run from the root of the thread to the direct parent.
+    // "references" lists a reply's ancestors from the root of the thread, so the parent is last.
     importer_append(&note->parent,
                     slice_of_json(json_array_get(references, json_array_size(references) - 1)));
     read_quotes(importer, targets);

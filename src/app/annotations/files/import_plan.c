@@ -13,24 +13,25 @@
 
 enum {
     ENTRIES_PER_MEMORY_CHECK = 1024,
-    // A file edit that does not change the file's timestamps is stored one millisecond after the
-    // version that it replaces. A stored version within this distance of the file's timestamp was
-    // therefore written by an import, and a later one by the user.
+    // Tells earlier imports from the user's edits. If a note changes in the file but keeps its
+    // timestamp, the import dates it 1 ms after the stored version. A stored version that is less
+    // than this much newer than the note is therefore assumed to come from an import, and may be
+    // replaced. A newer version is the user's edit, and is kept.
     REIMPORT_WINDOW_MS = 1000,
-    // Spreadsheets drop the seconds of a timestamp.
+    // Creation times that differ by less than this are equal, because spreadsheets drop seconds.
     TIME_TOLERANCE_MS = 60 * 1000,
 };
 
 struct entry {
     struct annotation_id id;
-    // The version in the channel.
+    // The version of the annotation that the channel already stores, if `is_stored` is set.
     bool is_stored;
     uint64_t stored_created_ms;
     uint64_t stored_modified_ms;
     uint64_t stored_content;
     uint64_t stored_likeness;
-    // The version in the file.
-    uint8_t *value; // owned, encoded; NULL if the file does not have this id
+    // The version of the annotation in the imported file.
+    uint8_t *value; // the encoded annotation, owned; NULL if the file does not have this id
     size_t value_bytes;
     size_t place;
     uint64_t likeness;
@@ -111,7 +112,8 @@ static struct entry *find_or_add_entry(struct import_plan *plan, const struct an
     return entry_at(plan, index);
 }
 
-// Checks that the arrays can double and the hash table can grow.
+// Every ENTRIES_PER_MEMORY_CHECK entries, checks that there is enough memory for the plan's arrays
+// to double and for its hash table to grow.
 static enum err check_memory(const struct import_plan *plan, size_t count, struct errmsg *problem)
 {
     if (count % ENTRIES_PER_MEMORY_CHECK != 0)
@@ -125,7 +127,7 @@ static void set_value(struct entry *entry, const struct annotation *annotation)
     buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
     annotation_encode(&value, annotation);
     CHECK(!value.overflown);
-    free(entry->value); // only now, because `annotation` may borrow from it
+    free(entry->value); // free after encoding, because `annotation` may point into the old value
     entry->value = memory_copy(value.bytes, value.length);
     entry->value_bytes = value.length;
     buf_release(&value);
@@ -143,7 +145,8 @@ static struct slice fragment_of(struct slice link)
                         : slice_of_text("");
 }
 
-// Two rows with the same link and time are one bookmark if this hash is the same too.
+// Returns a hash of the text and of the link's #fragment. Two rows with the same link and time are
+// duplicates of one bookmark only if this hash is equal too.
 static uint64_t likeness_of(const struct annotation *annotation)
 {
     const struct slice pieces[] = {annotation->text, fragment_of(annotation->link)};
@@ -179,7 +182,8 @@ static struct annotation_id hash_id(const struct import_plan *plan, const struct
     return id;
 }
 
-// Returns the id in a Brusio URN, or a hash of another program's id.
+// Converts a note's id in the file to an annotation id. A Brusio URN is parsed, and another
+// program's id is hashed.
 static struct annotation_id id_of_name(const struct import_plan *plan, struct slice name)
 {
     const size_t skipped = strlen(ANNOTATION_URN);
@@ -196,9 +200,10 @@ static struct annotation_id as_own(const struct import_plan *plan, struct annota
     return is_own ? id : annotation_id_adopted(plan->author, &id);
 }
 
-// A note without an id is identified by its link, time and author. Where that is ambiguous, its
-// text and then the fragment of its link are added. An id that already has this text wins, so the
-// order of the rows does not matter.
+// Derives an id for a note that has none, by hashing its link, creation time and original author.
+// If the note has no time or another row has taken that id, the text is hashed too, and if
+// necessary the link's #fragment. A candidate id that already belongs to a note with the same text
+// is preferred, so that reordering the rows does not change their ids.
 static struct annotation_id choose_id(const struct import_plan *plan,
                                       const struct source_note *note,
                                       const struct annotation *annotation, uint64_t likeness)
@@ -246,7 +251,8 @@ static void merge(struct import_plan *plan, struct entry *entry, size_t place,
     warn(plan, place, text);
 }
 
-// Returns false with `reason` if the note is left out.
+// Assigns the annotation's id and adds it to the plan. Returns false, and sets `reason`, if the
+// note must be skipped.
 static bool add(struct import_plan *plan, const struct source_note *note,
                 struct annotation *annotation, struct errmsg *reason)
 {
@@ -287,12 +293,13 @@ static void report_all(const struct import_plan *plan, size_t place, const struc
         report(plan, plan->report.warnings, place, cursor_counted(&in));
 }
 
-// Returns false if the note is left out.
+// Converts a note to an annotation and adds it to the plan. Returns false if the note is skipped.
 static bool import_note(struct import_plan *plan, const struct source_note *note)
 {
     struct draft draft;
     struct errmsg reason = {""};
-    // An undated note is backdated, so that any edit in the channel falls outside the window.
+    // Date a note without a time REIMPORT_WINDOW_MS in the past. Even an immediate edit by the user
+    // is then new enough not to be mistaken for an import and overwritten by the next one.
     uint64_t undated_ms =
         plan->now_ms > REIMPORT_WINDOW_MS ? plan->now_ms - REIMPORT_WINDOW_MS : plan->now_ms;
     draft_init(&draft, plan->channel);
@@ -334,7 +341,8 @@ static uint64_t distance(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
-// The server replaces a stored version only with a newer one. Sets the times accordingly.
+// Decides whether `annotation` should replace the version in the channel. If so, makes its
+// modification time later than the stored one, because the server accepts only newer versions.
 static void compare_with_stored(const struct import_plan *plan, const struct entry *entry,
                                 struct annotation *annotation)
 {
@@ -363,12 +371,14 @@ static struct entry *entry_in_order(const struct import_plan *plan, size_t posit
     return entry_at(plan, index);
 }
 
-// Runs after the whole file was read, because a parent or a duplicate may come later in the file.
+// Resolves the entry's reply parent and compares the entry with the version in the channel. Call it
+// after the whole file is read, because a parent or a duplicate may come later in the file.
 static void finish_entry(const struct import_plan *plan, struct entry *entry)
 {
     struct annotation annotation;
     get_value(entry, &annotation);
-    // Another author's parent has a new id if it is imported too. Otherwise it keeps its old one.
+    // Importing another author's annotation gives it a new id. If the parent of this reply was
+    // imported that way, point the reply at the new id.
     if (annotation_is_reply(&annotation)) {
         struct annotation_id parent = as_own(plan, annotation.replies_to);
         if (find_entry(plan, &parent) != NULL && !annotation_id_equal(&parent, &entry->id))

@@ -1,7 +1,7 @@
 // Turns the notes of an imported file into annotations of the importing user.
 //
-// Every note becomes a valid annotation or is named in the report, and so does every change that
-// was needed to make it fit.
+// Every note becomes a valid annotation or is named in the report, with the reason. The report also
+// lists every change, such as a truncation, that was made to an imported note.
 //
 // Invariants
 //  1. The text consists of the title, the quotation (prefixed with "> ") and the comment, separated
@@ -28,21 +28,21 @@
 struct import_report {
     json_t *left_out;
     json_t *private_notes;
-    json_t *warnings;      // about notes that are imported
-    json_t *unused_fields; // see struct importer
-    struct buf elsewhere;  // likewise
+    json_t *warnings;      // problems with notes that were imported nevertheless
+    json_t *unused_fields; // maps a field name to the number of values not imported
+    struct buf elsewhere;  // URL of further notes that the file links to but does not contain
 };
 
 struct import_plan {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
-    struct slice channel; // borrowed
+    struct slice channel; // name of the target channel; not owned
     uint64_t now_ms;
-    bool with_private;          // set by the caller
+    bool with_private;          // set by the caller to import private notes too
     enum date_order date_order; // set by the caller; DATE_ORDER_UNKNOWN detects it from the file
     struct import_report report;
-    size_t count; // of annotations to import
+    size_t count; // number of annotations to import
 
-    const char *unit; // of the format
+    const char *unit; // the word for a position in the report, such as "line" or "item"
     size_t rows;
     struct buf entries; // an array with one entry per id, in the file or in the channel
     json_t *indexes;    // maps an id to its index in `entries`
@@ -58,11 +58,13 @@ WARN_UNUSED enum err import_plan_add_stored(struct import_plan *plan,
                                             const struct annotation *stored,
                                             struct errmsg *problem);
 
-// Reads the whole file. After an error, such as an ambiguous date, nothing may be imported.
+// Reads all notes of the file into the plan. After an error, such as an ambiguous date, the caller
+// must not import any part of the plan.
 WARN_UNUSED enum err import_plan_take(struct import_plan *plan, const struct note_format *format,
                                       const struct source_file *file, struct errmsg *problem);
 
-// Returns annotation `index`, which is below `count`. `out` borrows from the plan.
+// Sets `out` to the annotation at `index`, which must be less than `plan->count`. `out` points into
+// the plan.
 void import_plan_get(const struct import_plan *plan, size_t index, struct annotation *out);
 
 #endif

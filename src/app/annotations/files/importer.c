@@ -18,8 +18,8 @@
 #define EMOJI_SELECTOR 0xfe0fu
 
 enum {
-    UNUSED_FIELDS_MAX = 1000, // distinct names; the rest share one counter
-    SHOWN_BYTES_MAX = 64,     // of a name or a value in the report
+    UNUSED_FIELDS_MAX = 1000, // limit on reported field names; further names share one counter
+    SHOWN_BYTES_MAX = 64,     // limit on a field name or value that the report quotes
 };
 
 static void for_each_buf(struct importer *importer, void (*apply)(struct buf *buf))
@@ -128,7 +128,7 @@ void importer_append_line(struct buf *out, struct slice text)
 void importer_add_tag(struct importer *importer, struct slice tag)
 {
     tag = charset_trim(tag);
-    // The consumer still sees that such a tag is too long.
+    // Truncate a huge tag, but to more than the tag limit, so that draft.c still warns about it.
     tag.length = utf8_prefix(tag, 4 * (size_t)ANNOTATION_TAG_BYTES_MAX);
     if (tag.length > 0)
         buf_append_counted(&importer->note.tags, tag);
@@ -144,7 +144,7 @@ static struct slice without_ends(struct slice text)
     return slice_of(text.bytes + 1, text.length - 2);
 }
 
-// Returns false unless `list` is a JSON array of strings.
+// Adds the tags in `list` if it is a JSON array of strings. Otherwise returns false.
 static bool add_json_tags(struct importer *importer, struct slice list)
 {
     json_t *tags = list.length <= IMPORTER_TEXT_BYTES_MAX
@@ -249,7 +249,7 @@ static bool parse_stars(struct slice text, double *value, double *best)
 // Consumes a decimal number with a point or a comma, and the spaces around it.
 static bool take_number(struct slice *text, double *out)
 {
-    double scale = 0; // of the next digit of the fraction; 0 before the decimal mark
+    double scale = 0; // place value of the next fractional digit; 0 before the decimal point
     size_t at = 0;
     *text = charset_trim(*text);
     for (*out = 0; at < text->length; at++) {

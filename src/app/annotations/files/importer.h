@@ -2,13 +2,15 @@
 //
 // A format splits its file into notes and hands their fields to this module. Three rules hold for
 // every format:
-//  1. Every row reaches the consumer, either as a note or with a `fault` that says why it is not.
+//  1. Every row reaches the `take` callback, as a note or with a `fault` that says why it is
+//     unusable.
 //  2. Every non-empty field is stored in the note, counted in `unused_fields`, or named in one of
 //     the note's warnings.
-//  3. A note with a privacy mark is private unless the mark clearly says that it is public.
+//  3. A note with a privacy flag, such as "shared", is private unless the value clearly means
+//     public.
 //
 // Readers accept any bytes. They do not open files, validate links or enforce the limits of an
-// annotation; import_plan.h does the last two.
+// annotation; import_plan.h validates links and enforces limits.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 
@@ -31,28 +33,29 @@ struct source_note {
     struct buf name;   // the id that the source program assigned, if any
     struct buf parent; // the `name` of the note that this one replies to
     struct buf link;
-    struct buf title; // of the linked page
-    struct buf quote; // from the linked page
+    struct buf title; // title of the linked page
+    struct buf quote; // passage quoted from the linked page
     struct buf text;
     struct buf via;      // the original author
-    struct buf tags;     // a sequence of counted strings
-    struct buf warnings; // a sequence of counted strings, such as "has an invalid rating"
+    struct buf tags;     // a sequence of length-prefixed strings
+    struct buf warnings; // length-prefixed messages, such as "has an invalid rating"
     bool is_private;
     bool has_rating;
     uint8_t rating;          // 0 to 5
     uint64_t created_ms;     // Unix time; 0 if the file has none
-    uint64_t modified_ms;    // likewise
+    uint64_t modified_ms;    // Unix time; 0 if the file has none
     struct buf bad_time;     // the first timestamp that could not be parsed
     bool has_ambiguous_date; // `bad_time` is ambiguous, like 01/02/2026
 };
 
-// Borrows `note` for the call. Returns an error to stop the reader.
+// Callback for each note that is read. `note` is valid only during the call. Returning an error
+// stops the reader.
 typedef enum err importer_take(void *context, const struct source_note *note,
                                struct errmsg *problem);
 
 // The best candidate so far for a field that a note has only once, such as its link.
 struct importer_choice {
-    size_t rank; // lower is better
+    size_t rank; // preference of the field's name; the lowest rank wins
     struct buf name;
     struct buf value;
 };
@@ -63,7 +66,7 @@ struct importer {
     struct importer_choice choices[IMPORTER_CHOICES];
     importer_take *take;
     void *context;
-    enum date_order date_order; // of all dates in the file, if known
+    enum date_order date_order; // day first or month first, for all dates in the file
     json_t *unused_fields;      // maps a field name to the number of values that were not stored
     struct buf elsewhere;       // the URL of further notes that the file refers to but omits
     enum err error;             // once set, no more notes are delivered and the import must fail
@@ -73,14 +76,15 @@ struct importer {
 void importer_init(struct importer *importer, importer_take *take, void *context);
 void importer_release(struct importer *importer);
 
-// Starts an empty note. importer_end delivers it to the consumer.
+// Starts an empty note. importer_end passes it to the `take` callback.
 void importer_begin(struct importer *importer, size_t place);
 void importer_end(struct importer *importer);
 
-// Delivers a row that cannot be read. `fault` is a string literal.
+// Passes an unreadable row to the `take` callback. `fault` is the reason, a string literal.
 void importer_reject(struct importer *importer, size_t place, const char *fault);
 
-// Adds a warning to the current note. The text follows "line 3 " in the report.
+// Adds a warning to the current note. The report prefixes the text with the note's position, as in
+// "line 3 has an invalid rating".
 void importer_warn(struct importer *importer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -94,7 +98,7 @@ void importer_append_line(struct buf *out, struct slice text);
 
 // Adds one tag without its surrounding whitespace. Ignores an empty tag.
 void importer_add_tag(struct importer *importer, struct slice tag);
-// Adds the tags between the separators of `list`.
+// Splits `list` at each `separator` and adds the parts as tags.
 void importer_split_tags(struct importer *importer, struct slice list, uint8_t separator);
 // Adds the tags of a list in an unknown notation: a JSON or Python array, or optionally quoted tags
 // separated by commas, `|` or semicolons.
@@ -103,7 +107,8 @@ void importer_add_tags(struct importer *importer, struct slice list);
 // Parses `text` into `*time_ms` (loose_time.h), or records it as the note's `bad_time`.
 void importer_set_time(struct importer *importer, uint64_t *time_ms, struct slice text);
 
-// Converts `value` out of `best` to a whole number of stars, and warns if that changes it.
+// Sets the note's rating to `value` out of `best`, scaled to 0 to 5 stars. Warns if the result has
+// to be rounded.
 void importer_set_rating(struct importer *importer, double value, double best);
 // Parses a rating such as "4", "4.5", "8/10", "80%" or a row of stars, or warns that it is invalid.
 void importer_parse_rating(struct importer *importer, struct slice text);

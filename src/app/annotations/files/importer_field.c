@@ -10,7 +10,8 @@ enum { WORD_BYTES = 64, NUMBER_BYTES = 32 };
 
 _Static_assert(FIELD_MODIFIED + 1 == IMPORTER_CHOICES, "each single-valued role has a choice");
 
-// Normalized names, each between spaces. Earlier names are preferred.
+// The field names for each role, as `normalize` writes them, with a space around each name. If a
+// note has several fields for a single-valued role, the name that is listed first wins.
 static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_LINK] = " url link uri href address adresse website webaddress pageurl ",
     [FIELD_TITLE] = " title page pagetitle websitetitle name titel titre ",
@@ -35,12 +36,13 @@ static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_PUBLISHED] = " published ispublished publish ",
 };
 
-// A name that is not listed above is a privacy mark if it contains one of these.
+// A name that is not listed above is a privacy flag if it contains one of these substrings.
 static const char *const private_stems[] = {"priv",         "secret",    "hidden",
                                             "confidential", "geheim",    "vertrau",
                                             "unlisted",     "nonpublic", "notpublic"};
 static const char *const public_stems[] = {"public", "shared"};
-// These fields describe a publication or a share link, not who may read the note.
+// Exceptions to public_stems. A name such as "publication" or "shared_url" says nothing about who
+// may read the note.
 static const char *const not_mark_stems[] = {"publicat", "date", "url"};
 
 static const char yes_words[] = " 1 true yes y t x on ja wahr oui vrai si s\xc3\xad verdadero vero "
@@ -67,7 +69,7 @@ static bool is_one_of(struct slice value, const char *words)
     char word[WORD_BYTES];
     value = charset_trim(value);
     normalize(value, word);
-    // Punctuation is significant in a value: "-1" is not "1".
+    // The length check rejects values from which `normalize` removed punctuation: "-1" is not "1".
     return strlen(word) == value.length + 2 && strstr(words, word) != NULL;
 }
 
@@ -230,7 +232,8 @@ static bool is_page_number(struct slice name, struct slice value)
     return true;
 }
 
-// Returns false if the value does not fit the role.
+// Stores a quotation, comment, tag list, folder or id in the current note. Returns false if the
+// value is not stored, as for another program's id or any other role.
 static bool store(struct importer *importer, enum field_role role, struct slice value)
 {
     struct source_note *note = &importer->note;
@@ -243,11 +246,11 @@ static bool store(struct importer *importer, enum field_role role, struct slice 
             importer_append_line(text, value);
         return true;
     case FIELD_TAGS:
-        if (!slice_equal(value, slice_of_text("no_tag"))) // Diigo's placeholder
+        if (!slice_equal(value, slice_of_text("no_tag"))) // Diigo writes this for "no tags"
             importer_add_tags(importer, value);
         return true;
     case FIELD_FOLDER:
-        // Instapaper and Raindrop create these folders themselves.
+        // These folders are built into Instapaper and Raindrop, so they do not become tags.
         if (is_one_of(value, " unread archive starred unsorted "))
             return false;
         importer_add_tag(importer, value);

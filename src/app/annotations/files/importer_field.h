@@ -1,33 +1,37 @@
 // Maps named fields to the parts of a note: CSV columns, JSON members and HTML attributes.
 //
 // Names are compared without case, spaces and punctuation, so "Date Added", "date_added" and
-// "dateAdded" are the same field. A privacy mark takes effect in every function that takes a field.
+// "dateAdded" are the same field. A privacy flag ("mark" in identifiers) is a field such as
+// "private" or "shared" that says who may read the note. The functions that skip a field apply
+// these flags too.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_FIELD_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_FIELD_H
 
 #include "app/annotations/files/importer.h"
 
 enum field_role {
-    // A note has one of each. Of several candidates the best-known name wins.
+    // Single-valued roles. If several fields have the same role, the one whose name comes first in
+    // names_of (importer_field.c) wins.
     FIELD_LINK,
     FIELD_TITLE,
     FIELD_AUTHOR,
     FIELD_RATING,
     FIELD_CREATED,
     FIELD_MODIFIED,
-    // All fields with these roles are stored.
+    // Multi-valued roles. The values of all fields with these roles are stored.
     FIELD_QUOTE,
     FIELD_TEXT,
     FIELD_TAGS,
     FIELD_FOLDER,
-    // Ids. Only Brusio's own are stored, because other programs merely number their rows.
+    // Ids of the note and of its parent. Only Brusio URNs are stored, because other programs merely
+    // number their rows.
     FIELD_ID,
     FIELD_PARENT,
-    // Privacy marks.
+    // Privacy flags. Each comment says which values leave the note public.
     FIELD_PRIVATE,    // public only if empty or "no"
     FIELD_PUBLIC,     // public only if "yes"
     FIELD_VISIBILITY, // public only if "public"
-    FIELD_PUBLISHED,  // like FIELD_PUBLIC, unless it is empty or a date
+    FIELD_PUBLISHED,  // public only if "yes", empty or a date
     FIELD_UNKNOWN,
 };
 
@@ -42,10 +46,10 @@ bool importer_object_is_private(json_t *object);
 
 // Stores a field in the current note according to its name, or counts it as unused.
 void importer_add_field(struct importer *importer, struct slice name, struct slice value);
-// Counts a field as unused, unless it is empty or a privacy mark.
+// Counts a field as unused, unless it is empty. A privacy flag is applied to the note instead.
 void importer_skip_field(struct importer *importer, struct slice name, struct slice value);
 
-// The same for a JSON value of any type.
+// Like importer_add_field and importer_skip_field, for a JSON member of any type.
 void importer_add_member(struct importer *importer, const char *name, const json_t *value);
 void importer_skip_member(struct importer *importer, const char *name, const json_t *value);
 
@@ -57,7 +61,8 @@ void importer_other_members(struct importer *importer, json_t *object, const cha
 // Returns false for null, "", [] and {}.
 bool importer_json_has_content(const json_t *value);
 
-// Moves the winning single-valued fields into the note. Only importer_end calls it.
+// Copies the preferred candidate for each single-valued role (link, title and so on) into the note.
+// Only importer_end calls it.
 void importer_store_choices(struct importer *importer);
 
 #endif

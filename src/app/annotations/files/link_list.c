@@ -9,7 +9,7 @@
 
 enum { LINES_EXAMINED_MAX = 100 };
 
-// These links take the whole line, because their file names may contain spaces.
+// An ed2k or magnet link extends to the end of the line, because its file name may contain spaces.
 static bool is_file_link(struct slice line)
 {
     return text_begins(line, "ed2k:") || text_begins(line, "magnet:");
@@ -21,7 +21,7 @@ static bool starts_with_web_url(struct slice line)
            text_begins(line, "www.");
 }
 
-// Spreadsheets put quotes around a cell that contains a comma.
+// Removes double quotes around the whole line, which spreadsheets add if it contains a comma.
 static struct slice unquoted(struct slice line)
 {
     bool is_quoted = line.length > 2 && line.bytes[0] == '"' &&
@@ -57,7 +57,8 @@ static bool looks_like_row(struct slice line)
     return memchr(line.bytes, '\t', line.length) != NULL;
 }
 
-// A table without a known header is refused, because any of its columns could be a privacy mark.
+// Returns true if at least half of the first entries are links. Rows of a table without a known
+// header do not count, because an ignored column might say that the row is private.
 static bool recognizes(const struct source_file *file)
 {
     struct slice line;

@@ -11,7 +11,7 @@ struct part {
     bool is_name;
     unsigned digits;
     unsigned number;
-    uint8_t gap; // the separator after it; a space only if there is no other; 0 if none
+    uint8_t gap; // the separator after this part, or 0; punctuation takes precedence over spaces
 };
 
 // The lower-case prefixes of the names of each month.
@@ -119,7 +119,8 @@ static bool is_day(const struct loose_date *date)
            date->day <= days[date->month - 1] + (date->month == 2 && is_leap ? 1u : 0u);
 }
 
-// Reads a date with a month name. The year is the four-digit number, or else the last one.
+// Reads a date with a month name. The year is the four-digit number, or the last part if no number
+// has four digits.
 static bool read_named(const struct part parts[PARTS], struct loose_date *out)
 {
     size_t name = parts[0].is_name ? 0 : 1;
@@ -148,7 +149,7 @@ static bool read_numbers(const struct part parts[PARTS], enum date_order order,
         *out = (struct loose_date){.year = a, .month = b, .day = parts[2].number};
         return is_day(out);
     }
-    // With dashes and a two-digit year, the year could be first (24-01-31) or last.
+    // Reject a date such as 24-01-31, in which the two-digit year could be first or last.
     if (parts[2].digits == SHORT_YEAR_DIGITS && gap == '-')
         return false;
     struct loose_date day_first = {

@@ -16,8 +16,8 @@ struct loose_date {
     unsigned year; // 1970 to 9999
     unsigned month;
     unsigned day;
-    enum date_order shown; // the only order that fits this date, or DATE_ORDER_UNKNOWN
-    bool is_ambiguous;     // the date is ambiguous, so `month` and `day` must not be used
+    enum date_order shown; // the order that a day above 12 proves, or DATE_ORDER_UNKNOWN
+    bool is_ambiguous;     // `month` and `day` might be swapped, and must not be used
 };
 
 // Parses the date at the start of `text`. Returns its length in bytes, or 0 if there is none.

@@ -8,14 +8,15 @@
 #include <string.h>
 #include <time.h>
 
-// Timestamps from these values on are in milliseconds and in microseconds.
+// A timestamp's unit is inferred from its size. It is milliseconds from THOUSANDTHS_FROM on, and
+// microseconds from MILLIONTHS_FROM on.
 #define THOUSANDTHS_FROM UINT64_C(100000000000)
 #define MILLIONTHS_FROM UINT64_C(100000000000000)
 // Chrome's Bookmarks file counts microseconds since 1601.
 #define MILLIONTHS_FROM_1601 UINT64_C(11644473600000000)
 #define MS_FROM_1601_TO_1970 UINT64_C(11644473600000)
 
-// Smaller numbers are not Unix timestamps, because they would be bookmarks from before 1973.
+// The smallest number that is read as Unix time in seconds. Smaller ones would be before 1973.
 #define SECONDS_FROM UINT64_C(100000000)
 
 #define NO_BREAK_SPACE 0xa0u
@@ -28,8 +29,8 @@ enum {
     DIGITS_MAX = 18,
     MINUTE_MS = 60 * 1000,
     DAY_SECONDS = 24 * 3600,
-    DAYS_BEFORE_1970 = 25569, // in a spreadsheet's day numbering
-    DAYS_MAX = 109576,        // the year 2199
+    DAYS_BEFORE_1970 = 25569, // 1970-01-01 as a spreadsheet's serial date
+    DAYS_MAX = 109576,        // limit on serial dates: the end of the year 2199
 };
 
 struct reader {
@@ -155,7 +156,8 @@ static bool take_word(struct reader *in, const char *word)
     return true;
 }
 
-// Applies an optional AM or PM to `*hours`. Returns false if the hour is then not 1 to 12.
+// Applies an optional AM or PM to `*hours`. Returns false if AM or PM follows an hour that is not
+// between 1 and 12.
 static bool take_half_of_day(struct reader *in, uint64_t *hours)
 {
     size_t before = in->at;
@@ -199,7 +201,7 @@ static bool take_clock(struct reader *in, uint64_t *out_ms)
     return true;
 }
 
-// Consumes an optional UTC offset. Browsers append the zone's name in parentheses.
+// Consumes an optional UTC offset. A zone name in parentheses, which browsers append, is ignored.
 static bool take_zone(struct reader *in, bool *is_local, int64_t *out_ms)
 {
     uint64_t hours;

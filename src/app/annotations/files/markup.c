@@ -11,9 +11,9 @@
 #include <iconv.h>
 
 enum {
-    TAG_BYTES_MAX = 4 << 20, // browsers embed a page's icon in the tag
+    TAG_BYTES_MAX = 4 << 20, // large, because browsers embed a page's icon in the <A> tag
     ATTRIBUTES_MAX = 64,
-    ELEMENTS_MAX = 100, // per fragment; bounds the nesting depth. Further tags are flattened
+    ELEMENTS_MAX = 100, // tags per fragment that Gumbo gets; this bounds the nesting depth
     REFERENCE_BYTES_MAX = 40,
     ESCAPE_GROWTH_MAX = 5, // "&" becomes "&amp;"
     CHARSET_SEARCH_BYTES = 4096,
@@ -25,7 +25,8 @@ static const char block_elements[] =
 static const char inline_elements[] =
     " a b i u s em strong span font code tt kbd small big sub sup "
     "strike del ins mark abbr cite q img ";
-// Gumbo is not given these tags, because they switch its parsing mode or mean nothing in a text.
+// Gumbo is not given these tags, because they switch its parsing mode or do not affect the plain
+// text.
 static const char omitted_elements[] = " html head body meta table thead tbody tr td th center "
                                        "section article header footer figure figcaption ";
 
@@ -90,8 +91,9 @@ static size_t skip_attributes(struct slice html, size_t at, bool *has_value)
     return 0;
 }
 
-// Returns the end of the comment or doctype at `at`, or 0 if there is none. A comment may contain
-// tags only if it starts a line. Otherwise "<!--" in a note could hide the bookmarks after it.
+// Returns the end of the comment or doctype at `at`, or 0 if there is none. Only a comment at the
+// start of a line may contain tags. Without this rule, a literal "<!--" in a user's note would
+// comment out the bookmarks after it.
 static size_t skip_comment(struct slice html, size_t at)
 {
     bool is_comment = text_begins(between(html, at, html.length), "<!--");
@@ -129,7 +131,8 @@ static const char *element_of(const struct markup_tag *tag)
     return tag->name + (tag->name[0] == '/');
 }
 
-// Returns false if the `<` at `at` is text, as in "Vec<T>" or "a<b and c>d".
+// Parses the tag at offset `at`. Returns false if the `<` there is ordinary text, as in "Vec<T>" or
+// "a<b and c>d".
 static bool read_tag(struct slice html, size_t at, struct markup_tag *out)
 {
     *out = (struct markup_tag){.begin = at, .end = skip_comment(html, at), .name = "!"};
@@ -186,7 +189,8 @@ static size_t read_reference(struct slice text, uint32_t *point)
     return 0;
 }
 
-// Appends the `&` or the reference that starts `text`, and returns the number of bytes consumed.
+// `text` starts with `&`. Appends the character reference that starts there, or "&amp;" if there is
+// none. Returns the number of bytes consumed.
 static size_t append_reference(struct buf *out, struct slice text)
 {
     uint32_t high;
@@ -248,12 +252,13 @@ static void append_fragment(struct buf *out, struct slice html)
 // --- parsing
 
 struct fragment {
-    struct buf source; // Gumbo's tree points into it
+    struct buf source; // the HTML passed to Gumbo; the parse tree points into it
     GumboOptions options;
     GumboOutput *output;
 };
 
-// Starts a source for `html_bytes` of input. The caller appends the repaired input to it.
+// Initializes `fragment->source` with the prefix `start` and enough capacity for `html_bytes` of
+// input after escaping. The caller then appends the escaped input.
 static void fragment_init(struct fragment *fragment, const char *start, size_t html_bytes)
 {
     buf_init(&fragment->source, strlen(start) + ESCAPE_GROWTH_MAX * html_bytes);
@@ -283,7 +288,8 @@ void markup_visit_attributes(struct slice html, const struct markup_tag *tag, ma
 {
     struct fragment fragment;
     struct slice attributes = between(html, tag->begin + 1 + strlen(tag->name), tag->end);
-    // The element is renamed, because some names would change how Gumbo builds the tree.
+    // Parse the attributes as those of a <span>, because Gumbo moves or drops some other elements,
+    // such as <meta>, when it builds the tree.
     fragment_init(&fragment, "<body><span", attributes.length);
     append_repaired(&fragment.source, attributes, true);
     const GumboVector *nodes = fragment_parse(&fragment);
@@ -298,7 +304,8 @@ void markup_visit_attributes(struct slice html, const struct markup_tag *tag, ma
 
 static void append_nodes(struct buf *out, const GumboVector *nodes);
 
-// Appends the URL of a link or an image, unless the text from `text_begin` on is that URL.
+// Appends the URL of a link or an image in parentheses, unless the element's text is that URL. The
+// element's text starts at offset `text_begin` of `out`.
 static void append_url(struct buf *out, const GumboElement *element, size_t text_begin)
 {
     const GumboAttribute *url =
@@ -408,7 +415,8 @@ bool markup_declares_charset(struct slice bytes)
     return charset[0] != '\0' && !text_begins(slice_of_text(charset), "utf");
 }
 
-// Browsers read these labels as the Windows superset of the charset (WHATWG Encoding Standard).
+// Returns the name to pass to iconv. Like browsers, maps some legacy charsets to their supersets,
+// such as ISO-8859-1 to CP1252 (WHATWG Encoding Standard).
 static const char *iconv_name(const char *charset)
 {
     static const char *const supersets[][2] = {
@@ -432,7 +440,7 @@ enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *probl
         return errmsg_set(problem, ERR_INVALID,
                           "the file declares the unknown charset \"%s\": save it as UTF-8",
                           charset);
-    char *in = (char *)bytes.bytes; // iconv does not write to its input
+    char *in = (char *)bytes.bytes; // casting away const is safe: iconv only reads its input
     size_t in_left = bytes.length;
     size_t result;
     do {

@@ -25,8 +25,8 @@ bool markup_next_tag(struct slice html, size_t from, struct markup_tag *out);
 // Returns true if the tag's name is in `names`, a list with a space around each name.
 bool markup_tag_is(const struct markup_tag *tag, const char *names);
 
-// Calls `visit` with the lower-case name and the decoded value of each attribute of an intact tag.
-// Both are borrowed for the call.
+// Calls `visit` with the lower-case name and the decoded value of each attribute of a tag, which
+// must not be damaged. The name and value are valid only during the call.
 typedef void markup_visit(void *context, struct slice name, struct slice value);
 void markup_visit_attributes(struct slice html, const struct markup_tag *tag, markup_visit *visit,
                              void *context);
@@ -40,7 +40,8 @@ void markup_append_escaped(struct buf *out, struct slice text);
 
 // Returns true if `bytes` is HTML with a <meta> element that names a charset other than Unicode.
 bool markup_declares_charset(struct slice bytes);
-// Converts such a file to UTF-8. Returns ERR_INVALID if the charset is unknown or does not fit.
+// Converts HTML from the charset in its <meta> element to UTF-8. Returns ERR_INVALID if the charset
+// is unknown or the bytes are not valid in it.
 WARN_UNUSED enum err markup_decode(struct slice bytes, struct buf *out, struct errmsg *problem);
 
 #endif

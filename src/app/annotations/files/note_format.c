@@ -10,15 +10,16 @@
 
 #include <stdlib.h>
 
-// Selects the bookmarks in Firefox's places.sqlite, the SQLite file that people usually have.
+// The query that the error message suggests if the input is an SQLite database. Such a file is
+// usually Firefox's places.sqlite, and this query selects its bookmarks.
 #define FIREFOX_QUERY                                                                              \
     "SELECT url, b.title, dateAdded FROM moz_bookmarks b JOIN moz_places p ON p.id = b.fk"
 
 enum {
-    UTF8_GROWTH_MAX = 3,            // bytes of UTF-8 per byte of another encoding
-    WORKING_BYTES = 32 << 20,       // for the current note, one request and its reply
-    UNCHECKED_BYTES_MAX = 64 << 10, // smaller needs are not worth a large trial allocation
-    OUTPUT_BYTES_MAX = 64 << 20,    // between two flushes
+    UTF8_GROWTH_MAX = 3,            // most UTF-8 bytes that one byte of another encoding becomes
+    WORKING_BYTES = 32 << 20,       // memory reserve for the current note, a request and its reply
+    UNCHECKED_BYTES_MAX = 64 << 10, // source_check_memory skips its test below this size
+    OUTPUT_BYTES_MAX = 64 << 20,    // limit on buffered export output
 };
 
 static enum err fail_memory(struct errmsg *problem)
@@ -37,7 +38,8 @@ enum err source_check_memory(size_t bytes, struct errmsg *problem)
     return is_available ? ERR_OK : fail_memory(problem);
 }
 
-// Text such as "[Links]" or "{draft}" starts with a bracket too.
+// Returns true if `text` starts like a JSON array or object. A letter after the bracket, as in
+// "[Links]" or "{draft}", indicates plain text.
 static bool looks_like_json(struct slice text)
 {
     if (text.length == 0 || (text.bytes[0] != '{' && text.bytes[0] != '['))
@@ -86,7 +88,8 @@ static enum err parse_json(struct source_file *file, struct errmsg *problem)
 static enum err decode_text(struct source_file *file, struct errmsg *problem)
 {
     bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
-    // A file that was saved again as UTF-8 often keeps its old charset declaration.
+    // Ignore the declared charset if the bytes are valid UTF-8, because a file that was saved again
+    // as UTF-8 often keeps its old declaration.
     enum err e = is_utf8 ? ERR_OK : source_check_memory(2 * file->room.max, problem);
     if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
         e = markup_decode(file->bytes, &file->room, problem);

@@ -12,9 +12,9 @@
 
 struct table {
     struct csv csv;
-    struct buf header; // the column names as counted strings
+    struct buf header; // the column names as length-prefixed strings
     size_t column_count;
-    struct slice names[CSV_CELLS_MAX]; // borrow from `header`
+    struct slice names[CSV_CELLS_MAX]; // the column names; they point into `header`
     enum field_role roles[CSV_CELLS_MAX];
     bool is_own_export;
     bool has_quotes;
@@ -49,7 +49,8 @@ static bool has_column(const struct table *table, const char *name)
 static bool open_table(struct table *table, struct slice text)
 {
     struct csv *csv = &table->csv;
-    // A title such as "Link" may stand above the real header, so one column is the last resort.
+    // First look for a header with two known columns, and only then for one with a single column.
+    // Otherwise a title row such as "Link" above the real header would be taken for the header.
     if (!csv_begin(csv, text, is_header, (size_t[]){2}) &&
         !csv_begin(csv, text, is_header, (size_t[]){1}))
         return false;
@@ -67,7 +68,7 @@ static bool open_table(struct table *table, struct slice text)
         has_column(table, "link") && has_column(table, "text") && has_column(table, "id");
     csv->keeps_guards = !table->is_own_export;
     if (table->column_count == 1)
-        csv->separator = '\t'; // commas are part of the URL
+        csv->separator = '\t'; // with a single column, do not split URLs at commas
     return true;
 }
 
@@ -102,7 +103,8 @@ static void read_cell(const struct table *table, size_t column, struct importer 
     struct slice cell = table->csv.cells[column];
     if (!table->is_own_export || table->roles[column] != FIELD_TEXT)
         cell = charset_trim(cell);
-    // In a Hypothesis export the group decides who may read the note. Elsewhere it is a category.
+    // In a Hypothesis export (recognized by its quotation column), the "group" column decides who
+    // may read the note. In other tables that column is only a category.
     if (table->has_quotes && csv_is_named(name, "group"))
         importer->note.is_private |= cell.length > 0 && !csv_is_named(cell, "public");
     else
@@ -112,7 +114,8 @@ static void read_cell(const struct table *table, size_t column, struct importer 
 static void read_row(const struct table *table, struct importer *importer)
 {
     const struct csv *csv = &table->csv;
-    // An unquoted separator has shifted the cells, so a privacy mark may be in the wrong column.
+    // Extra cells mean that an unquoted separator has shifted the columns. Reject the row, because
+    // a misplaced privacy flag could cause a private note to be published.
     if (!is_empty_from(csv, table->column_count)) {
         importer_reject(importer, csv->row_line,
                         "has more cells than the header; quote cells that contain the separator");
@@ -127,8 +130,9 @@ static void read_row(const struct table *table, struct importer *importer)
     importer_end(importer);
 }
 
-// One program or person wrote all dates of a table, so a day above 12 reveals their order. Returns
-// DATE_ORDER_UNKNOWN if there is no such date, or if two dates contradict each other.
+// Detects whether the table's dates put the day or the month first. All dates are assumed to use
+// the same order, so one date with a day above 12 decides it. Returns DATE_ORDER_UNKNOWN if there
+// is no such date, or if two dates contradict each other.
 static enum date_order detect_date_order(struct slice text)
 {
     struct table table;
@@ -186,7 +190,8 @@ static bool is_plain_tag(struct slice tag)
     return !slice_equal(tag, slice_of_text("no_tag"));
 }
 
-// Writes "a, b", or a JSON array if that would not be read back as the same tags.
+// Appends the tags as one cell, "a, b". Uses a JSON array instead if an import would misread that
+// list, for example because a tag contains a comma.
 static void append_tags(struct buf *out, const struct annotation *annotation)
 {
     struct buf cell;
@@ -246,7 +251,8 @@ static void write_row(struct export_output *output, const struct annotation *ann
     output->written++;
 }
 
-// Without the byte-order mark, spreadsheets assume a legacy code page.
+// Writes the header row after a UTF-8 byte-order mark. Without the mark, spreadsheets assume a
+// legacy code page.
 static void write_header(struct export_output *output, uint8_t separator)
 {
     const char *header =

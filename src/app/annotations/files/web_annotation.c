@@ -12,19 +12,20 @@
 #include "base/text.h"
 #include "json/members.h"
 
-// Each target repeats the annotation's bodies, so their number must be bounded.
+// TARGETS_MAX bounds the output of one annotation, whose bodies are copied into a separate note for
+// each target.
 enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
 struct reader {
     struct importer *importer;
     json_t *pages;      // the set of ids of the pages that the file contains
-    size_t count;       // of annotations so far
+    size_t count;       // number of annotations read so far
     bool is_private;    // an enclosing collection or page is marked private
-    json_t *annotation; // the current one
-    size_t targets;     // of the current annotation, so far
+    json_t *annotation; // the annotation that is being read
+    size_t targets;     // number of targets of `annotation` read so far
 };
 
-// The name in the recommendation, followed by earlier names of the same property.
+// Each row has a property's name in the W3C Recommendation, followed by its older names.
 static const char *const aliases[][ALIASES] = {{"type", "@type"},
                                                {"body", "hasBody", "resource"},
                                                {"bodyValue", "bodyText"},
@@ -48,7 +49,8 @@ static json_t *member(const json_t *object, const char *name)
     return value;
 }
 
-// Reports the properties of `object` other than `handled`, and applies its privacy marks.
+// Counts the properties of `object` that are not in `handled` as unused. Privacy flags among them
+// are applied to the current note.
 static void skip_others(struct importer *importer, json_t *object, const char *const *handled)
 {
     static const char *const structural[] = {"@context", "id", "@id", "type", "@type"};
@@ -154,8 +156,9 @@ static void read_textual_body(struct importer *importer, const json_t *body, boo
     read_creator(importer, body);
 }
 
-// Reads an external resource. As a tag, its label is preferred. A URL that is too long for a tag
-// goes into the text, because truncating would break it.
+// Reads a body that is a link to an external resource. If the body is a tag, uses its label if it
+// has one, and otherwise its URL. A URL that is too long for a tag goes into the text, because
+// truncating would break it.
 static void read_resource(struct importer *importer, const json_t *body, bool is_tag)
 {
     struct slice label = members_slice(body, "label");
@@ -163,7 +166,7 @@ static void read_resource(struct importer *importer, const json_t *body, bool is
     add_text_or_tag(importer, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
 }
 
-// A body with several purposes is treated as text.
+// Returns true if "tagging" is the body's only purpose. A body with several is imported as text.
 static bool is_tagging(const json_t *purpose)
 {
     return has_word(purpose, "tagging") && json_array_size(purpose) < 2;
@@ -304,7 +307,8 @@ static void note_elsewhere(struct reader *reader, const json_t *resource)
 
 static void read_document(struct reader *reader, json_t *json, unsigned depth);
 
-// Returns false if `json` contains no annotations and is no container for them either.
+// Reads the annotations in an array, collection, page or graph. Returns false if `json` is none of
+// these.
 static bool read_container(struct reader *reader, json_t *json, unsigned depth)
 {
     static const char *const inner[] = {"first", "next", "items", "resources", "@graph"};

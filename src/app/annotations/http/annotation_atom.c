@@ -1,10 +1,10 @@
 // Atom feeds for a channel, a link, an author or the replies to an author, and the URLs of these
 // feeds.
 //
-// A feed reader cannot send a token, so a feed URL contains a key: a MAC of the feed's subject
-// under the cluster's token (base/mac.h). The key opens only that feed, works on every node until
-// the token changes, and needs no state on the server. A URL that was issued to a named token
-// includes that token's id, and stops working when the token is revoked.
+// A feed reader cannot send a token, so a feed URL contains a key: a MAC of the feed's subject,
+// keyed with the cluster's root token (base/mac.h). The key grants access only to that feed, works
+// on every node until the token changes, and needs no state on the server. A URL that was issued to
+// a named token includes that token's name, and stops working when the token is revoked.
 #include "app/annotations/atom.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_list.h"
@@ -25,7 +25,7 @@ enum {
     ADDRESS_BYTES_MOST = 3 * LINK_BYTES_MAX + 256,
 };
 
-// The subject of a feed, which is one query argument.
+// What a feed is about: one query argument (channel, link, author or answers_to) and its value.
 struct subject {
     const char *name;
     const char *title; // the start of the feed's title; the subject's value follows
@@ -63,7 +63,8 @@ static bool take_subject(struct exchange *exchange, struct subject *out)
     return given == 1;
 }
 
-// Puts the subject into the query, which also validates its value.
+// Adds the subject to `query` as a filter. If its value is invalid, sends an error response and
+// returns false.
 static bool set_query(struct exchange *exchange, const struct subject *subject,
                       struct annotation_query *query)
 {
@@ -77,7 +78,8 @@ static bool set_query(struct exchange *exchange, const struct subject *subject,
 
 // --- URLs
 
-// Appends the feed's URL without its key. The key is a MAC of this text.
+// Appends a text that identifies the feed: the cluster id and the subject. The feed's access key
+// and its Atom id are both derived from this text.
 static void append_named(struct buf *out, const struct cluster_map *map,
                          const struct subject *subject)
 {
@@ -102,8 +104,8 @@ static void append_key(struct buf *out, const struct exchange *exchange,
     buf_release(&named);
 }
 
-// Appends the feed's URL as a relative reference. It resolves correctly from the feed itself, also
-// under the sub-path of a reverse proxy.
+// Appends the feed's URL as a relative reference. A feed reader resolves it against the URL that it
+// fetched, so it stays correct if a reverse proxy adds a path prefix.
 static void append_address(struct buf *out, const struct exchange *exchange,
                            const struct subject *subject)
 {
@@ -152,7 +154,8 @@ static void append_title(struct buf *out, const struct exchange *exchange,
     json_decref(name);
 }
 
-// The feed's id is the same on every node and never changes.
+// Appends the feed's Atom id, a hash of the cluster id and the subject. It is the same on every
+// node and never changes.
 static void append_id(struct buf *out, const struct exchange *exchange,
                       const struct subject *subject)
 {
@@ -170,7 +173,7 @@ static void show(struct exchange *exchange, json_t *page)
     struct subject subject;
     struct buf parts[3];
     struct buf document;
-    // The subject has been validated already.
+    // handle_atom has already validated the subject, so parsing it again succeeds.
     if (take_subject(exchange, &subject)) {
         for (size_t i = 0; i < 3; i++)
             buf_init(&parts[i], ADDRESS_BYTES_MOST);
@@ -191,7 +194,8 @@ static void show(struct exchange *exchange, json_t *page)
     json_decref(page);
 }
 
-// Authorizes the request as the named token in the URL. Returns false if it was revoked.
+// Gives the request the permissions of the API token that the URL names in "for", if any. Returns
+// false if that token no longer exists.
 static bool take_permit(struct exchange *exchange)
 {
     const struct cluster_map *map = host_map(exchange->front->host);

@@ -5,7 +5,7 @@
 #include "app/annotations/http/annotation_target.h"
 #include "core/gossip/feed.h"
 
-// A changed annotation, or a changed author name if the id's number is zero.
+// A changed annotation, or a changed display name of an author if `is_name` is set.
 struct annotation_change {
     bool is_name;
     uint32_t family;
@@ -13,11 +13,13 @@ struct annotation_change {
     struct annotation_id id;
 };
 
-// Returns false if the change concerns neither an annotation nor an author name.
+// Decodes an entry of the change feed into `out`. Returns false if the change concerns neither an
+// annotation nor an author name.
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 
-// Returns the request that reads the annotation. The caller must release `key` afterwards.
+// Returns a request that reads the changed annotation. The request points into `key`, which this
+// function initializes and the caller must release.
 struct request annotation_change_read(const struct annotation_change *change, struct buf *key);
 
 #endif

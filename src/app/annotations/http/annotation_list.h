@@ -2,7 +2,7 @@
 // this node.
 //
 // Either `show` is called once from the event loop, with the page as JSON (annotation_selection.h)
-// including the authors' names, or the exchange is answered with an error.
+// including the authors' names, or the client gets an error response.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 
@@ -11,10 +11,11 @@
 
 #include <jansson.h>
 
-// Takes ownership of `page`.
+// Callback that sends the response for a finished page. It takes ownership of `page`.
 typedef void annotation_list_show(struct exchange *exchange, json_t *page);
 
-// Returns the query, which the exchange owns. Fill it in before calling annotation_list_begin.
+// Prepares a listing and returns its query, which `exchange` owns. Set the query's filters, then
+// call annotation_list_begin.
 struct annotation_query *annotation_list_new(struct exchange *exchange, annotation_list_show *show);
 void annotation_list_begin(struct exchange *exchange);
 

@@ -13,12 +13,12 @@
 enum { CHANGES_PER_TURN = 64 };
 
 struct report {
-    struct front *front;     // borrowed; NULL after the server has shut down
-    struct annotation_id me; // identifies this node's user
-    uint64_t told;           // the number of the last change that was reported or is being read
-    bool asks;               // a read of that change is in flight
+    struct front *front;     // the HTTP server, not owned; NULL after it has shut down
+    struct annotation_id me; // holds the author id of this node's user
+    uint64_t told;           // change feed position of the last change reported or being read
+    bool asks;               // a host request for that change is awaiting its reply
     struct annotation_change change;
-    struct annotation_query mutes; // holds the muted authors
+    struct annotation_query mutes; // used only for its list of muted authors
 };
 
 static void free_report(struct report *report)
@@ -37,7 +37,8 @@ static bool is_by(const struct annotation_id *id, const struct annotation_id *au
     return memcmp(id->author, author->author, sizeof id->author) == 0;
 }
 
-// `annotation` is NULL if the annotation was deleted.
+// Returns the data of an "annotation" event for the current change. `annotation` is NULL if the
+// annotation was deleted.
 static json_t *event_json(const struct report *report, const struct annotation *annotation)
 {
     const struct annotation_id *id = &report->change.id;

@@ -25,7 +25,7 @@ struct work {
     json_t *items;
     size_t item_bytes;
     bool has_more;
-    size_t cursor_length; // 0 before the first item of the first page
+    size_t cursor_length; // 0 if the request has no cursor and no item has been listed yet
     uint8_t cursor[CURSOR_BYTES_MAX];
 };
 

@@ -11,10 +11,11 @@
 
 // --- reading
 
-// A pending read of one name.
+// A pending read of one author's display name.
 struct reading {
     json_t *name; // NULL if the author has no name
-    bool is_over; // the caller no longer waits for the reply
+    // Set by on_name or author_names_read, whichever finishes first. The other frees this struct.
+    bool is_over;
 };
 
 static void on_name(void *context, const struct reply *reply)
@@ -30,7 +31,8 @@ static void on_name(void *context, const struct reply *reply)
         reading->name = members_new_string("", name);
 }
 
-// Finds the annotations keyspace, provided that this node stores the channel of names.
+// Returns true if this node stores the channel of display names. Then `*family` is the id of the
+// annotations keyspace.
 static bool keeps_names(const struct host *host, uint32_t *family)
 {
     const struct cluster_map *map = host_map(host);
@@ -103,7 +105,8 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
-// Writes the name in exchange->key, or deletes the name if that is empty.
+// Sets the display name of this node's user to exchange->key, or deletes the name if exchange->key
+// is empty.
 static void write_own(struct exchange *exchange)
 {
     struct signing_key author;

@@ -15,7 +15,8 @@
 json_t *author_names_read(const struct exchange *exchange,
                           const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
 
-// Sets "author_name" in a JSON annotation. The same restriction applies.
+// Sets "author_name" in a JSON annotation. Like author_names_read, it must not be called inside a
+// reply callback.
 void author_names_put(const struct exchange *exchange, json_t *annotation);
 
 #endif
