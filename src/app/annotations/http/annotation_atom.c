@@ -14,6 +14,7 @@
 #include "base/percent.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "front/http/server/forwarded.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -22,7 +23,7 @@
 enum {
     ENTRIES_MAX = 50,
     DOCUMENT_BYTES_MAX = 8 << 20,
-    ADDRESS_BYTES_MOST = 3 * LINK_BYTES_MAX + 256,
+    ADDRESS_BYTES_MOST = 3 * LINK_BYTES_MAX + FORWARDED_PREFIX_BYTES_MAX + 256,
 };
 
 // What a feed is about: one query argument (channel, link, author or answers_to) and its value.
@@ -104,12 +105,11 @@ static void append_key(struct buf *out, const struct exchange *exchange,
     buf_release(&named);
 }
 
-// Appends the feed's URL as a relative reference. A feed reader resolves it against the URL that it
-// fetched, so it stays correct if a reverse proxy adds a path prefix.
+// Appends the path and query of the feed's URL.
 static void append_address(struct buf *out, const struct exchange *exchange,
                            const struct subject *subject)
 {
-    buf_append_format(out, "atom?%s=", subject->name);
+    buf_append_format(out, "/atom?%s=", subject->name);
     percent_append(out, value_of(subject));
     if (exchange->access.permit.name[0] != '\0')
         buf_append_format(out, "&for=%s", exchange->access.permit.name);
@@ -127,7 +127,6 @@ void handle_atom_address(struct exchange *exchange)
     annotation_query_init(&query);
     if (set_query(exchange, &subject, &query)) {
         buf_init(&address, ADDRESS_BYTES_MOST);
-        buf_append_u8(&address, '/');
         append_address(&address, exchange, &subject);
         json_t *answer = exchange_success();
         members_put(answer, "address", members_new_string("", buf_slice(&address)));
@@ -179,6 +178,10 @@ static void show(struct exchange *exchange, json_t *page)
             buf_init(&parts[i], ADDRESS_BYTES_MOST);
         append_id(&parts[0], exchange, &subject);
         append_title(&parts[1], exchange, &subject);
+        struct slice prefix =
+            forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
+        if (prefix.length > 1) // a reverse proxy serves this node under a sub-path
+            buf_append_slice(&parts[2], prefix);
         append_address(&parts[2], exchange, &subject);
         struct atom_feed feed = {.id = buf_slice(&parts[0]),
                                  .title = buf_slice(&parts[1]),
