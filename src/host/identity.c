@@ -47,8 +47,8 @@ static enum err check_owner(const struct store *data, uint64_t store_id, bool yo
     if (cursor_u64_be(&in) != store_id && !(young && is_empty(data)))
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "the data store and the voter store belong to different nodes; restore a matching "
-            "pair, or start on an empty directory with --join");
+            "the data store (data/) and the voter store (voter/) belong to different nodes; "
+            "restore a matching pair, or start on an empty directory with --join");
     return ERR_OK;
 }
 
@@ -69,7 +69,9 @@ enum err identity_begin(const struct node_config *config, const struct store *da
     enum err error = voter_store_identity(voter, &identity);
     bool fresh = error == ERR_NOT_FOUND;
     if (error != ERR_OK && !fresh)
-        return errmsg_set(detail, error, "the voter store cannot be read: %s", err_sentence(error));
+        return errmsg_set(detail, error,
+                          "the voter store (voter/ in the data directory) cannot be read: %s",
+                          err_sentence(error));
     bool begins =
         config->init || config->join_address != NULL || (config->roams && config->hears_beacons);
     if (cluster_id_is_zero(identity.cluster) && !begins)

@@ -217,7 +217,8 @@ static enum err prepare(struct beacon *beacon, const struct beacon_config *confi
     if (uv_ip4_addr(broadcast, config->port, &beacon->broadcast) != 0)
         return errmsg_set(detail, ERR_INVALID, "'%s' is not an IPv4 broadcast address", broadcast);
     if (strlen(config->address) > BEACON_ADDRESS_BYTES_MAX)
-        return errmsg_set(detail, ERR_INVALID, "the advertised address is too long for a beacon");
+        return errmsg_set(detail, ERR_INVALID,
+                          "the advertised address is too long for a discovery beacon");
     strncpy(datagram.address, config->address, BEACON_ADDRESS_BYTES_MAX);
     enum err error = beacon_datagram_encode(&beacon->said, config->key, &datagram);
     if (error != ERR_OK)

@@ -180,14 +180,15 @@ static enum err check_hello(const struct net_handshake *handshake, struct errmsg
     if (release != ERR_OK)
         return release;
     if (other->store_id == 0)
-        return errmsg_set(detail, ERR_INVALID, "the peer sent no store id");
+        return errmsg_set(detail, ERR_INVALID, "the peer sent no store id in its handshake");
     if (other->lane != handshake->own.lane || other->lane >= NET_LANE_COUNT)
         return errmsg_set(detail, ERR_INVALID,
                           "the peer sent an invalid or unexpected priority class");
     bool is_own = other->store_id == handshake->own.store_id;
     if (handshake->expected != 0 && handshake->expected != other->store_id && !is_own)
         return errmsg_set(detail, ERR_FOREIGN,
-                          "store %016" PRIx64 " answered instead of the expected node",
+                          "a different node (store id %016" PRIx64
+                          ") answered instead of the expected node",
                           other->store_id);
     return ERR_OK;
 }
@@ -220,7 +221,7 @@ static enum err take_more(struct net_handshake *handshake, struct slice input, s
     if (e != ERR_OK)
         return e;
     if (handshake->role == NET_INITIATOR && append_own_proof(handshake, out) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
+        return errmsg_set(detail, ERR_IO, "cannot compute the handshake's authentication code");
     handshake->state = NET_HANDSHAKE_PROOF;
     return ERR_OK;
 }
@@ -231,12 +232,12 @@ static enum err take_proof(struct net_handshake *handshake, struct slice input, 
     uint8_t wanted[NET_PROOF_BYTES];
     enum net_role other = handshake->role == NET_INITIATOR ? NET_ACCEPTOR : NET_INITIATOR;
     if (proof_of(handshake, other, wanted) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
+        return errmsg_set(detail, ERR_IO, "cannot compute the handshake's authentication code");
     if (gnutls_memcmp(wanted, input.bytes, NET_PROOF_BYTES) != 0)
         return errmsg_set(detail, ERR_DENIED,
                           "the peer did not prove that it knows the cluster key");
     if (handshake->role == NET_ACCEPTOR && append_own_proof(handshake, out) != ERR_OK)
-        return errmsg_set(detail, ERR_IO, "cannot compute the authentication code");
+        return errmsg_set(detail, ERR_IO, "cannot compute the handshake's authentication code");
     // Only now: a node ends when it meets a copy of itself, so no stranger may say to be one.
     if (handshake->other.store_id == handshake->own.store_id)
         return errmsg_set(detail, ERR_EXISTS,

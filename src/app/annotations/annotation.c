@@ -139,17 +139,19 @@ static enum err check_link(const struct annotation *annotation, struct errmsg *p
         return errmsg_set(problem, ERR_INVALID, "the link starts or ends with whitespace");
     if (annotation->identity_length > LINK_IDENTITY_BYTES_MAX ||
         !slice_equal(annotation_identity(annotation), annotation_identity(&twin)))
-        return errmsg_set(problem, ERR_INVALID, "the identity does not match the link");
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the annotation's link identity (the normalized link) does not match its link");
     return ERR_OK;
 }
 
 static enum err check_times(const struct annotation *annotation, struct errmsg *problem)
 {
     if (annotation->modified_ms > ANNOTATION_TIME_MS_MAX)
-        return errmsg_set(problem, ERR_INVALID, "the time of modification is after the year 9999");
+        return errmsg_set(problem, ERR_INVALID, "the modification time is after the year 9999");
     if (annotation->created_ms > annotation->modified_ms)
         return errmsg_set(problem, ERR_INVALID,
-                          "the time of creation is after the time of modification");
+                          "the creation time is later than the modification time");
     return ERR_OK;
 }
 

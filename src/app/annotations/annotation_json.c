@@ -26,9 +26,10 @@ enum err annotation_id_from_json(const json_t *object, const char *name, const c
     if (text.length >= skipped && memcmp(text.bytes, prefix, skipped) == 0 &&
         annotation_id_parse(slice_of(text.bytes + skipped, text.length - skipped), out) == ERR_OK)
         return ERR_OK;
-    return errmsg_set(problem, ERR_INVALID,
-                      "the field \"%s\" must be an id: %s, 32 hexadecimal digits, - and 16 more",
-                      name, *prefix != '\0' ? prefix : "in lower case");
+    return errmsg_set(
+        problem, ERR_INVALID,
+        "the field \"%s\" must be an id: %s, 32 hexadecimal digits, a dash and 16 more digits",
+        name, *prefix != '\0' ? prefix : "in lower case");
 }
 
 static json_t *new_object(void)

@@ -139,8 +139,10 @@ static enum err read_creator(const json_t *object, const struct annotation_id *i
         !text_read_hex(slice_of(text.bytes + skipped, text.length - skipped), author,
                        sizeof author) ||
         memcmp(author, id->author, sizeof author) != 0)
-        return errmsg_set(problem, ERR_INVALID,
-                          "the field \"creator\" must be %s and the author in the id", AUTHOR_URN);
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the field \"creator\" must be %s followed by the author part of the annotation's id",
+            AUTHOR_URN);
     return ERR_OK;
 }
 
@@ -227,7 +229,8 @@ static enum err read_text(const json_t *body, struct annotation *out, struct err
     if (error == ERR_OK)
         error = members_string(body, "value", &out->text, problem);
     if (error == ERR_OK && out->text.length == 0)
-        error = errmsg_set(problem, ERR_INVALID, "the text is empty: leave the body out");
+        error =
+            errmsg_set(problem, ERR_INVALID, "the text is empty: omit this entry from \"body\"");
     return error;
 }
 
@@ -256,8 +259,8 @@ static enum err read_bodies(const json_t *bodies, struct annotation *out, struct
     size_t count = json_is_array(bodies) ? json_array_size(bodies) : 1;
     enum err error = ERR_OK;
     if (count > BODIES_MAX)
-        return errmsg_set(problem, ERR_TOO_LARGE, "there are too many bodies: at most %d",
-                          BODIES_MAX);
+        return errmsg_set(problem, ERR_TOO_LARGE,
+                          "the field \"body\" has too many entries: at most %d", BODIES_MAX);
     for (size_t i = 0; i < count && error == ERR_OK; i++) {
         const json_t *body = json_is_array(bodies) ? json_array_get(bodies, i) : bodies;
         struct errmsg inner = {""};
@@ -277,8 +280,9 @@ static enum err read_pasted(const json_t *object, struct annotation *out, struct
     enum err error = members_text(object, "dcterms:references", &link, problem);
     if (error == ERR_OK && (annotation_set_link(out, link, &fault) != ERR_OK ||
                             link_keys_find(&keys, &out->keys) == keys.count))
-        error = errmsg_set(problem, ERR_INVALID,
-                           "the field \"dcterms:references\" must be the target as it was pasted");
+        error = errmsg_set(
+            problem, ERR_INVALID,
+            "the field \"dcterms:references\" must be a link to the same resource as \"target\"");
     return error;
 }
 

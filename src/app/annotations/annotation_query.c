@@ -78,7 +78,7 @@ static enum err set_needle(struct annotation_query *query, struct slice value,
     size_t at;
     const char *reason;
     if (value.length > ANNOTATION_NEEDLE_BYTES_MAX)
-        return errmsg_set(problem, ERR_TOO_LARGE, "q is too long: at most %u bytes",
+        return errmsg_set(problem, ERR_TOO_LARGE, "the search text q is too long: at most %u bytes",
                           ANNOTATION_NEEDLE_BYTES_MAX);
     if (value.length == 0)
         return errmsg_set(problem, ERR_INVALID, "q is empty: leave it out");

@@ -114,7 +114,8 @@ static const char *append_name(struct buf *out, const struct topic_kind *kind, s
         return NULL;
     }
     if (kind->hex_digits > 0 && (name.length != kind->hex_digits || !is_hex(name)))
-        return "the hash in xt has the wrong length or an invalid character";
+        return "the hash in the magnet link's xt parameter has the wrong length or an invalid "
+               "character";
     for (size_t i = 0; i < name.length; i++)
         buf_append_u8(out, text_lower(name.bytes[i]));
     return NULL;
@@ -128,16 +129,16 @@ static const char *append_topic(struct buf *out, struct slice topic)
     size_t length = 0;
     size_t at = sizeof urn - 1;
     if (!text_begins(topic, urn))
-        return "xt must begin with urn:";
+        return "the magnet link's xt parameter must begin with urn:";
     for (; at < topic.length && topic.bytes[at] != ':'; at++) {
         uint8_t byte = topic.bytes[at];
         if (length == KIND_BYTES_MAX ||
             !(text_is_letter(byte) || text_is_digit(byte) || byte == '-'))
-            return "xt has an invalid kind: expected urn:<kind>:<hash>";
+            return "the magnet link's xt parameter has an invalid kind: expected urn:<kind>:<hash>";
         kind[length++] = (char)text_lower(byte);
     }
     if (length == 0 || at + 1 >= topic.length)
-        return "xt must have the form urn:<kind>:<hash>";
+        return "the magnet link's xt parameter must have the form urn:<kind>:<hash>";
     const struct topic_kind *known = kind_find(slice_of(kind, length));
     struct slice canonical =
         known != NULL ? slice_of_text(known->canonical) : slice_of(kind, length);

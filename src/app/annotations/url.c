@@ -205,7 +205,8 @@ static enum err parse_host(struct slice text, size_t at, size_t end, size_t *hos
         return link_fault_set(fault, at + 1, "not an IPv6 address");
     *host_end = close + 1;
     if (*host_end < end && text.bytes[*host_end] != ':')
-        return link_fault_set(fault, *host_end, "expected a port or a path after the address");
+        return link_fault_set(fault, *host_end,
+                              "expected a port or a path after the bracketed IPv6 address");
     return ERR_OK;
 }
 

@@ -221,7 +221,7 @@ static void append_message(struct buf *out, const char *message)
         {"/v1/tokens", "'brusio tokens list'"},
         {"/v1/annotations", "'brusio annotate ls'"},
         {"/v1/channels", "'brusio annotate channels'"},
-        {"POST it there", "'brusio annotate subscribe NAME'"},
+        {"POST /v1/channels", "'brusio annotate subscribe NAME'"},
         {"/nodes", "'brusio nodes'"},
     };
     enum { NAMES = sizeof names / sizeof names[0] };

@@ -195,10 +195,10 @@ bool client_keyspace(struct client *client, struct request *request)
     request->ttl_ms = 0;
     bool looks = request_looks_at_value(request) || request->keeps_expiry;
     if (looks)
-        writer_error(
-            &client->out,
-            "ERR '%s' is optimistic: it does not support conditional or read-modify-write commands",
-            database.name);
+        writer_error(&client->out,
+                     "ERR '%s' is optimistic: such keyspaces do not support conditional or "
+                     "read-modify-write commands",
+                     database.name);
     return !looks;
 }
 
@@ -209,7 +209,8 @@ bool client_may_group(struct client *client)
         return true;
     writer_error(
         &client->out,
-        "ERR '%s' is optimistic: it does not support transactions or atomic multi-key commands",
+        "ERR '%s' is optimistic: such keyspaces do not support transactions or atomic multi-key "
+        "commands",
         database.name);
     return false;
 }
@@ -267,8 +268,9 @@ void client_fail(struct client *client, enum err error)
         break;
     case ERR_UNKNOWN:
         // Avoid TRYAGAIN and similar prefixes, on which clients retry automatically.
-        writer_error(out, "ERR outcome unknown: the command may or may not have taken effect; read "
-                          "before you repeat it");
+        writer_error(
+            out, "ERR outcome unknown: the command may or may not have taken effect; read the key "
+                 "before you retry");
         break;
     default:
         writer_error(out, "ERR %s", err_sentence(error));

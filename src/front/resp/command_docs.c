@@ -14,7 +14,7 @@ static const struct doc docs[] = {
     {"append", "string", "Append to a value and return the new length", "key value"},
     {"asking", "cluster", "Accepted for compatibility; has no effect", ""},
     {"auth", "connection", "Authenticate with a token", "[default] token"},
-    {"client", "connection", "Inspect connections, or name this one",
+    {"client", "connection", "Inspect connections, or name the current connection",
      "ID|INFO|LIST|GETNAME|SETNAME name|SETINFO LIB-NAME|LIB-VER text"},
     {"cluster", "cluster", "Inspect the cluster topology",
      "INFO|MYID|NODES|SHARDS|SLOTS|KEYSLOT key"},
@@ -51,7 +51,7 @@ static const struct doc docs[] = {
     {"incrby", "string", "Increment an integer by an amount", "key amount"},
     {"incrbyfloat", "string", "Increment a number by a floating-point amount", "key amount"},
     {"info", "server", "Return this node's status and statistics", "[section ...]"},
-    {"keys", "generic", "List the keys that match", "pattern"},
+    {"keys", "generic", "List the keys that match a pattern", "pattern"},
     {"latency", "server", "Accepted for compatibility; no latency events are recorded",
      "LATEST|HISTORY event|RESET"},
     {"lcs", "string", "Return the longest common subsequence of two values",
@@ -98,7 +98,7 @@ static const struct doc docs[] = {
     {"type", "generic", "Return the type of a value", "key"},
     {"unlink", "generic", "Delete keys", "key [key ...]"},
     {"unsubscribe", "pubsub", "Unsubscribe from channels", "[channel ...]"},
-    {"wait", "generic", "Return the number of other replicas that have all acknowledged writes",
+    {"wait", "generic", "Return the number of other replicas that store every acknowledged write",
      "count timeout"},
 };
 

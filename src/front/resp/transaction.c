@@ -90,7 +90,8 @@ void transaction_queue(struct client *client, const struct command *command)
     buf_append(&transaction->queued, client->in.bytes + client->taken, client->reader.length);
     transaction->count++;
     if (transaction->queued.overflown) {
-        writer_error(&client->out, "ERR the transaction has more than %d bytes", QUEUED_BYTES_MAX);
+        writer_error(&client->out, "ERR the transaction exceeds the limit of %d bytes",
+                     QUEUED_BYTES_MAX);
         transaction_break(client);
     } else {
         writer_status(&client->out, "QUEUED");
@@ -280,7 +281,8 @@ static void ask_group(struct client *client)
     request.key = first.request.key;
     request.value = buf_slice(&transaction->parts);
     if (transaction->parts.overflown || request.value.length > VALUE_BYTES_MAX) {
-        writer_error(&client->out, "ERR the transaction has more than %u bytes", VALUE_BYTES_MAX);
+        writer_error(&client->out, "ERR the transaction exceeds the limit of %u bytes",
+                     VALUE_BYTES_MAX);
         transaction_end(client);
         return;
     }

@@ -59,7 +59,7 @@ enum err author_key_open(const char *directory, struct signing_secret *out, stru
 {
     char path[PATH_BYTES_MAX];
     if ((size_t)snprintf(path, sizeof path, "%s/author.key", directory) >= sizeof path)
-        return errmsg_set(detail, ERR_TOO_LARGE, "the path of %s is too long", directory);
+        return errmsg_set(detail, ERR_TOO_LARGE, "the directory path %s is too long", directory);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && errno != ENOENT)
         return io_error("open", path, detail);

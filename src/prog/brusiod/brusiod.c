@@ -237,10 +237,11 @@ static void end_suspicion(struct daemon *daemon)
         return;
     unsigned alone = count_slots_alone(daemon);
     if (alone > 0)
-        log_line(LOG_WARNING,
-                 "no replica is known to be complete for %u slots, so this node's data is used: "
-                 "writes acknowledged in the last second before the power loss may be lost",
-                 alone);
+        log_line(
+            LOG_WARNING,
+            "no replica of %u slots is known to have every write, so this node's data is used: "
+            "writes acknowledged in the last second before the power loss may be lost",
+            alone);
     enum err error = store_logged_trust(daemon->data);
     if (error != ERR_OK)
         log_line(LOG_WARNING, "cannot clear the store's unclean-shutdown flag: %s",
@@ -400,7 +401,7 @@ static enum err store_path(const struct daemon *daemon, const char *name, char p
 {
     const char *directory = daemon->options->data_directory;
     if ((size_t)snprintf(path, PATH_BYTES_MAX, "%s/%s", directory, name) >= PATH_BYTES_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "the path of %s is too long", directory);
+        return errmsg_set(detail, ERR_TOO_LARGE, "the directory path %s is too long", directory);
     return ERR_OK;
 }
 

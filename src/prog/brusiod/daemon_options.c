@@ -64,7 +64,7 @@ enum {
 
 // The choices are in the order of their enums.
 static const struct option_spec specs[OPTION_COUNT] = {
-    [OPTION_DATA] = SPEC_TEXT("data", "DIR", "directory for the node's data and voter state"),
+    [OPTION_DATA] = SPEC_TEXT("data", "DIR", "directory for the node's data and consensus state"),
     [OPTION_HTTP] = SPEC_TEXT("http", "HOST:PORT",
                               "listen address for HTTP clients; :PORT listens on all\n"
                               "interfaces"),
@@ -83,7 +83,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                   "authenticates nodes (at least 16 bytes)"),
     [OPTION_HTTPS_CERTIFICATE] = SPEC_TEXT("https-certificate", "FILE",
                                            "serve HTTPS on --http with this PEM certificate chain"),
-    [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "PEM private key of that certificate"),
+    [OPTION_HTTPS_KEY] = SPEC_TEXT("https-key", "FILE", "PEM private key for --https-certificate"),
     [OPTION_REDIS_TLS] =
         SPEC_FLAG("redis-tls", "require TLS on --redis and --redis-cluster, using the\n"
                                "HTTPS certificate"),
@@ -119,8 +119,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_BEACON] = SPEC_NUMBER("beacon", "[PORT]", 1, UINT16_MAX,
                                   "discover peers on the local network by UDP broadcasts\n"
                                   "on this port (default 5099) every 5 seconds, so that\n"
-                                  "--join is not needed. Beacons allow offline guessing\n"
-                                  "of the cluster key: use a random key"),
+                                  "--join is not needed. Captured broadcasts allow\n"
+                                  "offline guessing of the cluster key: use a random key"),
     [OPTION_BEACON_ADDRESS] = SPEC_TEXT("beacon-address", "IP",
                                         "broadcast address for beacons (default: every network\n"
                                         "that the machine is on)"),
@@ -146,8 +146,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                     "with --init: replication strategy of the keyspace\n"
                                     "`default` (default: full)"),
     [OPTION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, NODES_MAX,
-                                  "with --init: replicas per key under `consistent`,\n"
-                                  "capped by the cluster size (default 3)"),
+                                  "with --init: replicas per key if --strategy is\n"
+                                  "`consistent`, capped by the cluster size (default 3)"),
     [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
                                       "commit (default): fsync before acknowledging a write;\n"
                                       "interval: fsync once per second"),

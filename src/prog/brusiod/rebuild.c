@@ -110,7 +110,8 @@ static enum err path_of(const struct rebuild *rebuild, const char *store, bool a
                        : snprintf(out, PATH_BYTES_MAX, "%s/%s", rebuild->directory, store);
     if (length < PATH_BYTES_MAX)
         return ERR_OK;
-    return errmsg_set(detail, ERR_TOO_LARGE, "the path of %.200s is too long", rebuild->directory);
+    return errmsg_set(detail, ERR_TOO_LARGE, "the directory path %.200s is too long",
+                      rebuild->directory);
 }
 
 static bool is_there(const char *path)
@@ -295,10 +296,12 @@ static void tell_leaving(struct rebuild *rebuild, const struct cluster_map *map)
              rebuild->old_node);
     unsigned sole = sole_slots(map, rebuild->old_node);
     if (sole > 0)
-        log_line(LOG_ERROR,
-                 "rebuild: node %u was the only in-sync replica of %u slots: their data is only in "
-                 "%s/data.damaged-%u, and node %u remains a member until their loss is accepted",
-                 rebuild->old_node, sole, rebuild->directory, rebuild->number, rebuild->old_node);
+        log_line(
+            LOG_ERROR,
+            "rebuild: node %u was the only in-sync replica of %u slots: their data is only in "
+            "%s/data.damaged-%u, and node %u remains a member until an operator accepts the loss "
+            "of that data",
+            rebuild->old_node, sole, rebuild->directory, rebuild->number, rebuild->old_node);
 }
 
 // Without the old store's id, a node at the same address is most likely what this one was. One that

@@ -41,7 +41,8 @@ static enum err find_store(struct offline_voter *voter, const char *data_directo
 {
     char file[PATH_BYTES_MAX + sizeof "/data.mdb"];
     if ((size_t)snprintf(voter->path, PATH_BYTES_MAX, "%s/voter", data_directory) >= PATH_BYTES_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE, "the path of %.200s is too long", data_directory);
+        return errmsg_set(detail, ERR_TOO_LARGE, "the directory path %.200s is too long",
+                          data_directory);
     snprintf(file, sizeof file, "%s/data.mdb", voter->path);
     if (access(file, F_OK) == 0)
         return ERR_OK;

@@ -108,7 +108,7 @@ static enum err check_present(const struct store_directory *directory, bool fres
         return ERR_OK;
     return errmsg_set(
         detail, ERR_CORRUPT,
-        "%s/%s is missing or empty, although the directory has held a store: " STORE_REMEDY,
+        "%s/%s is missing or empty, although the directory contained a store before: " STORE_REMEDY,
         directory->path, STORE_DATA_FILE);
 }
 

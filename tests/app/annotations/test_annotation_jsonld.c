@@ -111,7 +111,7 @@ static const struct change changes[] = {
     {"created", "'2023-11-14T22:13:20Z'", NULL},
     {"created", "'2023-11-14T22:13:20'", "\"created\" must be an RFC 3339 time"},
     {"created", "1700000000123", "\"created\" must be a string"},
-    {"created", "'2023-11-14T22:13:20.125Z'", "creation is after"},
+    {"created", "'2023-11-14T22:13:20.125Z'", "creation time is later"},
     {"modified", NULL, "\"modified\" is missing"},
     {"modified", "'yesterday'", "\"modified\" must be an RFC 3339 time"},
     {"dcterms:isPartOf", NULL, "\"dcterms:isPartOf\" must be"},

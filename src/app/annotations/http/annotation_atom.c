@@ -218,9 +218,10 @@ static bool check_key(struct exchange *exchange, const struct subject *subject)
     good = good && mac_text_equal(exchange_argument(exchange, "key"), buf_slice(&key));
     buf_release(&key);
     if (!good)
-        exchange_fail(exchange, 403, "denied",
-                      "the key does not match this feed, or the token has changed: get a new URL "
-                      "from the web page or from GET /v1/atom");
+        exchange_fail(
+            exchange, 403, "denied",
+            "the access key in the URL does not match this feed, or the token has changed: get a "
+            "new URL from the web page or from GET /v1/atom");
     return good;
 }
 

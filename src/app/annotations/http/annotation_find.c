@@ -64,9 +64,10 @@ static void respond_look(struct exchange *exchange, const struct reply *reply)
     if (error == ERR_OK)
         find->found(exchange, &entry);
     else
-        exchange_fail(exchange, 409, "version",
-                      "cannot decode the value under this id: a newer release wrote it, or it is "
-                      "not an annotation");
+        exchange_fail(
+            exchange, 409, "version",
+            "cannot decode the value stored under this annotation id: a newer release wrote it, "
+            "or it is not an annotation");
 }
 
 static void ask(struct exchange *exchange, const struct annotation_id *id, struct slice channel)

@@ -27,7 +27,8 @@ bool annotation_family(struct exchange *exchange, uint32_t *family, bool *found)
         exchange_fail(
             exchange, 409, "exists",
             "the keyspace \"" ANNOTATION_FAMILY
-            "\" exists, but is not a signed channel namespace: annotations need that name");
+            "\" exists, but is not a family of signed channels; annotations need that name for "
+            "their own keyspace");
         return false;
     }
     *found = optimistic != NULL;
@@ -323,7 +324,9 @@ bool annotation_take_family(struct exchange *exchange, struct slice channel, uin
     bool kept = found && annotation_channels_have(&channels, channel);
     annotation_channels_release(&channels);
     if (!kept)
-        exchange_fail(exchange, 404, "not_found",
-                      "this node does not have the channel: see /v1/channels, or POST it there");
+        exchange_fail(
+            exchange, 404, "not_found",
+            "this node does not have the channel: see /v1/channels, or subscribe with POST "
+            "/v1/channels");
     return kept;
 }

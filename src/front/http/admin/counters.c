@@ -28,7 +28,7 @@ static void respond_raise(struct exchange *exchange, const struct reply *reply)
     }
     const struct cluster_map *map = host_map(exchange->front->host);
     log_line(LOG_INFO,
-             "\"%s\" raised the counters: the epoch is %" PRIu64
+             "\"%s\" raised the cluster's counters: the cluster map's epoch is %" PRIu64
              " and the next keyspace id is %" PRIu32,
              access_name(&exchange->access), map->epoch, map->next_keyspace_id);
     handle_counters(exchange);

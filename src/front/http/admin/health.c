@@ -24,8 +24,8 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
     if (node->state == NODE_DOWN)
         return "the cluster has marked it as down; it returns once it can reach a quorum "
                "of voters";
-    return "it has no lease, which requires a quorum of voters; if a majority of the "
-           "voters is permanently lost, use `brusio recover-voters`";
+    return "it has no lease (permission to serve, granted by a quorum of voters); if a majority "
+           "of the voters is permanently lost, use `brusio recover-voters`";
 }
 
 static void fail_catching_up(struct exchange *exchange, const struct cluster_map *map,

@@ -226,7 +226,7 @@ static bool is_free(struct exchange *exchange, const struct cluster_map *map, co
             continue;
         exchange_fail(
             exchange, 409, "exists",
-            "this name is reserved for a channel of the family \"%s\"; choose another name",
+            "this name is reserved for a channel of the keyspace \"%s\"; choose another name",
             family->name);
         return false;
     }
@@ -373,9 +373,11 @@ static bool may_go(struct exchange *exchange, const struct named *named, const c
 {
     const struct route *route = route_of(exchange, name);
     if (named->channel.length > 0)
-        exchange_fail(exchange, 409, "illegal",
-                      "cannot delete channel \"%s\" on its own; delete its family \"%s\" instead",
-                      exchange->keyspace_path, name);
+        exchange_fail(
+            exchange, 409, "illegal",
+            "cannot delete channel \"%s\" on its own; delete the keyspace \"%s\" that contains it "
+            "instead",
+            exchange->keyspace_path, name);
     else if (strcmp(name, KEYSPACE_DEFAULT) == 0)
         exchange_fail(exchange, 409, "illegal",
                       "cannot delete the built-in keyspace \"%s\"; delete its keys instead", name);

@@ -53,15 +53,15 @@ static void add_node(struct buf *out, const struct node_status *status, const st
         {"brusio_writes_in_flight", EXPOSITION_GAUGE, (double)status->in_flight,
          "Writes that are not yet committed on this node."},
         {"brusio_slots_in_sync", EXPOSITION_GAUGE, shares->in_sync[status->self],
-         "Slots for which this node is an in-sync replica."},
+         "Slots (key shards) for which this node is an in-sync replica."},
         {"brusio_slots_joining", EXPOSITION_GAUGE, shares->joining[status->self],
-         "Slots on which this node is catching up."},
+         "Slots (key shards) whose data this node is copying to catch up."},
         {"brusio_slots_awaited", EXPOSITION_GAUGE, shares->awaited[status->self],
-         "Slots that are assigned to this node but are not yet in sync."},
+         "Slots (key shards) that are assigned to this node but are not yet in sync."},
         {"brusio_sync_records_total", EXPOSITION_COUNTER, (double)status->sync_records,
-         "Records received while catching up."},
+         "Records copied from other replicas while catching up."},
         {"brusio_sync_bytes_total", EXPOSITION_COUNTER, (double)status->sync_bytes,
-         "Bytes received while catching up."},
+         "Bytes copied from other replicas while catching up."},
     };
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
         exposition_add(out, values[i].name, values[i].kind, values[i].help, values[i].number);
@@ -71,9 +71,10 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
 {
     struct exposition family;
     struct tolerance tolerances[KEYSPACES_MAX];
-    exposition_begin(&family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
-                     "Further node failures that the keyspace can tolerate. A voter in a drill "
-                     "still counts toward the quorum.");
+    exposition_begin(
+        &family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
+        "Further node failures that the keyspace can tolerate. A voter in a drill (a simulated "
+        "failure) still counts toward the quorum.");
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
         tolerance_of(map, &map->keyspaces[i], &tolerances[i]);
@@ -103,7 +104,8 @@ static void add_gossip(struct buf *out, const struct gossip *gossip)
     exposition_add(out, "brusio_optimistic_keyspaces", EXPOSITION_GAUGE,
                    "Optimistic keyspaces and channels that this node stores.",
                    gossip->replica_count);
-    exposition_add(out, "brusio_peers", EXPOSITION_GAUGE, "Peers that this node knows.",
+    exposition_add(out, "brusio_peers", EXPOSITION_GAUGE,
+                   "Known peers: other nodes that store optimistic keyspaces.",
                    gossip->peers.count);
     exposition_add(out, "brusio_operations_known", EXPOSITION_GAUGE,
                    "Writes to optimistic keyspaces that have reached this node.", (double)known);
@@ -111,7 +113,8 @@ static void add_gossip(struct buf *out, const struct gossip *gossip)
                    "Writes to optimistic keyspaces that the primary has confirmed.",
                    (double)stable);
     exposition_add(out, "brusio_rumors", EXPOSITION_GAUGE,
-                   "Writes that this node is spreading as rumors.", (double)hot);
+                   "New optimistic writes that this node is still announcing to peers by gossip.",
+                   (double)hot);
     exposition_add(out, "brusio_sessions", EXPOSITION_GAUGE, "Anti-entropy sessions in progress.",
                    gossip->session_count);
     exposition_add(out, "brusio_sessions_total", EXPOSITION_COUNTER,

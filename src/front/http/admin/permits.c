@@ -180,8 +180,10 @@ static enum err take_imported(const json_t *fields, struct permit *permit, struc
     if (members_have(fields, "made") &&
         (!members_have(fields, "sha256") ||
          utc_time_parse(members_slice(fields, "made"), &permit->made_ms) != ERR_OK))
-        return errmsg_set(problem, ERR_INVALID,
-                          "the field \"made\" must be a UTC time, and requires \"sha256\"");
+        return errmsg_set(
+            problem, ERR_INVALID,
+            "the field \"made\" (the token's creation time) must be a UTC time, and is allowed "
+            "only with \"sha256\"");
     return ERR_OK;
 }
 

@@ -36,7 +36,8 @@ bool placement_take_primaries(struct exchange *exchange, const json_t *fields,
     if (members_text(fields, "primaries", &name, &problem) != ERR_OK)
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
     else if (primaries_parse(name, &change->primaries) != ERR_OK)
-        exchange_fail(exchange, 400, "invalid", "the field \"primaries\" must be one or spread");
+        exchange_fail(exchange, 400, "invalid",
+                      "the field \"primaries\" must be \"one\" or \"spread\"");
     else
         return true;
     return false;

@@ -154,9 +154,10 @@ static void respond_exchange(struct exchange *exchange, const struct reply *repl
     if (reply->error == ERR_OK || reply->error == ERR_EXISTS)
         succeed(exchange, 202, "the exchange has started");
     else if (reply->error == ERR_UNAVAILABLE)
-        exchange_fail(exchange, 503, "unavailable",
-                      "cannot start an exchange: no peer is available, or an exchange is "
-                      "already running; see /v1/peers and retry later");
+        exchange_fail(
+            exchange, 503, "unavailable",
+            "cannot start a sync with a peer: no peer is available, or a sync is already running; "
+            "see /v1/peers and retry later");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -188,7 +189,8 @@ static bool knows_peer(struct exchange *exchange, uint64_t peer)
     const struct gossip *gossip = host_gossip(exchange->front->host);
     if (peer == 0 || peers_find(&gossip->peers, peer) != NULL)
         return true;
-    exchange_fail(exchange, 404, "not_found", "this node does not know that peer; see /v1/peers");
+    exchange_fail(exchange, 404, "not_found",
+                  "this node knows no peer with the given id; see /v1/peers");
     return false;
 }
 

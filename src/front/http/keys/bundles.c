@@ -11,8 +11,8 @@ static void respond_export(struct exchange *exchange, const struct reply *reply)
         exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
     else if (reply->error == ERR_NOT_FOUND)
         exchange_fail(exchange, 404, "not_found",
-                      "this node does not know which writes that peer has; see /v1/peers, or "
-                      "use since=all");
+                      "this node does not know which writes the peer in \"since\" already has; see "
+                      "/v1/peers, or use since=all");
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
                       "the bundle would exceed the limit of 32 MiB; pass since=<peer id> to "

@@ -76,7 +76,8 @@ static bool is_well_formed(struct exchange *exchange)
         return true;
     exchange_fail(
         exchange, 400, "invalid",
-        "the body must contain entries of type 0 in the format that /v1/snapshots returns");
+        "the body must contain entries of type 0 (strings) in the format that /v1/snapshots "
+        "returns");
     return false;
 }
 

@@ -24,13 +24,15 @@ static void fail_read(struct exchange *exchange, const struct reply *reply)
         exchange_fail(
             exchange, 404, "not_found",
             exchange->only_stable
-                ? "this node has no stable version of the key yet; read it without view=stable"
+                ? "this node has no stable version of the key (one confirmed by the primary) yet; "
+                  "read it without view=stable"
                 : "no such key");
     else if (reply->error == ERR_UNAVAILABLE && exchange->only_stable)
-        exchange_fail(exchange, 503, "unavailable",
-                      "this node does not have the key's stable version, because a newer "
-                      "version arrived first; read from the keyspace's primary, or without "
-                      "view=stable");
+        exchange_fail(
+            exchange, 503, "unavailable",
+            "this node does not have the key's stable version (the one confirmed by the primary), "
+            "because a newer version arrived first; read from the keyspace's primary, or without "
+            "view=stable");
     else
         exchange_fail_reply(exchange, reply);
 }
@@ -184,9 +186,10 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 static void fail_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_DENIED)
-        exchange_fail(exchange, 403, "denied",
-                      "this keyspace is signed, so the key must start with the fingerprint of "
-                      "this node's author");
+        exchange_fail(
+            exchange, 403, "denied",
+            "this keyspace is signed, so the key must start with the fingerprint of this node's "
+            "author (its signing key)");
     else if (reply->error == ERR_INVALID)
         exchange_fail(exchange, 400, "invalid",
                       "the key or the value is not valid for this keyspace");

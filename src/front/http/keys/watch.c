@@ -276,8 +276,8 @@ static bool take_keyspace(struct exchange *exchange, struct watch *watch)
     else if (is_interrupted(exchange, watch))
         exchange_fail(
             exchange, 503, "unavailable",
-            "cannot watch \"%s\" here: this node is failed or is still catching up; use another "
-            "node, or retry later",
+            "cannot watch \"%s\" here: this node is in a failure drill or is still catching up; "
+            "use another node, or retry later",
             exchange->keyspace_path);
     return !exchange_is_answered(exchange);
 }

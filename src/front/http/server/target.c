@@ -94,10 +94,10 @@ bool target_holder(struct exchange *exchange, struct slice text, struct named *o
         return false;
     if (out->optimistic == NULL || !out->optimistic->is_family || out->channel.length > 0)
         return true;
-    exchange_fail(
-        exchange, 400, "invalid",
-        "\"%s\" is a family, which contains channels instead of keys: use %s%%2F<channel>",
-        exchange->keyspace_path, exchange->keyspace_path);
+    exchange_fail(exchange, 400, "invalid",
+                  "\"%s\" is a family, a keyspace that contains channels instead of keys: use "
+                  "%s%%2F<channel>",
+                  exchange->keyspace_path, exchange->keyspace_path);
     return false;
 }
 
@@ -251,7 +251,8 @@ bool target_after(struct exchange *exchange, struct stamp *out)
     struct slice text = exchange_argument(exchange, "after");
     if (text.bytes == NULL || (stamp_parse(text, out) == ERR_OK && !stamp_is_zero(*out)))
         return true;
-    exchange_fail(exchange, 400, "invalid",
-                  "after must be the \"version\" of the last conflict that was shown");
+    exchange_fail(
+        exchange, 400, "invalid",
+        "the parameter \"after\" must be the \"version\" of the last conflict that was shown");
     return false;
 }

@@ -282,7 +282,7 @@ TEST_WITH(test_annotations__reach_conflicts_that_are_not_shown, annotation_testb
     struct stamp below = {.counter = 9, .id = UINT64_MAX};
     assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?after=x"), NULL, 400, "invalid",
-                              "after must be");
+                              "of the last conflict");
     // It is asked for from just above, where it is the first one.
     annotation_testbed_refuse(t, path_of(path, "POST", id, "/restore"), "{\"version\":\"7-4\"}",
                               404, "not_found", "no longer has this version");

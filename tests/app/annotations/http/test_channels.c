@@ -156,7 +156,7 @@ TEST_WITH(test_channels__refuse_another_keyspace_of_the_name, annotation_testbed
                                           "GET /v1/annotations/export?channel=films"};
     for (size_t i = 0; i < sizeof targets / sizeof *targets; i++)
         annotation_testbed_refuse(t, targets[i], NULL, 409, "exists",
-                                  "not a signed channel namespace");
+                                  "not a family of signed channels");
     annotation_testbed_refuse(t, "POST /v1/channels", "{\"name\":\"a\"}", 409, "exists",
                               "namespace");
 }
