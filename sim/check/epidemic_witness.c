@@ -61,7 +61,8 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
     struct epidemic_witness *witness = court->witness_of(court->context, peer);
     for (uint32_t i = 0; i < court->oracle->count; i++) {
         struct oracle_operation *operation = court->oracle->list[i];
-        // An acknowledged operation was on some disk, even if no check has seen it there yet.
+        // An operation that was acknowledged to a client was on some disk, even if no check has
+        // seen it there yet.
         bool had = operation->writer == peer || operation->acknowledged ||
                    knowledge_has(&witness->known_durable, operation->dot);
         if (had && !is_kept_elsewhere(court, peer, operation->dot))
@@ -108,7 +109,8 @@ static void note_left(struct epidemic_court *court, struct epidemic_witness *wit
     }
 }
 
-// Records the peer's writes since the last check.
+// Records in the oracle (the simulator's record of all writes) the operations that the peer has
+// written since it was last checked.
 static void note_written(struct epidemic_court *court, struct epidemic_witness *witness,
                          uint32_t peer, struct space *space)
 {
@@ -138,8 +140,8 @@ static void judge(const struct epidemic_court *court, uint32_t peer, const char 
         wrong(court, "peer %" PRIu32 ", %s", peer, what);
 }
 
-// Checks a stable read of the key, which sees only writes that the primary has confirmed.
-// `court->sight` must hold the key's current versions.
+// Checks a stable read of the key, which sees only writes that the keyspace's primary has
+// confirmed. `court->sight` must hold the key's current versions.
 static void look_at_stable(struct epidemic_court *court, struct epidemic_witness *witness,
                            uint32_t peer, struct space *space, uint32_t key)
 {
@@ -214,7 +216,8 @@ void epidemic_witness_on_durable(struct epidemic_witness *witness, const struct 
         knowledge_copy(&witness->known_durable, &space->known);
 }
 
-// A crash may roll back state that was not durable, so the checks resume from the durable state.
+// A crash may roll back state that was not durable, so the checks of a restarted peer resume from
+// its last durable state.
 void epidemic_witness_on_start(struct epidemic_court *court, struct epidemic_witness *witness,
                                uint32_t peer, const struct space *space)
 {

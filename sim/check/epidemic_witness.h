@@ -3,9 +3,9 @@
 //
 // After each step, the peer's new operations are added to the oracle, the simulator's record of all
 // writes. If the peer's state has changed, a sample of its keys is checked (epidemic_sight.h). The
-// set of stable operations (those that the primary has confirmed) must never shrink while the peer
-// runs. After a restart, the sets of applied and of stable operations must still contain everything
-// that was durable before.
+// set of stable operations (those that the keyspace's primary has confirmed) must never shrink
+// while the peer runs. After a restart, the sets of applied and of stable operations must still
+// contain everything that was durable before.
 //
 // The peer may be a whole node, or only the gossip state machine without a node around it.
 #ifndef BRUSIO_SIM_CHECK_EPIDEMIC_WITNESS_H
@@ -20,14 +20,17 @@ struct epidemic_witness {
     struct dot written; // ID of the peer's latest write that was added to the oracle
     // Versions that were seen to be superseded at this peer, and so must never reappear.
     struct epidemic_marks marks;
-    struct epidemic_marks marks_durable; // `marks` when the store was last fully durable
-    struct epidemic_marks marks_stable;  // like `marks`, for stable reads since the last start
-    struct knowledge stable;             // stable operations at the last check
-    struct knowledge stable_durable;     // `stable` when the store was last fully durable
-    struct knowledge known_durable;      // applied operations when the store was last fully durable
+    struct epidemic_marks marks_durable; // `marks` when the peer's store was last fully durable
+    // like `marks`, for stable reads since the peer last started
+    struct epidemic_marks marks_stable;
+    struct knowledge stable;         // primary-confirmed operations at the last check
+    struct knowledge stable_durable; // `stable` when the peer's store was last fully durable
+    // applied operations when the peer's store was last fully durable
+    struct knowledge known_durable;
 };
 
-// The state that all witnesses of a simulation share. All pointers are borrowed.
+// The state that all witnesses (the per-peer checkers) of a simulation share. All pointers are
+// borrowed.
 struct epidemic_court {
     struct epidemic_oracle *oracle;
     uint32_t peers;
@@ -45,7 +48,7 @@ struct epidemic_court {
 };
 
 void epidemic_witness_release(struct epidemic_witness *witness);
-// Resets the witness for a peer that starts with an empty store.
+// Resets the state observed at a peer, when that peer starts with an empty store.
 void epidemic_witness_forget(struct epidemic_witness *witness);
 
 // Call `after_step` after each step of a peer, `on_start` when the peer restarts from its disk, and

@@ -1,11 +1,11 @@
-// Builds the dependency graph and searches it for a cycle.
+// Builds the graph of dependencies between transactions and searches it for a cycle.
 //
 // Each transaction is a node. Two kinds of auxiliary nodes keep the number of edges linear:
 //  - One node stands for the moment of each acknowledgement. These nodes form a chain, through
 //    which a transaction reaches every transaction that began after it was acknowledged.
-//  - One "end node" per key stands for the end of the longest list that was read. The last append
-//    in that list, and every read of the whole list, precede the end node. Appends that took effect
-//    but appear in no read follow it.
+//  - One "end node" per key stands for the end of the longest list that any read of the key
+//    returned. The last append in that list, and every read of the whole list, precede the end
+//    node. Appends that took effect but appear in no read follow it.
 
 #include "sim/check/serial_parts.h"
 
@@ -18,7 +18,8 @@ struct builder {
     const struct serial_analysis *analysis;
     const struct serial_history *history;
     struct digraph *graph;
-    uint32_t *end_node; // by key: the graph node that follows the last append that was read
+    // by key: the graph node that follows the last append that any read returned
+    uint32_t *end_node;
 };
 
 static uint32_t commit_node(const struct serial_history *history, uint32_t rank)
@@ -57,8 +58,8 @@ static void add_real_time(struct builder *builder)
     }
 }
 
-// Returns the key's longest read, whose list gives the order of its appends. The key must have been
-// read at least once.
+// Returns the read that returned the key's longest list. That list gives the order of the key's
+// appends. The key must have been read at least once.
 static const struct serial_operation *version_order(const struct builder *builder, uint32_t key)
 {
     return &builder->history->operations[builder->analysis->longest_read[key]];
@@ -72,10 +73,11 @@ static bool is_unobserved_append(const struct builder *builder,
            builder->analysis->took_effect[operation->transaction];
 }
 
-// Chooses each key's end node, which is normally an auxiliary node. Suppose that a transaction
-// reads the key's longest list and then makes an append that no read shows. Its read precedes the
-// end node and its append follows it, which would be a false cycle. That transaction therefore
-// becomes the end node itself. If two transactions do this, they form a real cycle: a lost update.
+// Chooses each key's end node, the graph node that follows the last append that any read returned.
+// It is normally an auxiliary node, not a transaction. Suppose that a transaction reads the key's
+// longest list and then makes an append that no read shows. Its read precedes the end node and its
+// append follows it, which would be a false cycle. That transaction therefore becomes the end node
+// itself. If two transactions do this, they form a real cycle: a lost update.
 static void choose_end_nodes(struct builder *builder)
 {
     const struct serial_history *history = builder->history;
@@ -99,8 +101,8 @@ static void choose_end_nodes(struct builder *builder)
     free(last_reader);
 }
 
-// Returns the transaction that appended the element at index `length` of the key's longest list, or
-// the key's end node if the list ends there.
+// Returns the transaction that appended the element at index `length` of the longest list that any
+// read of the key returned. If the list ends there, returns `end_node[key]`.
 static uint32_t next_writer(const struct builder *builder, uint32_t key, uint32_t length)
 {
     const struct serial_operation *order = version_order(builder, key);
@@ -132,7 +134,7 @@ static void add_operation(struct builder *builder, const struct serial_operation
              SERIAL_RW, key);
 }
 
-// Reports the cycle without its auxiliary nodes.
+// Reports a dependency cycle, omitting the graph nodes that are not transactions.
 static void report(const struct serial_analysis *analysis, const struct digraph_edge *edges,
                    uint32_t edge_count)
 {

@@ -1,4 +1,5 @@
-// Describes an anomaly: in one line for the verdict, and in full for the explanation.
+// Describes a serializability anomaly: in one line for the verdict's summary, and in full for the
+// optional explanation file.
 
 #include "sim/check/serial_parts.h"
 
@@ -6,7 +7,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-// Appends to the summary, and truncates what does not fit.
+// Appends to the verdict's one-line summary, and truncates what does not fit.
 __attribute__((format(printf, 2, 3))) static void summarize(struct serial_verdict *verdict,
                                                             const char *format, ...)
 {

@@ -1,5 +1,5 @@
 // The internals of the serializability checker. serial.c records a history, serial_reads.c derives
-// each key's version order from the reads, serial_cycles.c searches the dependency graph, and
+// each key's order of appends from the reads, serial_cycles.c searches the dependency graph, and
 // serial_explain.c describes an anomaly.
 #ifndef BRUSIO_SIM_CHECK_SERIAL_PARTS_H
 #define BRUSIO_SIM_CHECK_SERIAL_PARTS_H
@@ -51,9 +51,10 @@ struct serial_analysis {
     const struct serial_history *history;
     struct serial_verdict *verdict;
     FILE *explanation;
-    uint32_t *longest_read; // by key: index of the longest read, or SERIAL_NONE if never read
+    uint32_t *longest_read; // by key: the read that returned the longest list, or SERIAL_NONE
     bool *is_observed;      // by element: whether any read returned it
-    bool *took_effect;      // by transaction: whether it was acknowledged or an append was read
+    // by transaction: whether it was acknowledged or a read returned one of its appends
+    bool *took_effect;
 };
 
 enum serial_dependency_kind { SERIAL_WW, SERIAL_WR, SERIAL_RW, SERIAL_RT };

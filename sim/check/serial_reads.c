@@ -1,5 +1,6 @@
-// Finds the anomalies that need no dependency graph. The longest read of each key is validated and
-// defines the order of the key's appends. Every other read must be a prefix of the longest one.
+// Finds the anomalies that need no dependency graph. For each key, the longest list that any read
+// returned is validated and defines the order of the key's appends. Every other read of the key
+// must return a prefix of that list.
 
 #include "sim/check/serial_parts.h"
 
@@ -60,7 +61,8 @@ static bool was_appended(const struct serial_history *history, uint32_t key, uin
            history->operations[history->append_of[element]].key == key;
 }
 
-// Checks that every element of a key's longest read comes from one append that was not aborted.
+// Checks that every element of the longest list read from a key comes from one append that was not
+// aborted.
 static bool check_elements(struct serial_analysis *analysis, const struct serial_operation *read)
 {
     const struct serial_history *history = analysis->history;
@@ -84,7 +86,8 @@ static bool check_elements(struct serial_analysis *analysis, const struct serial
     return true;
 }
 
-// Checks that each transaction's appends are adjacent and in program order.
+// Checks that each transaction's appends to a key are adjacent in the key's list and in program
+// order.
 static bool check_adjacency(const struct serial_analysis *analysis, const struct own_appends *own,
                             const struct serial_operation *read)
 {

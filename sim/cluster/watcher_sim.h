@@ -14,7 +14,7 @@ struct reply;
 
 struct watched_key {
     uint64_t hash;
-    struct stamp stamp; // the latest version in the feed
+    struct stamp stamp; // the latest version in the change feed
     bool is_gone;
 };
 
@@ -25,11 +25,11 @@ struct watcher_sim {
     struct watched_key keys[WATCHER_KEYS_MAX];
 };
 
-// Reads the new entries of the feed. Must be called after each step of a live node.
+// Reads the new entries of the node's change feed. Must be called after each step of a live node.
 void watcher_sim_look(struct sim_node *node);
 
-// Reports a violation if the feed's last version of `key` differs from the node's stored version,
-// which `stamp` and `is_gone` describe. The node must be idle.
+// Reports a violation if the change feed's last version of `key` differs from the node's stored
+// version, which `stamp` and `is_gone` describe. The node must be idle.
 void watcher_sim_compare(struct sim_node *node, const char *key, struct stamp stamp, bool is_gone);
 
 #endif

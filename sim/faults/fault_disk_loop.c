@@ -34,8 +34,8 @@ static void lose_next(struct disk_loop *loop, uint64_t us)
     loop->event = timeline_add(timeline, timeline_now_us(timeline) + us, on_loss, loop, NULL);
 }
 
-// Adds a node and makes it lose its disks. If the cluster already has its maximum size, an existing
-// node is chosen instead.
+// Adds a node and makes it lose its disk repeatedly. If the cluster already has its maximum size,
+// an existing node is chosen instead.
 bool fault_lose_disks(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     static const uint64_t gaps_ms[] = {30, 300, 1500, 5000};

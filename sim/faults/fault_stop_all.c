@@ -56,8 +56,8 @@ static bool may_stay_away(const struct faults *faults, uint32_t away)
     return 2 * votes > node_set_count(map->voters);
 }
 
-// Selects the nodes that stay down: a possibly empty minority. Half of the time it includes the
-// node that stopped last.
+// Selects the nodes that stay down after the whole cluster was stopped: a possibly empty minority.
+// Half of the time it includes the node that stopped last.
 static uint32_t draw_away(struct stop_all *stop)
 {
     uint32_t last = UINT32_C(1) << stop->order[stop->count - 1];
@@ -107,7 +107,7 @@ static void stop_node(struct stop_all *stop, struct sim_node *node)
     }
 }
 
-// Stops the next node once the previous one has exited.
+// Stops the next node in the shutdown order once the previous node has exited.
 static void on_look(void *context, void *argument)
 {
     struct stop_all *stop = context;

@@ -45,7 +45,7 @@ bool sim_range_parse(const char *text, const char *between, uint64_t most, uint6
 // and returns false if the rule is unknown or the build lacks BRUSIO_MUTANTS.
 bool sim_break_rule(const char *name);
 
-// Prints the --break option for the rule that is disabled, if there is one.
+// Prints the --break option for the protocol rule that is disabled, if there is one.
 void sim_print_broken_rule(void);
 
 #endif

@@ -104,8 +104,8 @@ static void run_briefly(const struct keyspace_churn *load)
     timeline_run_until(timeline, timeline_now_us(timeline) + LOOK_US);
 }
 
-// Requests the change, and waits until the latest cluster map contains the keyspace (`is_there`) or
-// no longer contains it. Returns the keyspace, or NULL if it does not exist.
+// Requests `change`, and waits until the latest cluster map contains this workload's keyspace
+// (`is_there`) or no longer contains it. Returns the keyspace, or NULL if it does not exist.
 static const struct keyspace *await(struct keyspace_churn *load, const struct change *change,
                                     bool is_there)
 {

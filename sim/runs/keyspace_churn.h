@@ -16,17 +16,17 @@ struct keyspace_churn {
 
 void keyspace_churn_init(struct keyspace_churn *load, struct faults *faults, uint64_t seed);
 
-// Creates the keyspace if it does not exist. Otherwise writes to it or deletes it.
+// Creates this workload's keyspace if it does not exist. Otherwise writes to it or deletes it.
 void keyspace_churn_act(struct keyspace_churn *load);
 
-// Deletes the keyspace if one of its slots has lost every replica, as an operator would. Faults
-// never destroy the last replica of a slot. But a keyspace that is created just after a disk was
-// lost may have a slot whose only replica is on the lost disk. The cluster would then wait for that
-// disk forever.
+// Deletes this workload's keyspace if one of its slots has lost every replica, as an operator
+// would. Faults never destroy the last replica of a slot. But a keyspace that is created just after
+// a disk was lost may have a slot whose only replica is on the lost disk. The cluster would then
+// wait for that disk forever.
 void keyspace_churn_delete_if_lost(struct keyspace_churn *load);
 
-// Runs after the faults. Deletes the keyspace, re-creates it, checks that it is empty, and deletes
-// it again.
+// Runs after fault injection has ended. Deletes this workload's keyspace, re-creates it, checks
+// that it is empty, and deletes it again.
 void keyspace_churn_check(struct keyspace_churn *load);
 
 #endif

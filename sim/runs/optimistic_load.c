@@ -28,7 +28,8 @@ struct waiting_write {
 
 // --- observing replicas
 
-// Returns the node's replica even if the node is unsubscribing, or NULL.
+// Returns the node's replica of the tested keyspace or channel, even while the node is
+// unsubscribing. Returns NULL if the node has no replica.
 static struct replica *any_replica_of(const struct optimistic_load *load,
                                       const struct sim_node *node)
 {
@@ -76,9 +77,9 @@ static void look(struct optimistic_load *load, const struct sim_node *node, stru
         epidemic_witness_on_durable(witness, space);
 }
 
-// Resets the checks for a node that has lost or dropped its replica. If no disk has been lost in
-// this run, a member must still have the node's writes. Otherwise, writes that no other node has
-// stored durably are allowed to be lost.
+// Resets the state observed at a node that has lost or dropped its replica. If no disk has been
+// lost in this run, a cluster member must still have the node's writes. Otherwise, writes that no
+// other node has stored durably are allowed to be lost.
 static void forget(struct optimistic_load *load, uint32_t node)
 {
     if (load->disks_lost > 0 && load->starts[node] != 0)
@@ -146,7 +147,8 @@ static bool is_over(const void *context)
 
 // --- setup and teardown
 
-// Chooses random settings for the keyspace. The intervals are short enough to elapse within a run.
+// Chooses random settings for the optimistic keyspace under test. The intervals are short enough to
+// elapse within a run.
 static void draw_keyspace(struct optimistic_load *load)
 {
     static const uint64_t sessions_ms[] = {500, 1000, 2000, 5000};

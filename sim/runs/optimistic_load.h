@@ -3,8 +3,8 @@
 // node to another.
 //
 // Operations and visible versions are checked as the run proceeds (epidemic_witness.h). At the end,
-// all nodes must have the same operations, and the primary must have confirmed every one. An
-// acknowledged write may be missing only if every disk that held it was lost.
+// all nodes must have the same operations, and the keyspace's primary must have confirmed every
+// one. An acknowledged write may be missing only if every disk that held it was lost.
 #ifndef BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 #define BRUSIO_SIM_RUNS_OPTIMISTIC_LOAD_H
 
@@ -17,7 +17,7 @@ struct optimistic_load {
     struct cluster_sim *cluster;
     struct rng rng;
     struct rng look_rng;
-    struct optimistic_keyspace keyspace; // the requested settings
+    struct optimistic_keyspace keyspace; // the settings to create the keyspace with
     struct slice channel;                // empty if the keyspace has no channels
     uint32_t id;                         // the keyspace's id in the cluster map
     bool has_large;                      // some values are large
@@ -34,13 +34,15 @@ struct optimistic_load {
     uint64_t next_value;
 };
 
-// Selects random settings for the keyspace and the clients. The caller creates the keyspace.
+// Selects random settings for the optimistic keyspace under test and for its simulated clients. The
+// caller creates the keyspace.
 void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed);
-// Must be called after the cluster is released, because releasing the cluster runs the callbacks of
-// pending requests, which use `load`.
+// Must be called after the simulated cluster is released, because releasing the cluster runs the
+// callbacks of pending requests, which use `load`.
 void optimistic_load_release(struct optimistic_load *load);
 
-// Returns whether every node has a replica, and asks those without one to subscribe.
+// Returns whether every node has a replica of the tested keyspace or channel, and asks those
+// without one to subscribe.
 bool optimistic_load_is_kept(struct optimistic_load *load);
 
 // Performs one random action: a put, a delete, a bundle export or import, or a change of a
@@ -50,7 +52,7 @@ void optimistic_load_act(struct optimistic_load *load);
 void optimistic_load_put_everywhere(struct optimistic_load *load);
 
 // Returns whether all nodes have converged and all operations are stable, that is, confirmed by the
-// primary.
+// keyspace's primary.
 bool optimistic_load_is_settled(const struct optimistic_load *load);
 
 // Checks that the nodes have converged, that every key has the expected versions, and that no

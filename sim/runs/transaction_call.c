@@ -51,7 +51,8 @@ static void start_watch(struct transaction_call *call, const struct reply *reply
                                              .observation = *observation};
 }
 
-// Records a step of a call that committed. Returns false if the step's reply is invalid.
+// Records one read or write (a step) of a committed call in the history. Returns false if the
+// step's reply is invalid.
 static bool record_step(struct transaction_call *call, const struct transaction_step *step,
                         const struct reply *reply)
 {
@@ -128,7 +129,8 @@ static void on_reply(void *context, const struct reply *reply)
 
 // --- the request
 
-// Builds the request for one step. The request points into the buffer `value`.
+// Builds the request for one step (a single read or write) of a call. The request points into the
+// buffer `value`.
 static struct request step_request(const struct transaction_step *step, struct buf *value)
 {
     buf_clear(value);
@@ -195,9 +197,9 @@ void transaction_call_send(struct transaction_call *call, struct sim_node *node)
     buf_init(&value, VALUE_BYTES_MAX);
     struct request request =
         is_multi ? multi_request(call, &value) : step_request(&call->steps[0], &value);
-    // If the key is absent, this condition makes the read return a version watermark. The
-    // transaction sends the watermark back, so that the primary can detect a create and delete in
-    // between (rule 47).
+    // If the key is absent, this condition makes the read return a watermark, an upper bound on the
+    // version of the key's last delete. The transaction that the WATCH guards sends the watermark
+    // back, so that the primary can detect a create and delete in between (rule 47).
     if (call->kind == TRANSACTION_CALL_WATCH)
         request.condition = CONDITION_ABSENT;
     call->transaction = serial_begin(call->history, now_us(call));

@@ -16,7 +16,7 @@
 enum transaction_call_kind {
     TRANSACTION_CALL_PLAIN, // one read or write outside a transaction
     TRANSACTION_CALL_WATCH, // one read; the next transaction aborts if the key has changed
-    TRANSACTION_CALL_MULTI  // several steps that take effect atomically
+    TRANSACTION_CALL_MULTI  // several reads and writes that take effect atomically
 };
 
 struct transaction_step {

@@ -5,10 +5,10 @@
 //
 // A temporary key tests what appends cannot: absent keys, deletes and expiry. It is written at most
 // twice. The first write creates it, with or without a TTL. After that write has been acknowledged,
-// a second write may delete the key or overwrite it without a TTL. The checker sees each kind of
-// write as an append to a list of its own. A read of the key is recorded as a read of each list
-// whose contents follow from the result. For example, reading the first value shows that the
-// overwrite list and the delete list are empty.
+// a second write may delete the key or overwrite it without a TTL. The serializability checker sees
+// each kind of write as an append to a list of its own. A read of the key is recorded as a read of
+// each list whose contents follow from the result. For example, reading the first value shows that
+// the overwrite list and the delete list are empty.
 #ifndef BRUSIO_SIM_RUNS_TRANSACTION_KEYS_H
 #define BRUSIO_SIM_RUNS_TRANSACTION_KEYS_H
 
@@ -22,7 +22,7 @@
 
 enum transaction_write_kind {
     TRANSACTION_APPEND,    // adds an element to a list key
-    TRANSACTION_CREATE,    // the first write of a temporary key
+    TRANSACTION_CREATE,    // the first write of a temporary key: creates it
     TRANSACTION_OVERWRITE, // a second write of a temporary key: replaces its value
     TRANSACTION_DELETE     // a second write of a temporary key: deletes it
 };
@@ -30,11 +30,11 @@ enum transaction_write_kind {
 struct transaction_key {
     char name[32];
     bool is_temporary;
-    uint32_t list;           // the checker's list for appends or a temporary key's creation
-    uint32_t overwrite_list; // the checker's list for a temporary key's overwrite
-    uint32_t delete_list;    // the checker's list for a temporary key's delete
+    uint32_t list;           // history key (serial_add_key) that records appends or the creation
+    uint32_t overwrite_list; // history key that records a temporary key's overwrite
+    uint32_t delete_list;    // history key that records a temporary key's delete
     unsigned write_count;    // writes that were sent, whatever their outcome
-    bool expires;            // it was created with a TTL
+    bool expires;            // the key was created with a TTL
     bool is_deleted;         // a delete was sent
     uint32_t overwrite;      // the element of the overwrite that was sent; 0: none
 };
@@ -46,7 +46,8 @@ struct transaction_write {
     uint64_t ttl_ms; // for TRANSACTION_CREATE; 0: the key does not expire
 };
 
-// The result of one read of a key, translated into reads of the checker's lists.
+// The result of one read of a key, translated into reads of the append-only lists that model the
+// key in the serializability checker.
 struct transaction_observation {
     unsigned count;
     struct transaction_list_read {
@@ -56,7 +57,8 @@ struct transaction_observation {
     } reads[3];
 };
 
-// Adds the key's lists to the history. Copies the name.
+// Adds the append-only lists that model the key to the serializability checker's history. Copies
+// the name.
 void transaction_key_init(struct transaction_key *key, struct serial_history *history,
                           const char *name, bool is_temporary);
 
@@ -65,19 +67,21 @@ void transaction_key_init(struct transaction_key *key, struct serial_history *hi
 struct request transaction_key_write(struct transaction_key *key,
                                      const struct transaction_write *write, struct buf *value);
 
-// Records a write as an operation of a transaction in the history.
+// Records a write as an operation of a transaction in the serializability checker's history.
 void transaction_key_record_write(const struct transaction_key *key,
                                   const struct transaction_write *write,
                                   struct serial_history *history, uint32_t transaction);
 
-// Translates the reply to a read into reads of the checker's lists. Must be called as soon as the
-// reply arrives, because the result depends on which writes have been sent so far. Returns false if
-// the reply is neither ERR_NOT_FOUND nor a well-formed value.
+// Translates the reply to a read into reads of the append-only lists that model the key in the
+// serializability checker. Must be called as soon as the reply arrives, because the result depends
+// on which writes have been sent so far. Returns false if the reply is neither ERR_NOT_FOUND nor a
+// well-formed value.
 WARN_UNUSED bool transaction_key_observe(const struct transaction_key *key,
                                          const struct reply *reply,
                                          struct transaction_observation *out);
 
-// Records an observation as operations of a transaction in the history.
+// Records the list reads in an observation as operations of a transaction in the serializability
+// checker's history.
 void transaction_observation_record(const struct transaction_observation *observation,
                                     struct serial_history *history, uint32_t transaction);
 

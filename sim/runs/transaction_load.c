@@ -52,7 +52,8 @@ struct transaction_load {
     struct list keys;    // of struct owned_key: every key of the run
     unsigned key_count;
     struct transaction_key *lists[ACTIVE_LISTS];
-    // The newest temporary keys. The first one has not been created yet.
+    // The newest temporary keys (keys that are written at most twice). The first one has not been
+    // created yet.
     struct transaction_key *temporaries[RECENT_TEMPORARIES];
     uint32_t last_element;
     uint64_t large_one_in; // one in this many values is large; 0: no large values
@@ -103,8 +104,8 @@ static struct transaction_key *new_key(struct transaction_load *load, bool is_te
     return &owned->key;
 }
 
-// Returns a random one of the active list keys. With `is_new`, that key is first replaced by a new
-// key, which has no writes in flight.
+// Returns a random one of the list keys (keys that clients append to) now in use. With `is_new`,
+// that key is first replaced by a new key, which has no writes in flight.
 static struct transaction_key *draw_list(struct transaction_load *load, bool is_new)
 {
     struct transaction_key **list = &load->lists[rng_below(&load->rng, ACTIVE_LISTS)];
@@ -113,7 +114,7 @@ static struct transaction_key *draw_list(struct transaction_load *load, bool is_
     return *list;
 }
 
-// Returns the temporary key that will be created next.
+// Returns the next temporary key (a key that is written at most twice) to be created.
 static struct transaction_key *next_temporary(struct transaction_load *load)
 {
     struct transaction_key **keys = load->temporaries;
@@ -137,8 +138,9 @@ static void add_read(struct transaction_call *call, struct transaction_key *key)
     call->steps[call->step_count++] = (struct transaction_step){.key = key};
 }
 
-// Returns a random padding size, usually 0. The sizes cross two thresholds of the protocol: a
-// record of 1 KiB or more is resent only on request, and a message above 4 KiB may be fragmented.
+// Returns a random padding size for a value, usually 0. The sizes cross two thresholds of the
+// replication protocol: a record of 1 KiB or more is resent only on request, and a message above 4
+// KiB may be fragmented.
 static uint32_t draw_padding_bytes(struct transaction_load *load)
 {
     if (!rng_one_in(&load->rng, load->large_one_in))
@@ -171,7 +173,8 @@ static void plan_transaction(struct transaction_load *load, struct transaction_c
     }
 }
 
-// Writes a temporary key, either alone or in a transaction with an append.
+// Writes a temporary key (a key that is written at most twice), either alone or in a transaction
+// with an append.
 static void plan_temporary_write(struct transaction_load *load, struct transaction_call *call,
                                  struct transaction_key *key, enum transaction_write_kind kind)
 {
@@ -288,9 +291,10 @@ static struct client *add_client(struct transaction_load *load, unsigned request
     return client;
 }
 
-// Starts a client that races with the transaction. The client appends to a key that the transaction
-// reads, and then reads a key that the transaction writes. If the transaction committed without
-// seeing the append, the client's reads must see the transaction's write at every node.
+// Starts a client that races with another client's transaction. The new client appends to a key
+// that the transaction reads, and then reads a key that the transaction writes. If the transaction
+// committed without seeing the append, the client's reads must see the transaction's write at every
+// node.
 static void chase(struct transaction_load *load, const struct transaction_call *call)
 {
     struct transaction_key *input = call->watch.key;
@@ -314,9 +318,9 @@ static void schedule_burst(struct transaction_load *load, uint64_t at_us)
     }
 }
 
-// Returns a random fault of the round, or NULL. Prefers faults that matter only while transactions
-// are being sent. Skipped faults (`left_out`) are candidates too, so that skipping a fault does not
-// change when the bursts of clients start.
+// Returns a random fault from this round of the fault plan, or NULL. Prefers faults that matter
+// only while transactions are being sent. Skipped faults (`left_out`) are candidates too, so that
+// skipping a fault does not change when the bursts of clients start.
 static const struct fault *draw_fault(struct transaction_load *load, const struct fault_plan *plan,
                                       unsigned round)
 {
@@ -332,8 +336,8 @@ static const struct fault *draw_fault(struct transaction_load *load, const struc
     return count > 0 ? candidates[rng_below(&load->rng, count)] : NULL;
 }
 
-// Returns when a burst of clients starts, relative to the start of the round. The time is usually
-// just before a fault.
+// Returns when a burst of clients starts, relative to the start of the fault plan's round. The time
+// is usually just before a fault.
 static uint64_t draw_burst_us(struct transaction_load *load, const struct fault_plan *plan,
                               unsigned round)
 {
@@ -455,7 +459,8 @@ static void delete_key(struct transaction_load *load, struct transaction_key *ke
     cluster_sim_violation(load->cluster, "%s cannot be deleted", key->name);
 }
 
-// Calls `visit` for each key of the run, and stops once a violation has been reported.
+// Calls `visit` for each key that the workload has used in this run, and stops once a violation has
+// been reported.
 static void for_each_key(struct transaction_load *load,
                          void (*visit)(struct transaction_load *load, struct transaction_key *key))
 {

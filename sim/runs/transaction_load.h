@@ -16,8 +16,8 @@
 
 struct transaction_load;
 
-// Borrows the cluster. The caller frees the workload with transaction_load_free, after the cluster
-// has been released.
+// Creates the workload, which borrows the simulated cluster. The caller frees the workload with
+// transaction_load_free, after the cluster has been released.
 struct transaction_load *transaction_load_new(struct cluster_sim *cluster, uint64_t seed);
 void transaction_load_free(struct transaction_load *load);
 
@@ -26,16 +26,17 @@ void transaction_load_free(struct transaction_load *load);
 void transaction_load_start(struct transaction_load *load, const struct fault_plan *plan,
                             unsigned round, unsigned burst_count);
 
-// Cancels the bursts that have not begun. Clients stop after their current request.
+// Cancels the bursts of clients that have not begun. Clients stop after their current request.
 void transaction_load_stop(struct transaction_load *load);
 bool transaction_load_ended(const struct transaction_load *load);
 
 // The number of requests that clients have sent.
 uint64_t transaction_load_requests(const struct transaction_load *load);
 
-// Runs after the faults have ended. Checks that a transaction can commit, reads every key through
-// every node, and checks the history. Then deletes all keys. Reports a failure with
-// cluster_sim_violation. If `out` is not NULL, writes the explanation of an anomaly to it.
+// Runs after fault injection has ended. Checks that a transaction can commit, reads every key
+// through every node, and checks that the recorded history is strictly serializable. Then deletes
+// all keys. Reports a failure with cluster_sim_violation. If `out` is not NULL, writes the
+// explanation of an anomaly to it.
 void transaction_load_check(struct transaction_load *load, FILE *out);
 
 #endif

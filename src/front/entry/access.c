@@ -60,7 +60,8 @@ bool access_is_valid(struct access *access, const struct cluster_map *map)
     return true;
 }
 
-// Narrows a listing to the token's prefix. Returns false if the two prefixes have no key in common.
+// Narrows a key listing to `prefix`, the key prefix to which the token is limited. Returns false if
+// `prefix` and the listing's own prefix have no key in common.
 static bool narrow_listing(struct slice prefix, struct request *request)
 {
     if (slice_begins(request->prefix, prefix))

@@ -18,17 +18,19 @@ struct sockaddr;
 // an address that collides with another one.
 struct login_limiter {
     uint64_t seed;
-    uint64_t expiry_us[LOGIN_LIMITER_BUCKETS]; // per bucket: when its failures will have expired
-    uint64_t last[LOGIN_LIMITER_BUCKETS];      // per bucket: hash of the last wrong token
+    // per bucket: when its failed logins will have expired
+    uint64_t expiry_us[LOGIN_LIMITER_BUCKETS];
+    uint64_t last[LOGIN_LIMITER_BUCKETS]; // per bucket: hash of the last wrong token
 };
 
-// Returns the microseconds until the address may try again, or 0 if it may try now.
+// Returns the microseconds until the address may try to log in again, or 0 if it may try now.
 uint64_t login_limiter_wait_us(const struct login_limiter *login_limiter,
                                const struct sockaddr *address, uint64_t now_us);
 void login_limiter_add(struct login_limiter *login_limiter, const struct sockaddr *address,
                        uint64_t now_us);
-// Like login_limiter_add, but ignores a repeat of the same wrong token. A misconfigured program
-// that keeps retrying therefore does not lock out other clients at its address.
+// Like login_limiter_add, but does not count a failed login that is a repeat of the same wrong
+// token. A misconfigured program that keeps retrying therefore does not lock out other clients at
+// its address.
 void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
                                 struct slice given, uint64_t now_us);
 

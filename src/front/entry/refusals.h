@@ -9,14 +9,14 @@
 
 #define REFUSAL_US (UINT64_C(1) * 1000 * 1000)
 
-// The reason that is logged when a scoped token is used for other keys.
+// The reason that is logged when a scoped token is used for keys outside its scope.
 #define REFUSAL_OUT_OF_SCOPE "the request is outside the token's scope"
 
 struct sockaddr;
 
 // A zeroed value is ready for use.
 struct refusals {
-    uint64_t next_us; // when the next line may be written
+    uint64_t next_us; // when the next log line may be written
     uint64_t suppressed;
 };
 

@@ -58,8 +58,8 @@ struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
 void client_outdate(struct client *client)
 {
     int unread = 0;
-    // FIONREAD counts encrypted bytes, so with TLS the end of the stale input cannot be determined.
-    // Disconnect the client instead.
+    // FIONREAD counts encrypted bytes, so with TLS the end of the input that arrived before the
+    // process pause ended cannot be determined. Disconnect the client instead.
     if (client->resp->pipes != NULL) {
         client->stale = SIZE_MAX / 2;
         client_disconnect(client);
@@ -127,7 +127,7 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
     return text.length == strlen(word) && text_begins(text, word);
 }
 
-// --- requests to the host
+// --- requests to the host, which executes them on this node or forwards them
 
 static void on_reply(void *context, const struct reply *reply)
 {
@@ -184,7 +184,7 @@ bool client_keyspace(struct client *client, struct request *request)
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
         return false;
     }
-    // Until all members support expiry, no key has a TTL to keep.
+    // Until all members of the cluster support expiry, no key has a TTL for the write to preserve.
     if (request->keeps_expiry && !cluster_map_speaks(host_map(resp->host), LEVEL_EXPIRY))
         request->keeps_expiry = false;
     if (!database_find(resp->host, client->database, &database) || !database.is_optimistic)
@@ -267,7 +267,7 @@ void client_fail(struct client *client, enum err error)
         writer_error(out, "OOM command not allowed: a replica is out of space");
         break;
     case ERR_UNKNOWN:
-        // Avoid TRYAGAIN and similar prefixes, on which clients retry automatically.
+        // Avoid TRYAGAIN and similar error prefixes, on which clients retry automatically.
         writer_error(
             out, "ERR outcome unknown: the command may or may not have taken effect; read the key "
                  "before you retry");

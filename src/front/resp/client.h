@@ -1,8 +1,8 @@
 // One Redis connection: its socket, its session state and its current command.
 //
 // A command handler either writes its reply immediately, or submits requests with client_ask. The
-// host's replies go to the given callback, during that call or later. The command is complete when
-// all replies have arrived, unless client_then has scheduled another step.
+// replies from the node's host (host.h) go to the given callback, during that call or later. The
+// command is complete when all replies have arrived, unless client_then has scheduled another step.
 //
 // Invariants
 //  1. Commands run one at a time in arrival order, so pipelined replies keep their order.
@@ -22,7 +22,7 @@
 #include "front/resp/topics.h"
 #include "front/resp/writer.h"
 
-// The maximum number of outstanding host requests per client.
+// The maximum number of requests that one client may have outstanding at the node's host (host.h).
 #define CLIENT_ASKED_MAX 32u
 #define CLIENT_NAME_BYTES_MAX 64
 
@@ -30,8 +30,8 @@ struct client;
 typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
 typedef void client_step(struct client *client);
 
-// The callback context of one request to the host. Its index in client->questions is the `place`
-// that is passed to the client_respond callback.
+// The callback context of one request to the node's host (host.h). Its index in client->questions
+// is the `place` that is passed to the client_respond callback.
 struct question {
     struct client *client;
 };
@@ -58,7 +58,7 @@ struct client {
     uint32_t database;               // chosen with SELECT
     bool ends;                       // close the connection after sending the pending output
     struct transaction *transaction; // owned; NULL outside a transaction
-    unsigned singles;                // number of upcoming commands that must not be batched
+    unsigned singles;                // number of upcoming commands to run singly, not in a batch
     struct buf watched;              // version checks of the watched keys (model/group.h)
     unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
 
@@ -90,13 +90,14 @@ struct client {
     struct question questions[CLIENT_ASKED_MAX];
 };
 
-// Takes ownership of the socket. After client_end, the client frees itself once no host replies are
-// outstanding.
+// Takes ownership of the socket. After client_end, the client frees itself once all requests that
+// it submitted with client_ask have been answered.
 struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
 void client_end(struct client *client);
 
-// Marks all input received so far as stale, so that the writes in it fail with TRYAGAIN. A TLS
-// client is disconnected instead. Call it after a process pause that outlasted the node's lease.
+// Marks all input received from the client so far as stale, so that the writes in it fail with
+// TRYAGAIN. A TLS client is disconnected instead. Call it after a process pause that outlasted the
+// node's lease.
 void client_outdate(struct client *client);
 
 // Runs the client for a bounded time without blocking. It may close and free the client.
@@ -128,9 +129,9 @@ static inline bool client_is_subscriber(const struct client *client)
 // Compares argument `i` with the lowercase `word`, ignoring case.
 bool client_argument_is(const struct client *client, size_t i, const char *word);
 
-// Submits a request to the host. The slices in `request` need not outlive the call. `place` is
-// passed to `respond` to identify the request. It must be below CLIENT_ASKED_MAX and differ between
-// concurrent requests.
+// Submits a request to the node's host (host.h), which executes or forwards it. The slices in
+// `request` need not outlive the call. `place` is passed to `respond` to identify the request. It
+// must be below CLIENT_ASKED_MAX and differ between concurrent requests.
 void client_ask(struct client *client, unsigned place, const struct request *request,
                 client_respond *respond);
 
@@ -140,11 +141,13 @@ void client_end_work(struct client *client);
 // Schedules `step` to run after all outstanding replies have arrived.
 void client_then(struct client *client, client_step *step);
 
-// Sets the request's keyspace to the selected database. Replies with an error and returns false if
-// the node has no cluster map yet, or if the keyspace does not support the request.
+// Sets the request's keyspace to the database that the client chose with SELECT. Replies with an
+// error and returns false if the node has no cluster map yet, or if the keyspace does not support
+// the request.
 bool client_keyspace(struct client *client, struct request *request);
 
-// Whether the selected keyspace supports transactions. If not, replies with an error.
+// Whether the keyspace that the client chose with SELECT supports transactions. If not, replies
+// with an error.
 bool client_may_group(struct client *client);
 
 // Sets the request's keyspace, and its key from argument `i`. Replies with an error and returns

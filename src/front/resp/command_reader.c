@@ -117,7 +117,8 @@ static enum command_state read_inline(struct command_reader *reader, struct slic
             return broken(reader, "unbalanced quotes in request");
         add_span(reader, (struct span){begin, reader->typed.length - begin});
     }
-    // If all words are empty, `typed` has no buffer. Point at the line to avoid a NULL pointer.
+    // If all words are empty, `typed` has no buffer. Point at the input line to avoid a NULL
+    // pointer.
     reader->arguments.bytes = reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes;
     reader->arguments.spans = reader->spans;
     return COMMAND_WHOLE;

@@ -50,7 +50,7 @@ struct command_reader {
     size_t missing;
     struct errmsg problem;
 
-    struct span *spans; // the position of each argument; owned
+    struct span *spans; // the offset and length of each argument; owned
     size_t span_capacity;
     struct buf typed; // the unquoted words of an inline command
     size_t announced; // the argument count in the array header; 0 until it is read

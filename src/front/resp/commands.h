@@ -30,7 +30,7 @@ struct command {
 // Looks up the client's current command. Returns NULL if it is unknown.
 const struct command *commands_find(const struct client *client);
 
-// Whether the current command is a write that may be batched with other pipelined writes.
+// Whether the client's current command is a write that may be batched with other pipelined writes.
 bool commands_may_join(const struct client *client);
 
 // Executes the client's current command, or replies with an error.

@@ -136,7 +136,7 @@ enum err dump_read(struct slice bytes, struct buf *value)
     struct cursor end = cursor_of(slice_of(bytes.bytes + bytes.length - END_BYTES, END_BYTES));
     uint64_t version = read_little_endian(&end, 2);
     uint64_t sum = read_little_endian(&end, 8);
-    // Redis writes 0 when checksums are disabled.
+    // Redis writes a checksum of 0 when checksums are disabled.
     if (version > VERSION_NEWEST ||
         (sum != 0 && sum != crc64(slice_of(bytes.bytes, bytes.length - 8))))
         return ERR_CORRUPT;

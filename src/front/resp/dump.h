@@ -9,8 +9,9 @@
 
 void dump_write(struct buf *out, struct slice value);
 
-// Decodes a payload into `value`, which must be empty. Returns ERR_CORRUPT for a wrong checksum or
-// an unknown version, ERR_INVALID if it is not a string, and ERR_TOO_LARGE if it does not fit.
+// Decodes a DUMP payload into `value`, which must be empty. Returns ERR_CORRUPT for a wrong
+// checksum or an unknown RDB version, ERR_INVALID if the payload is not a string, and ERR_TOO_LARGE
+// if the string does not fit in `value`.
 WARN_UNUSED enum err dump_read(struct slice bytes, struct buf *value);
 
 #endif

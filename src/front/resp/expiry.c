@@ -32,8 +32,9 @@ static bool read_time(struct client *client, const char *command, size_t i, enum
     return false;
 }
 
-// Clamps a time to the range 1 to REQUEST_EXPIRY_MS_MAX. A zero or negative time becomes 1, because
-// a request uses 0 for "no expiry". As a Unix time, 1 ms makes the key expire immediately.
+// Clamps an expiry time or TTL in milliseconds to the range 1 to REQUEST_EXPIRY_MS_MAX. A zero or
+// negative time becomes 1, because a request uses 0 for "no expiry". As a Unix time, 1 ms makes the
+// key expire immediately.
 static uint64_t bounded(int64_t time_ms)
 {
     if (time_ms <= 0)

@@ -8,7 +8,7 @@
 struct flush {
     uint32_t database;
     uint32_t end;     // one past the last database that is emptied
-    struct buf page;  // the current page of the key listing
+    struct buf page;  // the current page of the database's key listing
     struct cursor in; // the entries of `page` that remain to be deleted
     struct list_cursor next;
     uint8_t next_key[KEY_BYTES_MAX];

@@ -119,7 +119,7 @@ static bool add_life(void *context, struct slice name, struct slice value)
 static void append_count(struct buf *out, const struct resp *resp, uint32_t database)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = resp->key_counts[database]; // a lower bound
+    uint64_t keys = resp->key_counts[database]; // a lower bound on the number of keys
     struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
@@ -127,7 +127,7 @@ static void append_count(struct buf *out, const struct resp *resp, uint32_t data
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
         expiries_scan(strong->data, database, add_life, &lives) == ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64, lives.count);
-    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // 0 means unknown
+    buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
 }
 
@@ -187,8 +187,8 @@ static void answer(struct client *client)
 
 // Updates the cached key count of database `place` from the first page of its key listing. If that
 // page is the only one, its count is exact and replaces the cached count. Otherwise its count is a
-// lower bound, and can only raise the cached count. INFO lists only the first CLIENT_ASKED_MAX
-// databases.
+// lower bound, and can only raise the cached count. INFO requests such a page only for the first
+// CLIENT_ASKED_MAX databases.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
     struct cursor in = cursor_of(reply->entries);

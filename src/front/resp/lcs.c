@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-// Limits the LCS table, so that the event loop stalls for milliseconds at most.
+// Limits the dynamic-programming table of LCS, so that the event loop stalls for milliseconds at
+// most.
 enum { CELLS_MAX = 4 << 20, NONE = UINT32_MAX };
 
 struct lcs {
@@ -20,7 +21,8 @@ struct lcs {
     uint32_t *lengths;
 };
 
-// A range of bytes, from `first` to `last` inclusive, that is equal in both values.
+// A range of bytes, from `first` to `last` inclusive, that is equal in both values that LCS
+// compares.
 struct match {
     uint32_t first[2];
     uint32_t last[2];
@@ -74,7 +76,8 @@ static bool write_match(const struct lcs *lcs, const struct match *match, struct
     return true;
 }
 
-// Backtracks through the table. Writes the subsequence to `common` and the ranges to `matches`.
+// Backtracks through the table of LCS lengths. Writes the longest common subsequence to `common`
+// and its byte ranges in the two values to `matches`.
 static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *matches)
 {
     uint32_t i = (uint32_t)lcs->values[0].length;

@@ -60,7 +60,7 @@ void handle_object(struct client *client)
 // --- RANDOMKEY
 
 struct choice {
-    uint16_t slot; // the slot at which the next page starts
+    uint16_t slot; // the slot at which the next page of keys starts
     bool is_again; // the search has wrapped around to slot 0
 };
 
@@ -74,7 +74,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     struct slice chosen = {0};
     bool is_end = reply->cursor.slot == SLOTS;
     (void)place;
-    // Reservoir sampling picks each key of the page with equal probability.
+    // Reservoir sampling picks each key of the listed page with equal probability.
     for (uint64_t count = 1; list_entry_next(&in, &entry); count++)
         if (rng_below(&client->resp->rng, count) == 0)
             chosen = entry.key;

@@ -61,7 +61,8 @@ void resp_disconnect_revoked(struct resp *resp)
     }
 }
 
-// Returns the peer's address, or a zeroed address if the peer has already disconnected.
+// Returns the address of the socket's client, or a zeroed address if the client has already
+// disconnected.
 static struct sockaddr_storage address_of(int socket)
 {
     struct sockaddr_storage address = {0};

@@ -13,7 +13,8 @@
 #include "host/host.h"
 #include "port/pipe.h"
 
-// The version that INFO and HELLO report. Clients use it to detect features, and some require 7.
+// The Redis version that INFO and HELLO report. Clients use it to detect features, and some require
+// Redis 7.
 #define REDIS_VERSION "7.2.4"
 
 // Throughput over the last second, or over a longer period if the server was idle.
@@ -31,7 +32,7 @@ struct throughput {
 struct resp_port {
     int listener; // -1 if the port is disabled
     uint16_t port;
-    unsigned stale_backlog; // queued connections that predate the last process pause
+    unsigned stale_backlog; // unaccepted connections from before the last process pause ended
 };
 
 enum port_kind {
@@ -50,7 +51,7 @@ struct spares {
 };
 
 struct resp {
-    struct host *host; // executes the requests; not owned
+    struct host *host; // executes the clients' requests; not owned
     struct clock clock;
     size_t token_bytes;
     uint8_t token[TOKEN_BYTES_MAX];
@@ -93,9 +94,9 @@ void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 // Updates `throughput`. Call it periodically.
 void resp_update_throughput(struct resp *resp);
 
-// Checks whether the process was paused for longer than its lease. If so, marks all input received
-// so far as stale, so that its writes are rejected: their clients may have timed out and written
-// elsewhere (rule 37). Call it before submitting a write.
+// Checks whether the process was paused for longer than the node's lease. If so, marks all client
+// input received so far as stale, so that the writes in that input are rejected: their clients may
+// have timed out and written elsewhere (rule 37). Call it before submitting a write.
 void resp_look_for_pause(struct resp *resp);
 
 // Disconnects clients whose named token was revoked. Call it before running clients.

@@ -72,7 +72,8 @@ bool routes_scan_includes(const struct routes *routes, uint16_t slot)
            routes_owner(routes, slot) == routes->self;
 }
 
-// Whether a READONLY client may read this slot from the local replica instead of the primary.
+// Whether a client that has sent READONLY may read this slot from the local replica instead of the
+// primary.
 static bool reads_here(const struct client *client, const struct command *command,
                        const struct replica_set *set, node_id self)
 {

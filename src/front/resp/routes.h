@@ -11,8 +11,8 @@
 
 #include "front/resp/commands.h"
 
-// The routing view of a client's keyspace. It points into the cluster map, and is valid until
-// control returns to the event loop.
+// The data that determines which node serves each slot of a client's selected keyspace. It points
+// into the cluster map, and is valid until control returns to the event loop.
 struct routes {
     const struct host *host;
     const struct cluster_map *map;       // never NULL
@@ -22,7 +22,8 @@ struct routes {
     node_set owners; // nodes that own at least one slot
 };
 
-// A range of consecutive slots with the same owner and replicas.
+// A range of consecutive slots with the same owner (the node to which clients are directed) and the
+// same replicas.
 struct route {
     uint16_t first;
     uint16_t last;
@@ -35,15 +36,16 @@ WARN_UNUSED bool routes_find(const struct client *client, struct routes *out);
 
 node_id routes_owner(const struct routes *routes, uint16_t slot);
 
-// Returns the longest range of slots that starts at `first` and has the same owner and replicas.
+// Returns the longest range of slots that starts at `first` and has the same owner (the node to
+// which clients are directed) and the same replicas.
 struct route routes_from(const struct routes *routes, uint16_t first);
 
 // Returns the node to report as the Redis master of `node`: the owner of a slot that `node`
 // replicates. Returns NODE_NONE if `node` owns slots itself or replicates none.
 node_id routes_followed(const struct routes *routes, node_id node);
 
-// Whether a key scan on this node includes the slot. Each owner reports only its own slots, so that
-// a scan of all owners returns every key once.
+// Whether a key scan on this node includes the slot. Each node reports only the slots that it owns,
+// so that a scan of all owners returns every key once.
 bool routes_scan_includes(const struct routes *routes, uint16_t slot);
 
 // Replies with MOVED and returns true if the command's first key belongs to another node.

@@ -19,7 +19,8 @@ enum {
     EVENTS_MAX = 256,
     ACCEPTED_MAX = 64, // connections accepted per port in one resp_server_run
     HELD_BYTES_MAX = 256 << 20,
-    // File descriptors that are reserved for stores, peers and HTTP clients.
+    // File descriptors that are reserved for the stores, connections to other nodes and HTTP
+    // clients.
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
     HANDSHAKE_TIMEOUT_S = 10,
@@ -27,7 +28,8 @@ enum {
 
 struct resp_server {
     struct resp resp;
-    int fd;              // an epoll instance that watches the listeners, the timer and all clients
+    // an epoll instance that watches the listeners, `handshake_timer` and all clients
+    int fd;
     int spare;           // a reserved descriptor, closed briefly to reject a client after EMFILE
     int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress
     bool timer_is_running;
@@ -43,8 +45,8 @@ static void run_handshake_timer(struct resp_server *server, bool run)
     server->timer_is_running = run;
 }
 
-// Closes connections that have not completed the handshake in time, so that they cannot use up the
-// connection limit.
+// Closes connections that have not completed the TLS handshake in time, so that they cannot use up
+// the connection limit.
 static void expire_handshakes(struct resp_server *server)
 {
     struct resp *resp = &server->resp;

@@ -1,5 +1,5 @@
-// A node's Redis server. It translates RESP2 and RESP3 commands into requests to the host, so any
-// node can serve any key.
+// A node's Redis server. It translates RESP2 and RESP3 commands into requests to the node's host
+// (host.h), so any node can serve any key.
 //
 // It has no thread or event loop. The caller polls one file descriptor and calls resp_server_run.
 //
@@ -11,8 +11,8 @@
 //  3. The number of clients, the size of a command, each client's unread replies and the total
 //     memory are limited. When the memory limit is exceeded, the client that uses the most memory
 //     is disconnected.
-//  4. If the process is paused for longer than its lease, writes that it received before resuming
-//     are not executed (rule 37).
+//  4. If the process is paused for longer than the node's lease, writes that it received before
+//     resuming are not executed (rule 37).
 #ifndef BRUSIO_FRONT_RESP_SERVER_H
 #define BRUSIO_FRONT_RESP_SERVER_H
 
@@ -57,7 +57,8 @@ int resp_server_fd(const struct resp_server *server);
 // readable, and while resp_server_wants_run returns true.
 void resp_server_run(struct resp_server *server);
 
-// Whether work is pending, so that the caller must call resp_server_run before it blocks.
+// Whether work is pending, so that the caller must call resp_server_run before it blocks in its
+// event loop.
 bool resp_server_wants_run(const struct resp_server *server);
 
 #endif

@@ -82,7 +82,7 @@ unsigned topics_count_subscribers(const struct resp *resp, struct slice channel)
 const struct topic *topics_find(const struct topics *topics, enum topic_kind kind,
                                 struct slice name);
 
-// Sets notify-keyspace-events. Returns false if it contains an invalid letter.
+// Sets notify-keyspace-events. Returns false if the new value contains an invalid letter.
 bool topics_set_notices(struct topics *topics, struct slice letters);
 
 // Delivers pending messages and keyspace notifications.

@@ -22,7 +22,7 @@ struct transaction {
     size_t first_length; // in such a batch, the first command's size in bytes
     size_t count;        // number of queued commands
     struct buf queued;   // the queued commands, as the client sent them
-    struct buf parts;    // the request's operations: WATCH checks, then those of the commands
+    struct buf parts;    // EXEC's atomic request: WATCH checks, then the commands' operations
     size_t part_count;   // number of results that belong to the current command
     struct buf counts;   // `part_count` of each queued command, as 32-bit integers
     struct buf replies;
@@ -148,8 +148,8 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 {
     struct transaction *transaction = client->transaction;
     struct reply reply = {.error = ERR_NOT_FOUND};
-    // PUBLISH is not part of the atomic request. It goes directly to the host in the second pass,
-    // and the host replies to it immediately.
+    // PUBLISH is not part of the atomic request that EXEC submits. It goes directly to the node's
+    // host in EXEC's second pass, which writes the replies, and the host replies to it immediately.
     if (transaction == NULL || transaction->phase == QUEUEING || request->kind == REQUEST_POST)
         return false;
     if (transaction->phase == GATHERING)
@@ -163,7 +163,8 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 // --- EXEC
 
 // Runs the queued command that `reader` has parsed, including the steps it schedules with
-// client_then. The gathering pass skips commands without keys.
+// client_then. EXEC's first pass, which only collects the commands' requests, skips commands
+// without keys.
 static void carry_out(struct client *client, const struct command_reader *reader, bool is_gathering)
 {
     const struct command_reader own = client->reader;
@@ -181,8 +182,9 @@ static void carry_out(struct client *client, const struct command_reader *reader
     client->reader = own;
 }
 
-// Runs every queued command. GATHERING collects their requests and discards their output. ANSWERING
-// passes the transaction's results to the commands, which write their replies.
+// Runs every queued command. The phase GATHERING collects the commands' requests and discards their
+// output. The phase ANSWERING passes the transaction's results to the commands, which write their
+// replies.
 static void carry_out_all(struct client *client, enum phase phase)
 {
     struct transaction *transaction = client->transaction;
@@ -273,7 +275,7 @@ static void ask_group(struct client *client)
     struct request request = {.kind = REQUEST_GROUP};
     struct group_part first = {0};
     struct cursor parts = cursor_of(buf_slice(&transaction->parts));
-    if (!group_part_next(&parts, &first)) { // no command accesses a key
+    if (!group_part_next(&parts, &first)) { // no queued command accesses a key
         answer(client);
         return;
     }
@@ -330,8 +332,8 @@ void handle_discard(struct client *client)
 
 // --- batching pipelined writes
 
-// Returns how many of the buffered commands after the current one can be batched with it, and adds
-// their size in bytes to `*length`.
+// Returns how many of the pipelined writes after the current command can run in one atomic request
+// with it, and adds their size in bytes to `*length`.
 static size_t count_joining(struct client *client, size_t *length)
 {
     const struct command_reader own = client->reader;
@@ -443,7 +445,7 @@ void handle_watch_keys(struct client *client)
         writer_error(&client->out, "ERR WATCH inside MULTI is not allowed");
         return;
     }
-    client->failed_watches++; // watch_some undoes this once every key has been read
+    client->failed_watches++; // watch_some undoes this increment once every key has been read
     for (size_t i = 1; i < client_argument_count(client); i++)
         if (!client_key(client, i, &request))
             return;

@@ -2,8 +2,8 @@
 //
 // EXEC runs each command's handler twice. The first pass records the handler's requests, answers
 // each with "key not found", and discards the handler's output. EXEC then submits all recorded
-// requests to the host as one atomic request (model/group.h). The second pass gives each handler
-// the real results, from which it writes its reply.
+// requests to the node's host (host.h) as one atomic request (model/group.h). The second pass gives
+// each handler the real results, from which it writes its reply.
 //
 // Consecutive writes in a pipeline are batched by the same mechanism, because one atomic request
 // costs far less than many separate ones. Each write still gets its own reply. If the batch is
@@ -40,8 +40,9 @@ bool transaction_joins(struct client *client);
 // Frees the client's transaction, if any, and unwatches all keys.
 void transaction_end(struct client *client);
 
-// Intercepts a request that a handler makes during either pass of EXEC: calls `respond` and returns
-// true. Returns false if the caller must submit the request to the host.
+// Intercepts a request that a command handler makes while EXEC runs it (once to collect its
+// requests, once to write its reply): calls `respond` and returns true. Returns false if the caller
+// must submit the request to the host.
 bool transaction_takes(struct client *client, unsigned place, const struct request *request,
                        client_respond *respond);
 

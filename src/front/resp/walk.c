@@ -14,7 +14,7 @@
 enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
 
 struct walk {
-    bool is_scan; // SCAN: reply as soon as a page ends beyond slot `from`
+    bool is_scan; // SCAN: reply as soon as a page of keys ends beyond slot `from`
     bool counts;  // DBSIZE: count the keys without returning them
     struct slice pattern;
     uint16_t from; // the first slot to list
@@ -23,8 +23,8 @@ struct walk {
     uint32_t limit;
     uint64_t count;
     struct writer found;
-    // The slot of the latest key; the next two fields hold `count` and the length of `found` from
-    // before that slot.
+    // The slot of the most recently listed key; the next two fields hold `count` and the length of
+    // `found` from before that slot.
     uint16_t last_slot;
     uint64_t count_before;
     size_t length_before;
@@ -57,8 +57,8 @@ static void answer_scan(struct client *client)
     struct walk *walk = client->work;
     char cursor[INTEGER_TEXT_BYTES_MAX];
     bool is_within = walk->cursor.key.length > 0;
-    // The page ended inside a slot. Drop that slot's keys from the reply, because the next SCAN
-    // call starts at the beginning of the slot.
+    // The page of listed keys ended inside a slot. Drop that slot's keys from the reply, because
+    // the next SCAN call starts at the beginning of the slot.
     if (is_within && walk->last_slot == walk->cursor.slot && walk->count > 0) {
         walk->count = walk->count_before;
         walk->found.bytes.length = walk->length_before;

@@ -36,7 +36,7 @@ struct time_series_state {
 };
 
 struct time_series {
-    uint64_t step; // the newest step: the clock divided by the step length
+    uint64_t step; // number of the newest sampling interval: the time divided by its length
     uint64_t sampled_us;
     struct request_stats before; // the counters at `sampled_us`
     // Indexed by step modulo TIME_SERIES_STEPS. A missing sample is NAN.
@@ -46,15 +46,16 @@ struct time_series {
 void time_series_begin(struct time_series *time_series, const struct request_stats *stats,
                        uint64_t now_us);
 
-// Returns the time at which the current step ends.
+// Returns the time at which the current sampling interval ends.
 uint64_t time_series_due_us(const struct time_series *time_series);
 
-// Records the samples of the step that has ended. Call it once time_series_due_us has passed.
+// Records the samples of the sampling interval that has ended. Call it once time_series_due_us has
+// passed.
 void time_series_record(struct time_series *time_series, const struct time_series_state *state,
                         uint64_t now_us);
 
-// Returns the sample from `ago` steps before the newest one, or NAN if it is missing. `ago` must be
-// less than TIME_SERIES_STEPS.
+// Returns the sample from `ago` sampling intervals before the newest one, or NAN if it is missing.
+// `ago` must be less than TIME_SERIES_STEPS.
 double time_series_sample(const struct time_series *time_series, enum time_series_metric metric,
                           unsigned ago);
 

@@ -176,7 +176,8 @@ static json_t *plan_json(const struct plan *plan)
     return answer;
 }
 
-// Checks that the change is possible. Returns ERR_EXISTS if it would have no effect.
+// Checks that the planned cluster change is possible. Returns ERR_EXISTS if it would have no
+// effect.
 static enum err check(const struct plan *plan)
 {
     if (plan->change.kind == CHANGE_NONE)

@@ -8,7 +8,7 @@
 
 enum { TEXT_BYTES_MAX = 2048 };
 
-// The inputs of the health summary.
+// The inputs of the cluster's health summary.
 struct view {
     const struct cluster_map *map;
     const struct event_log *event_log;
@@ -76,8 +76,8 @@ static void append_limit(struct buf *out, const struct tolerance *tolerance)
         buf_append_format(out, ": writes need %u copies", tolerance->needed);
 }
 
-// Appends a note that names the voters in a failure drill. They still vote, so the reported failure
-// tolerance can be higher than if they had really crashed.
+// Appends a note that names the voters in a failure drill (a failure that an operator simulates).
+// They still vote, so the reported failure tolerance can be higher than if they had really crashed.
 static void append_drilled_voters(struct buf *out, const struct cluster_map *map)
 {
     node_set drilled = map->voters & cluster_map_in_state(map, NODE_FAILED);
@@ -297,7 +297,8 @@ static const char *overall_state(const struct view *view, const struct tolerance
     return healthy ? "healthy" : "degraded";
 }
 
-// Returns the progress of the running data moves, or JSON null if there are none.
+// Returns the progress of the slot copies that are under way between nodes, or JSON null if there
+// are none.
 static json_t *progress_json(const struct event_log *event_log)
 {
     if (event_log->moves_left == 0)
@@ -317,7 +318,7 @@ json_t *cluster_state_to_json(const struct front *front)
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();
     // An edge replica, which is not a member itself, contacts only a few members, so silence from
-    // the others is not a fault.
+    // the other members is not a fault.
     if (view.status.roams)
         view.status.unheard = 0;
     json_t *nodes = json_array();

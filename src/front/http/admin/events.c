@@ -1,5 +1,6 @@
 // GET /v1/events streams all live updates for the web page as Server-Sent Events (WHATWG HTML,
-// section 9.2). A stream starts with the health summary and then follows the server's event buffer.
+// section 9.2). A stream starts with the cluster's health summary and then follows the server's
+// event buffer.
 //
 //     event: cluster      data: the response to GET /v1/cluster, whenever it changes
 //     event: event        data: a new entry of the cluster event log

@@ -53,7 +53,7 @@ static void append_series(struct buf *out, const struct time_series *time_series
     }
 }
 
-// Returns the wall-clock time at which the newest interval ended.
+// Returns the wall-clock time at which the newest sampling interval of the metrics history ended.
 static uint64_t newest_wall_ms(const struct front *front)
 {
     uint64_t end_us =

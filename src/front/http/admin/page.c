@@ -24,8 +24,8 @@ static const struct page_file *find(struct slice name)
     return NULL;
 }
 
-// Returns whether the header contains `word`, ignoring case. A value with ";q=0" (not acceptable)
-// also matches, which is harmless because browsers do not send it.
+// Returns whether the request header contains `word`, ignoring case. A value with ";q=0" (not
+// acceptable) also matches, which is harmless because browsers do not send it.
 static bool header_contains(const struct exchange *exchange, const char *header, const char *word)
 {
     struct slice text = exchange_header(exchange, header);
@@ -51,7 +51,8 @@ void handle_page(struct exchange *exchange)
                       "the web page has no such file; open / in a browser");
         return;
     }
-    // The relative URLs in index.html resolve only from the root, so browsers are sent there.
+    // The relative URLs in index.html resolve only from the root path, so browsers are redirected
+    // there.
     if (strcmp(file->name, "index.html") == 0 && strcmp(exchange->route->path, "/") != 0 &&
         page_is_wanted(exchange)) {
         exchange_empty(exchange, 302);

@@ -245,7 +245,7 @@ void handle_token_make(struct exchange *exchange)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
     else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
-        // Importing a token requires a newer cluster version (rule 48).
+        // Importing a token requires cluster version LEVEL_RESTORES or later (rule 48).
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
     else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);

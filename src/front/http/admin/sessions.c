@@ -34,7 +34,8 @@ static void reject_token(struct exchange *exchange, const struct sockaddr *addre
                   "directory of a local cluster)");
 }
 
-// Reads the token from the body. On failure, sends the error response and returns false.
+// Reads the token to sign in with from the request body. On failure, sends the error response and
+// returns false.
 static bool take_token(struct exchange *exchange, struct slice *out, json_t **fields)
 {
     static const char *const names[] = {"token"};
@@ -47,7 +48,8 @@ static bool take_token(struct exchange *exchange, struct slice *out, json_t **fi
     return false;
 }
 
-// A valid named token bypasses the rate limit, because named tokens are too random to guess.
+// A valid named token bypasses the limit on failed logins, because named tokens are too random to
+// guess.
 static void sign_in(struct exchange *exchange, const struct cluster_map *map, struct slice token)
 {
     struct front *front = exchange->front;

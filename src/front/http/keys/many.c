@@ -18,7 +18,7 @@ struct work {
     uint64_t now_ms;
     uint64_t written;
     bool writing;        // write_more is running, so a reply must not call it again
-    struct reply failed; // the reply to the first write that failed, or ERR_OK
+    struct reply failed; // the reply to the first failed write; ERR_OK if none
 };
 
 static void write_more(struct exchange *exchange);
@@ -64,7 +64,8 @@ static void write_more(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-// Validates the whole body before the first write, so that a malformed request changes nothing.
+// Validates the whole request body before the first write, so that a malformed request changes
+// nothing.
 static bool is_well_formed(struct exchange *exchange)
 {
     struct cursor in = cursor_of(buf_slice(&exchange->body));
@@ -98,7 +99,8 @@ static bool is_in_scope(struct exchange *exchange, uint32_t keyspace)
 void handle_kv_post(struct exchange *exchange)
 {
     struct named named;
-    // This node need not have the channel yet: the first write creates it.
+    // If the request names a channel, this node need not store that channel yet: the first write
+    // creates it.
     if (!target_holder(exchange, exchange->rest, &named) || !is_well_formed(exchange))
         return;
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;

@@ -33,8 +33,8 @@ struct watch {
     struct event_run run;
     uint32_t keyspace;
     uint64_t position; // the number of the last commit that was examined
-    bool must_reset;   // a new listing must start
-    bool is_listing;   // a listing is in progress
+    bool must_reset;   // a new listing of all watched keys must start
+    bool is_listing;   // a listing of the watched keys is in progress
     uint16_t slot;     // the listing continues in this slot, after `key`
     size_t key_bytes;
     uint8_t key[KEY_BYTES_MAX];
@@ -84,8 +84,8 @@ static bool is_wanted(const struct watch *watch, const struct commit *commit)
            (!watch->is_listing || is_before_cursor(watch, commit->key));
 }
 
-// Returns whether the listing page already shows the commit's key at the commit's version or a
-// newer one. The commit then needs no event.
+// Returns whether this page of the key listing already shows the commit's key at the commit's
+// version or a newer one. The commit then needs no event.
 static bool is_listed(struct slice page, const struct commit *commit)
 {
     struct cursor in = cursor_of(page);
@@ -118,7 +118,7 @@ static void send_commits(struct exchange *exchange, struct slice page, size_t by
     }
 }
 
-// --- the listing after a reset
+// --- listing all watched keys after a `reset` event
 
 static void take_cursor(struct watch *watch, const struct list_cursor *cursor)
 {
@@ -145,7 +145,7 @@ static void respond_page(struct exchange *exchange, const struct reply *reply)
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     if (reply->error != ERR_OK) {
-        stream_end(exchange); // the client gets a new listing when it reconnects
+        stream_end(exchange); // the client gets a new key listing when it reconnects
         return;
     }
     while (list_entry_next(&in, &entry))
@@ -212,8 +212,8 @@ static void fill(struct exchange *exchange)
         ask_page(exchange);
 }
 
-// Restricts the prefix to the token's scope. Commits are read directly from the change feed, so the
-// usual permission check on requests does not apply to them.
+// Restricts the watched key prefix to the token's scope. Commits are read directly from the change
+// feed, so the usual permission check on requests does not apply to them.
 static bool narrow(struct exchange *exchange, struct watch *watch)
 {
     struct request request = {.kind = REQUEST_LIST,

@@ -50,7 +50,8 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     buf_release(&message);
 }
 
-// Returns the expiry time before the first dot, or 0 if it is malformed.
+// Returns the expiry time that precedes the first '.' in a session cookie's value, or 0 if it is
+// malformed.
 static uint64_t end_of(struct slice value)
 {
     uint64_t end_s = 0;
@@ -64,8 +65,8 @@ static uint64_t end_of(struct slice value)
     return 0;
 }
 
-// Looks up the token that the cookie claims to belong to. A cookie without a name claims the root
-// token. The caller still has to verify the HMAC.
+// Looks up the token that a session cookie claims to belong to. A cookie without a token name
+// claims the root token. The caller still has to verify the cookie's HMAC.
 static bool find_access(const struct cluster_map *map, struct slice value, struct access *out)
 {
     const uint8_t *first = memchr(value.bytes, '.', value.length);

@@ -14,7 +14,7 @@ struct condition_header {
     bool is_there;
     bool any; // `*`
     bool malformed;
-    unsigned count;          // number of tags
+    unsigned count;          // number of entity tags
     struct entity_tag first; // the first tag
     // If `looks` is set, the tags are compared with `present`, the key's current version.
     bool looks;
@@ -56,7 +56,8 @@ static bool read_line(void *context, struct slice name, struct slice line)
 static const char IF_MATCH[] = "If-Match";
 static const char IF_NONE_MATCH[] = "If-None-Match";
 
-// Parses a header and checks whether it matches `present`, which is NULL if the key does not exist.
+// Parses an If-Match or If-None-Match header and checks whether it matches `present`, the key's
+// current version, which is NULL if the key does not exist.
 static struct condition_header find(const struct exchange *exchange, const char *name,
                                     const struct entity_tag *present, bool any_form)
 {

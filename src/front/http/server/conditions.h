@@ -1,5 +1,5 @@
 // Conditional requests for a key (RFC 9110 section 13): If-Match and If-None-Match, with any number
-// of tags and header lines.
+// of entity tags and header lines.
 //
 // A precondition is never ignored, because that could overwrite the data it was meant to protect.
 // Weak tags, and tags that are not in this server's format, never satisfy If-Match. A read compares

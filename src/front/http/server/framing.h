@@ -8,8 +8,9 @@
 
 #include "front/http/server/exchange.h"
 
-// Sets an error response and returns false if the length is ambiguous or the transfer coding is
-// unsupported. It also sets `has_length` and `has_conditions`, to save later header lookups.
+// Sets an error response and returns false if the request body's length is ambiguous or the
+// transfer coding is unsupported. It also sets `has_length` and `has_conditions`, to save later
+// header lookups.
 bool framing_check(struct exchange *exchange);
 
 #endif

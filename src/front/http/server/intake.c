@@ -33,7 +33,7 @@ bool intake_pass(struct exchange *exchange, enum intake_stage kind, size_t bytes
     return false;
 }
 
-// Schedules intake_run, because a waiting request may fit now.
+// Schedules intake_run, because a waiting request's body may now fit within the memory limit.
 static void wake_waiters(struct front *front)
 {
     for (int i = 0; i < INTAKE_STAGES; i++)

@@ -14,17 +14,19 @@
 
 #include "front/http/server/exchange.h"
 
-// Returns true if a body of `bytes` is admitted now. Otherwise it suspends the connection. The HTTP
-// library repeats its callback once the request has been admitted or has timed out.
+// Returns true if a body of `bytes` is admitted from the queue now. Otherwise it suspends the
+// connection. The HTTP library repeats its callback once the request has been admitted or has timed
+// out.
 WARN_UNUSED bool intake_pass(struct exchange *exchange, enum intake_stage kind, size_t bytes);
 
-// Reduces the memory reservation to `bytes` once the body's actual size is known.
+// Reduces the request's memory reservation to `bytes` once the body's actual size is known.
 void intake_shrink(struct exchange *exchange, size_t bytes);
 
-// Releases the request's reservations in both queues.
+// Releases the request's reservations in both admission queues (for receiving and for processing a
+// body).
 void intake_leave(struct exchange *exchange);
 
-// Admits the waiting requests that now fit.
+// Admits the waiting requests whose bodies now fit within the memory limits.
 void intake_run(struct front *front);
 
 #endif

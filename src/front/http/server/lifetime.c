@@ -3,7 +3,7 @@
 #include "base/utc_time.h"
 #include "front/http/server/json_text.h"
 
-// Parses a number of seconds. Returns 0 if it is malformed or above the limit.
+// Parses a TTL in seconds. Returns 0 if it is malformed or above the maximum TTL.
 static uint64_t read_ttl(struct slice text)
 {
     uint64_t seconds = 0;

@@ -11,7 +11,7 @@ enum { RENDER_OVERHEAD_BYTES = 512 };
 // The input and output of one job. It owns all of its data, so the worker thread shares nothing.
 struct task {
     struct job job;
-    struct exchange *exchange; // never accessed by the worker
+    struct exchange *exchange; // never accessed by the worker thread
     struct buf in;             // a request body, or an encoded reply
     // Used when parsing a request.
     struct parsed parsed;

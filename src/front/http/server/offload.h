@@ -6,22 +6,23 @@
 #include "front/http/server/exchange.h"
 #include "front/http/server/fields.h"
 
-// Smaller documents are processed on the event loop.
+// JSON documents below this size are processed on the event loop.
 #define OFFLOAD_BYTES_MIN (32u << 10)
 
-// If the body is large JSON, parses it on the worker, calls the route's handler afterwards, and
-// returns true. Otherwise it does nothing and returns false.
+// If the request body is large JSON, parses it on the worker thread, calls the route's handler
+// afterwards, and returns true. Otherwise it does nothing and returns false.
 bool offload_parse(struct exchange *exchange);
 
-// Like fields_parse, but uses the worker's result if there is one. Call it once per request.
+// Like fields_parse, but uses the JSON that the worker thread has already parsed, if any. Call it
+// once per request.
 WARN_UNUSED enum err offload_fields(struct exchange *exchange, json_t **out,
                                     struct errmsg *problem);
 
 // Renders a reply as JSON. It may run on the worker thread, so it must use only its arguments.
 typedef void offload_render(struct buf *out, struct slice key, const struct reply *reply);
 
-// Responds with status 200 and the output of `render`, either immediately or when the worker is
-// done.
+// Responds with status 200 and the output of `render`, either immediately or when the worker thread
+// is done.
 void offload_answer(struct exchange *exchange, const struct reply *reply, offload_render *render);
 
 #endif

@@ -1,4 +1,5 @@
-// Callbacks through which an application publishes events to the server's streams (event_buffer.h).
+// Callbacks through which an application publishes events to the HTTP server's event streams
+// (event_buffer.h).
 //
 // No callback runs before the first stream opens. All of them run on the server's thread. `end` is
 // called once, when the server closes.
@@ -13,7 +14,8 @@ struct reporter {
     void *(*begin)(struct front *front); // returns the state that is passed to the other callbacks
     bool (*is_due)(const void *report);
     void (*run)(void *report); // publishes a batch of new events
-    void (*end)(void *report); // replies from the host may still arrive after this call
+    // replies from the node's host (host.h) may still arrive after this call
+    void (*end)(void *report);
 };
 
 #endif
