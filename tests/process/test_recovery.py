@@ -181,7 +181,7 @@ class LostVoters(FleetTest):
         fleet.stop_node(1)
         ran = fleet.recover([2, 3], [1], "--yes")
         self.recovered(ran)
-        self.assertIn("Neither given nor destroyed: node 4", ran.output)
+        self.assertIn("not listed in --destroyed: node 4", ran.output)
         fleet.start_node(1)
         fleet.settle()
         self.expect_kept([1, 4])

@@ -40,11 +40,10 @@ static void warn(const struct contents *contents)
 {
     for (size_t i = 0; i < contents->count; i++)
         if (contents->items[i].is_omitted)
-            fprintf(
-                stderr,
-                "brusio: not included: the contents of signed keyspace '%s': only their authors "
-                "could write them again; see 'brusio bundle export'\n",
-                contents->items[i].name);
+            fprintf(stderr,
+                    "brusio: not included: the contents of signed keyspace '%s', because a restore "
+                    "cannot sign for their authors; save them with 'brusio bundle export'\n",
+                    contents->items[i].name);
     if (!contents->one_moment)
         fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "
                         "be a few milliseconds apart\n");
@@ -140,8 +139,9 @@ enum exit_code backup_command(struct session *session)
     bool to_stdout = part_file_is_stdout(session->words[0]);
     if (to_stdout && (session->output.terminal || session->output.json))
         return session_usage(session,
-                             "cannot write a backup to a terminal or together with --json; "
-                             "name a file or redirect the output");
+                             "cannot write a backup to standard output if that is a terminal or "
+                             "--json is given; name a file, or redirect the output and omit "
+                             "--json");
     backup.omissions = json_array();
     interrupt_init();
     enum err error = back_up(session, &backup, &contents, &detail);

@@ -69,7 +69,8 @@ enum err backup_file_write_json(struct backup_file *file, enum backup_block kind
     enum err error = ERR_OK;
     if (text == NULL)
         error = errmsg_set(detail, ERR_TOO_LARGE,
-                           "the keyspace metadata does not fit into a backup; use --keyspace");
+                           "the keyspace settings are too large for one backup; back up one "
+                           "keyspace at a time with --keyspace");
     else
         json_dumpb(object, (char *)text, length, JSON_COMPACT);
     json_decref(object);

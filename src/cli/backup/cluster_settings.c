@@ -137,7 +137,8 @@ static enum err restore_epoch(struct restore *restore, const json_t *current, st
     if (!cluster_settings_is_refusal(error))
         return error;
     omissions_add(restore->omissions,
-                  "the epoch, so versions and fencing numbers may repeat earlier ones: %s",
+                  "the epoch (the counter that key versions start with), so new versions and "
+                  "fencing numbers may repeat earlier ones: %s",
                   detail->text);
     return ERR_OK;
 }
@@ -157,15 +158,16 @@ static const char *restore_token(struct client *client, const json_t *token, boo
 {
     const json_t *keyspaces = json_object_get(token, "keyspaces");
     if (!members_have(token, "sha256"))
-        return "the backup does not contain its hash";
+        return "the backup does not contain the token's hash";
     if (keyspaces != NULL && json_array_size(keyspaces) == 0)
-        return "all of its keyspaces had been deleted";
+        return "all keyspaces that the token could access had been deleted";
     if (!is_new_cluster)
         return NOT_NEW ", and the token may have been revoked here";
     // With a low epoch, a later restore would also treat this cluster as new, and would bring the
     // token back even if it had been revoked since.
     if (epoch_at(client) < EPOCH_MARGIN)
-        return "the epoch could not be raised";
+        return "the cluster's epoch could not be raised, so a later restore could undo a "
+               "revocation of the token";
     return client_ask_json(client, METHOD_POST, "/v1/tokens", token, NULL, why) == ERR_OK
                ? NULL
                : why->text;
@@ -247,8 +249,9 @@ enum err cluster_settings_restore(struct restore *restore, json_t *tokens, bool 
         restore_tokens(restore, current, *is_new_cluster, tokens);
         restore_lease(restore, current, *is_new_cluster);
     } else if (error == ERR_OK && restore_is_whole(restore) && *is_new_cluster) {
-        omissions_add(restore->omissions, "named tokens and the lease: the release that wrote this "
-                                          "backup did not save them");
+        omissions_add(restore->omissions,
+                      "named tokens and the lease length: the release that wrote this "
+                      "backup did not save them");
     }
     if (error == ERR_OK && restores_strong_keyspace(restore))
         await_map_everywhere(restore->session);

@@ -110,7 +110,8 @@ static enum err add_named(struct contents *contents, struct session *session, co
     bool is_omitted = is_true(settings, "signed") && !is_application;
     if (is_channel && (is_omitted || is_state_channel(family, name)))
         error = errmsg_set(detail, ERR_INVALID,
-                           "cannot read signed channel '%s' on its own; use 'brusio bundle export'",
+                           "cannot read the signed channel '%s' separately from its parent "
+                           "keyspace; use 'brusio bundle export'",
                            name);
     if (is_omitted)
         members_put(settings, CONTENT_OMITTED, json_true());
@@ -148,7 +149,8 @@ enum err contents_find(struct contents *contents, struct session *session, const
         contents->items[0].is_requested = true;
     if (error == ERR_OK && contents->count > CONTENTS_MAX)
         error = errmsg_set(detail, ERR_TOO_LARGE,
-                           "too many keyspaces and channels: the limit is %d; use --keyspace",
+                           "too many keyspaces and channels: the limit is %d; select one with "
+                           "--keyspace",
                            CONTENTS_MAX);
     return error;
 }

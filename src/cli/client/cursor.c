@@ -10,7 +10,8 @@ enum err cursor_move(char cursor[CURSOR_BYTES_MAX], const json_t *page, bool *mo
     if (!*more)
         return ERR_OK;
     if (strlen(next) >= CURSOR_BYTES_MAX || strcmp(next, cursor) == 0)
-        return errmsg_set(detail, ERR_CORRUPT, "the server returned an invalid or repeated cursor");
+        return errmsg_set(detail, ERR_CORRUPT,
+                          "the server returned an invalid or repeated pagination cursor");
     memcpy(cursor, next, strlen(next) + 1);
     return ERR_OK;
 }

@@ -20,7 +20,8 @@ static enum err check_listed(const struct node_list *list, unsigned id, struct e
 {
     const struct node_entry *entry = node_list_find(list, id);
     if (entry == NULL)
-        return errmsg_set(detail, ERR_UNAVAILABLE, "node %u is not listed yet", id);
+        return errmsg_set(detail, ERR_UNAVAILABLE, "node %u is not listed as a cluster member yet",
+                          id);
     if (!node_entry_up(entry) && strcmp(entry->state, "failed") != 0)
         return errmsg_set(detail, ERR_UNAVAILABLE, "node %u is listed as %s", id, entry->state);
     return ERR_OK;

@@ -59,7 +59,9 @@ static enum err check_absent(const struct cluster *cluster, unsigned number, str
     char path[FILE_PATH_BYTES_MAX];
     enum err e = file_path(path, detail, "%s/node-%u", cluster->directory, number);
     if (e == ERR_OK && access(path, F_OK) == 0)
-        e = errmsg_set(detail, ERR_EXISTS, "%.300s exists but belongs to no node: remove it first",
+        e = errmsg_set(detail, ERR_EXISTS,
+                       "%.300s exists but belongs to no node of this cluster: remove "
+                       "it first",
                        path);
     return e;
 }

@@ -23,8 +23,8 @@ enum err cluster_ports_lay_out(struct cluster_file *file, unsigned http_port, un
     unsigned count = (unsigned)file->node_count;
     if (http_port + count - 1 > PORT_MAX || peer_port + count - 1 > PORT_MAX)
         return errmsg_set(detail, ERR_INVALID,
-                          "%u nodes do not fit between HTTP port %u or peer port %u and the "
-                          "highest port, %d: choose lower ports",
+                          "%u nodes need consecutive ports starting at HTTP port %u and at peer "
+                          "port %u, which would exceed port %d: choose lower ports",
                           count, http_port, peer_port, PORT_MAX);
     if (http_port < peer_port + count && peer_port < http_port + count)
         return errmsg_set(detail, ERR_INVALID,

@@ -69,7 +69,8 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
         return cluster_ports_lay_out(file, http_port, peer_port, detail);
     if (options_have(options, OPTION_PEER_PORT))
         return errmsg_set(detail, ERR_INVALID,
-                          "--http-port 0 also picks the peer ports: omit --peer-port");
+                          "--http-port 0 picks free ports for both HTTP and peer traffic: omit "
+                          "--peer-port");
     return cluster_ports_pick(file, reservation, detail);
 }
 

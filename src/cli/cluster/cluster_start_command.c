@@ -67,7 +67,8 @@ static void print_started(const struct session *session, const struct cluster *c
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
     advice_add(&text, cluster->directory, "put greeting hello");
-    printf("\nEvery node serves. The token is in ");
+    printf("\n"
+           "Every node serves requests. The token is in ");
     output_printable(stdout, slice_of_text(cluster->directory));
     printf("/token; try:\n%.*s\n", (int)text.length, (const char *)text.bytes);
     print_redis(cluster);

@@ -329,7 +329,7 @@ static enum err prepare(struct demo *demo, struct errmsg *detail)
         return e;
     bool agreed = session_confirm(
         demo->session,
-        "The demo fails and recovers a node twice. Meanwhile that node's replicas are offline\n"
+        "The demo simulates a node failure twice. Each time, that node's replicas are offline\n"
         "in all keyspaces, so other clients may see delays or errors. Continue?");
     return agreed ? ERR_OK : errmsg_set(detail, ERR_INVALID, "cancelled: nothing was changed");
 }

@@ -123,7 +123,7 @@ void kv_commands_note(const struct session *session, const struct answer *answer
     fflush(stdout);
     if (answer->conflicts > 0)
         fprintf(stderr,
-                "%llu other version%s in conflict with this one: 'brusio get --conflicts'\n",
+                "%llu other version%s in conflict with this one: see 'brusio get --conflicts'\n",
                 (unsigned long long)answer->conflicts, answer->conflicts == 1 ? " is" : "s are");
 }
 

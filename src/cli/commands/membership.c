@@ -120,9 +120,8 @@ static void print_command(const struct join_command *command, const struct node_
     printf("Run this on the new node's machine:\n\n  %.*s\n\n", (int)text.length,
            text.length > 0 ? (const char *)text.bytes : "");
     buf_release(&text);
-    printf(
-        "It needs the root token and the cluster key in these files, and an empty or missing data "
-        "directory.\n");
+    printf("The files named in the command must contain the root token and the cluster key.\n"
+           "The data directory must be empty or not exist.\n");
     const char *through = command->words[command->count - 1];
     const char *before = "It can also join through";
     for (size_t i = 0; i < list->count; i++) {

@@ -93,8 +93,8 @@ static void set_strategy(struct menu *menu)
         goto done;
     }
     if (consistent)
-        copies =
-            menu_ask(menu, "Copies of each key (empty for 3, or the current number if higher): ");
+        copies = menu_ask(menu, "Copies of each key (default 3, or the current number of copies if "
+                                "higher): ");
     if (copies != NULL && copies[0] != '\0' && !number_parse(copies, 1, 255, &factor)) {
         session_usage(menu->session, "'%s' is not a number from 1 to 255", copies);
         goto done;

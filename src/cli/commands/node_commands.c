@@ -150,8 +150,8 @@ enum exit_code fail_command(struct session *session)
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     print_node(session, id,
-               "is failed: its replicas are offline until 'brusio recover', but its process keeps "
-               "running and voting");
+               "is failed: its replicas are offline until you run 'brusio recover', but its "
+               "process keeps running and voting");
     return session_finish(session);
 }
 
@@ -223,7 +223,7 @@ enum exit_code strategy_command(struct session *session)
                              strategy);
     if (full && factor > 0)
         return session_usage(session,
-                             "--replication-factor applies only to the strategy consistent");
+                             "--replication-factor applies only to the strategy 'consistent'");
     struct errmsg detail = {0};
     struct copies copies = {0};
     enum err e = strategy_set(&session->client, strategy, factor, &copies, &detail);
@@ -283,7 +283,7 @@ enum exit_code lease_command(struct session *session)
         output_json(answer);
         return session_finish(session);
     }
-    printf("a silent node is considered down after %lld ms\n",
+    printf("a node that does not respond is considered down after %lld ms\n",
            (long long)json_integer_value(json_object_get(answer, "lease_ms")));
     json_decref(answer);
     return session_finish(session);

@@ -126,7 +126,8 @@ static void print_stability(const json_t *answer)
            number_at(answer, "versions", "live"), number_at(answer, "versions", "certificates"),
            number_at(answer, "versions", "covered"));
     if (json_is_true(json_object_get(answer, "damaged")))
-        printf("this node's copy is damaged: the next audit will repair it\n");
+        printf("this node's copy is damaged: the next audit (a full comparison with a peer) will "
+               "repair it\n");
 }
 
 enum err space_commands_show_stability(struct session *session, const char *name,

@@ -200,7 +200,8 @@ static enum err append_string(struct buf *out, struct slice quoted, struct errms
         in.next = escape + 1;
         if (!append_escape(out, &in))
             return errmsg_set(problem, ERR_INVALID,
-                              "cannot decode an escape in a JSON string; write a backslash as two");
+                              "cannot decode an escape in a JSON string; write a literal "
+                              "backslash as two backslashes");
     }
     buf_append(out, in.next, cursor_left(&in));
     return ERR_OK;

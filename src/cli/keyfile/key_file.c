@@ -35,8 +35,9 @@ static enum err read_text(struct key_reader *reader, const char *path)
     if (format != NULL)
         return format->read(reader);
     return errmsg_set(&reader->problem, ERR_INVALID,
-                      "unknown format; expected JSON objects such as {\"key\":\"a\",\"value\":"
-                      "\"1\"}, a table with the columns key and value, or Redis SET commands");
+                      "unknown format; expected JSON objects such as "
+                      "{\"key\":\"a\",\"value\":\"1\"}, a table with the columns 'key' and "
+                      "'value', or Redis SET commands");
 }
 
 enum err key_file_read(struct key_reader *reader, const char *path)

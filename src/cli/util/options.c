@@ -29,35 +29,41 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_FILE] = SPEC_TEXT("file", "FILE", "the file to read or write"),
     [OPTION_LOCAL] =
         SPEC_FLAG("local", "read the node's own copy, which may be\nstale; works without a quorum"),
-    [OPTION_IF_MATCH] = SPEC_TEXT("if-match", "ETAG", "only if the key still has this ETag"),
-    [OPTION_IF_ABSENT] = SPEC_FLAG("if-absent", "only if the key does not exist"),
+    [OPTION_IF_MATCH] = SPEC_TEXT("if-match", "ETAG",
+                                  "change the key only if its ETag (version)\n"
+                                  "is still ETAG"),
+    [OPTION_IF_ABSENT] = SPEC_FLAG("if-absent", "write only if the key does not exist"),
     [OPTION_TTL] =
         SPEC_SECONDS("ttl", 1, TTL_S_MAX,
                      "time to live, such as 90s or 1h; a number\nwithout a unit means seconds"),
-    [OPTION_PREFIX] = SPEC_TEXT("prefix", "PREFIX", "only keys that start with PREFIX"),
+    [OPTION_PREFIX] = SPEC_TEXT("prefix", "PREFIX", "apply only to keys that start with PREFIX"),
     [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "return at most COUNT results"),
-    [OPTION_ALL] = SPEC_FLAG("all", "all nodes that are in a drill"),
+    [OPTION_ALL] = SPEC_FLAG("all", "recover all nodes that 'brusio fail' has\n"
+                                    "taken offline"),
     [OPTION_STRATEGY] = SPEC_CHOICE("strategy", "full|consistent",
                                     "full: every node stores every key;\n"
                                     "consistent: R nodes store each key"),
     [OPTION_REPLICATION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, 255,
-                                              "copies of each key under 'consistent'\n"
-                                              "(default 3, or the current number if higher)"),
+                                              "number of copies of each key with the\n"
+                                              "strategy 'consistent' (default 3, or the\n"
+                                              "current number of copies if that is higher)"),
     [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "COUNT", 1, 255,
-                                       "reject writes if fewer replicas are in\nsync (default 1)"),
+                                       "reject writes while fewer than COUNT\n"
+                                       "replicas are in sync (default 1)"),
     [OPTION_PRIMARIES] = SPEC_CHOICE("primaries", "one|spread",
-                                     "under 'full': one node orders all writes,\n"
-                                     "so transactions can span any keys, or\n"
-                                     "primaries are spread over the nodes"),
+                                     "one: a single node orders all writes, so a\n"
+                                     "transaction can use any keys;\n"
+                                     "spread: each node orders the writes to a\n"
+                                     "share of the keys (strategy 'full' only)"),
     [OPTION_NODES] =
         SPEC_NUMBER("nodes", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes (default 3)"),
     [OPTION_HTTP_PORT] = SPEC_NUMBER("http-port", "PORT", 0, 65535,
                                      "HTTP port of node 1 (default 5000); other\n"
-                                     "nodes use the next ports; 0: any free ports"),
+                                     "nodes use the next ports; 0 picks free ports"),
     [OPTION_REDIS_PORT] = SPEC_NUMBER("redis-port", "PORT", 1, 65535,
-                                      "serve Redis clients on free ports from\n"
-                                      "PORT up, and Redis Cluster clients from\n"
-                                      "PORT + 1000 up"),
+                                      "serve Redis clients on free ports starting\n"
+                                      "at PORT, and Redis Cluster clients on free\n"
+                                      "ports starting at PORT + 1000"),
     [OPTION_PEER_PORT] =
         SPEC_NUMBER("peer-port", "PORT", 1, 65535,
                     "port of node 1 for traffic between nodes\n(default: HTTP port + 1000)"),
@@ -71,33 +77,42 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),
-    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "discard keys that only those nodes stored"),
+    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "discard keys that were stored only on the\n"
+                                                    "nodes listed in --destroyed"),
     [OPTION_MODE] = SPEC_CHOICE("mode", "strong|optimistic",
                                 "strong: linearizable (default);\n"
                                 "optimistic: every peer reads and writes\n"
                                 "locally, even while offline"),
-    [OPTION_FAMILY] = SPEC_FLAG("family", "hold channels (FAMILY/CHANNEL), not keys"),
-    [OPTION_SIGNED] = SPEC_FLAG("signed", "accept only writes signed by their author"),
-    [OPTION_RUMOR_K] =
-        SPEC_NUMBER("rumor-k", "COUNT", 1, 64,
-                    "stop spreading a rumor after COUNT rounds\nthat inform no peer (default 4)"),
-    [OPTION_RUMOR] = DURATION("rumor", "interval between rumor rounds (default 1s)"),
-    [OPTION_ANTI_ENTROPY] =
-        DURATION("anti-entropy", "interval between anti-entropy exchanges\n(default 10s)"),
-    [OPTION_AUDIT] = DURATION("audit", "interval between full repairs (default 1d)"),
+    [OPTION_FAMILY] = SPEC_FLAG("family", "create a family: a namespace of keyspaces\n"
+                                          "(channels) that are named FAMILY/CHANNEL"),
+    [OPTION_SIGNED] = SPEC_FLAG("signed", "accept a write only if the author who owns\n"
+                                          "the key has signed it"),
+    [OPTION_RUMOR_K] = SPEC_NUMBER("rumor-k", "COUNT", 1, 64,
+                                   "stop gossiping a write after COUNT rounds\n"
+                                   "in which it was new to no peer (default 4)"),
+    [OPTION_RUMOR] = DURATION("rumor", "interval between the rounds that gossip\n"
+                                       "new writes to peers (default 1s)"),
+    [OPTION_ANTI_ENTROPY] = DURATION("anti-entropy", "interval between exchanges of missing\n"
+                                                     "writes with a peer (default 10s)"),
+    [OPTION_AUDIT] = DURATION("audit", "interval between full repairs, which compare\n"
+                                       "all data with a peer (default 1d)"),
     [OPTION_RETENTION] = DURATION("retention", "how long tombstones are kept (default 7d);\n"
                                                "a peer offline for longer does a full repair"),
-    [OPTION_STABILITY] =
-        DURATION("stability", "interval between stability announcements\n(default 1s)"),
-    [OPTION_STABLE] = SPEC_FLAG("stable", "ignore tentative writes"),
-    [OPTION_CONFLICTS] = SPEC_FLAG("conflicts", "show all versions, the winner first"),
+    [OPTION_STABILITY] = DURATION("stability", "interval at which the primary announces the\n"
+                                               "writes that it has confirmed (default 1s)"),
+    [OPTION_STABLE] = SPEC_FLAG("stable", "ignore writes that the keyspace's primary\n"
+                                          "has not confirmed yet"),
+    [OPTION_CONFLICTS] = SPEC_FLAG("conflicts", "show all conflicting versions, starting\n"
+                                                "with the one that reads return"),
     [OPTION_ROLE] = SPEC_CHOICE("role", "read|write|drill|admin",
-                                "read: read keys (default); write: also\n"
-                                "write keys; drill: also fail and recover\n"
-                                "nodes; admin: full access"),
+                                "read: may read keys (default);\n"
+                                "write: may also write keys;\n"
+                                "drill: may also run 'brusio fail' and\n"
+                                "'brusio recover'; admin: has full access"),
     [OPTION_REPLACE] = SPEC_FLAG("replace", "overwrite keyspaces that are not empty"),
-    [OPTION_SINCE] = SPEC_TEXT(
-        "since", "PEER|all", "omit operations that PEER already has\n(default all: omit nothing)"),
+    [OPTION_SINCE] = SPEC_TEXT("since", "PEER|all",
+                               "export only the writes that PEER lacks;\n"
+                               "'all' (default) exports every write"),
 };
 
 const struct option_spec *option_spec_of(const struct options *options, unsigned id)

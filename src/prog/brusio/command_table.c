@@ -53,8 +53,9 @@ static const struct command keys[] = {
     {.name = "put",
      .operands = "KEY VALUE|-",
      .summary = "write a value",
-     .detail = "With '-' the value is read from standard input, and with --file from FILE.\n"
-               "With --ttl the key expires after that time.",
+     .detail = "If VALUE is '-', the value is read from standard input. --file reads the value\n"
+               "from a file instead.\n"
+               "With --ttl TIME, the key expires after TIME.",
      .examples = "brusio put greeting hello\n"
                  "brusio put session:42 alice --ttl 1h --if-absent",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE) |
@@ -70,7 +71,7 @@ static const struct command keys[] = {
                "With --json, a value that is not UTF-8 is returned as \"value_base64\".\n"
                "In an optimistic keyspace the node answers from its local replica. If the key\n"
                "has conflicting versions, a warning goes to standard error; --conflicts and\n"
-               "--json show them.",
+               "--json show those versions.",
      .examples = "brusio get greeting\n"
                  "brusio get greeting --json",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_LOCAL) |
@@ -83,7 +84,7 @@ static const struct command keys[] = {
      .operands = "KEY",
      .summary = "delete a key",
      .detail = "With --prefix instead of KEY, deletes every key that has the prefix. On a\n"
-               "terminal that asks for confirmation first.",
+               "terminal, the command first asks for confirmation.",
      .examples = "brusio delete greeting\n"
                  "brusio delete --prefix session: --yes",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_IF_MATCH) |
@@ -94,9 +95,10 @@ static const struct command keys[] = {
     {.name = "list",
      .operands = "",
      .summary = "list keys",
-     .detail = "Prints a table on a terminal, and otherwise one key per line. In that form\n"
-               "\\xXX stands for a byte that is not printable, and \\\\ for a backslash. With\n"
-               "--json, \"complete\" is false if an error cut the listing short.",
+     .detail = "Prints a table on a terminal, and otherwise one key per line. In the line\n"
+               "format, \\xXX stands for a byte that is not printable, and \\\\ for a\n"
+               "backslash. With --json, \"complete\" is false if an error cut the listing\n"
+               "short.",
      .examples = "brusio list --prefix session: --limit 20",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_LIMIT),
      .connects = true,
@@ -105,9 +107,10 @@ static const struct command keys[] = {
      .operands = "",
      .summary = "print changes to keys until Ctrl-C",
      .detail = "Prints one line per change: the event (put, delete or expired), the key and\n"
-               "its version. The line 'reset' means that changes may have been missed. All\n"
-               "existing keys then follow as puts, up to the line 'current'. If the node fails\n"
-               "or loses its quorum, the watch continues at another endpoint.",
+               "its version. The line 'reset' means that changes may have been missed. The\n"
+               "watch then prints every existing key as a 'put' event, followed by the line\n"
+               "'current'. If the node fails or loses its quorum, the watch continues at\n"
+               "another endpoint.",
      .examples = "brusio watch --prefix config/",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX),
      .connects = true,
@@ -116,17 +119,18 @@ static const struct command keys[] = {
      .operands = "NAME COMMAND...",
      .summary = "run a command while holding a lock",
      .detail = "Waits for the lock, runs COMMAND, releases the lock and returns the exit code\n"
-               "of COMMAND. With --no-wait, exits with code 4 if the lock is taken. Put --\n"
-               "before a command that has options.\n"
-               "The lock is the key NAME. It expires after --ttl (default 15s) and is renewed\n"
-               "while the command runs. If renewals keep failing, or brusio is killed, the\n"
-               "command and all its descendants get SIGTERM, and then SIGKILL before the lock\n"
-               "can expire.\n"
-               "SIGTERM to brusio is forwarded to all of them; send it again to kill them.\n"
+               "of COMMAND. With --no-wait, exits with code 4 if the lock is taken. Put '--'\n"
+               "before a COMMAND that has options.\n"
+               "The lock is stored as the key NAME. The key expires after --ttl (default 15s)\n"
+               "and is renewed while the command runs. If renewals keep failing, or brusio is\n"
+               "killed, the command and all its descendants get SIGTERM, and then SIGKILL\n"
+               "before the lock can expire.\n"
+               "brusio forwards SIGTERM to the command and its descendants; a second SIGTERM\n"
+               "kills them.\n"
                "Background processes that outlive the command are stopped before the lock is\n"
                "released, unless they have started their own session, as daemons do.\n"
                "The variable BRUSIO_FENCE holds a fencing number that grows with each holder.\n"
-               "The protected resource can use it to reject an earlier holder.",
+               "The protected resource can reject requests that carry a lower number.",
      .examples = "brusio lock nightly-report -- sh report.sh\n"
                  "brusio lock migration --ttl 1m --no-wait -- ./migrate --all",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_TTL) | OPTION_BIT(OPTION_NO_WAIT),
@@ -140,9 +144,10 @@ static const struct command files[] = {
     {.name = "export",
      .operands = "FILE|-",
      .summary = "export keys and values to a file",
-     .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in no\n"
-               "particular order. A name that ends in .csv or .tsv selects a table,\n"
-               "and .resp selects commands for 'redis-cli --pipe'. Expiry times are included.\n"
+     .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in\n"
+               "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
+               "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Expiry times are\n"
+               "included.\n"
                "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
                "'brusio backup' for a consistent copy.",
      .examples = "brusio export keys.jsonl\n"
@@ -155,13 +160,13 @@ static const struct command files[] = {
     {.name = "import",
      .operands = "FILE|-",
      .summary = "import keys and values from a file",
-     .detail = "Reads the output of 'brusio export', JSON objects or a CSV or TSV table with\n"
-               "the fields key and value, Redis SET commands, and the output of 'consul kv\n"
-               "export' and 'etcdctl get -w json'. A field expires (a time) or ttl (seconds)\n"
-               "sets the expiry. The whole file is checked first, so a file with an error\n"
-               "changes nothing. Each row or field that is not imported gets a warning. If a\n"
-               "key occurs twice, the later row wins. With --if-absent, existing keys are not\n"
-               "overwritten. An interrupted import is safe to repeat.",
+     .detail = "Reads JSON objects or a CSV or TSV table with the fields 'key' and 'value',\n"
+               "Redis SET commands, or the output of 'brusio export', 'consul kv export' or\n"
+               "'etcdctl get -w json'. An optional field 'expires' (a time) or 'ttl' (seconds)\n"
+               "sets the key's expiry. The whole file is checked first, so a file with an\n"
+               "error changes nothing. Each row or field that is not imported gets a warning.\n"
+               "If a key occurs twice, the later row wins. With --if-absent, existing keys are\n"
+               "not overwritten. An interrupted import is safe to repeat.",
      .examples = "brusio import keys.csv --dry-run\n"
                  "brusio import keys.jsonl --if-absent\n"
                  "consul kv export app/ | brusio import -",
@@ -176,9 +181,11 @@ static const struct command files[] = {
      .summary = "write a point-in-time backup",
      .detail = "Saves the keys, values and settings of all keyspaces, or only of --keyspace,\n"
                "while writes continue. The backup of strong keyspaces is a consistent\n"
-               "snapshot. Optimistic keyspaces are saved as the answering node has them.\n"
-               "A backup of all keyspaces also contains the token hashes and the lease.\n"
-               "FILE is replaced only by a complete backup, and only its owner can read it.",
+               "snapshot. Optimistic keyspaces are saved from the local copy of the node that\n"
+               "handles the request.\n"
+               "A backup of all keyspaces also contains the token hashes and the lease length.\n"
+               "An existing FILE is replaced only once the backup is complete. Only the owner\n"
+               "of the file can read it.",
      .examples = "brusio backup monday.backup",
      .options = OPTIONS_OF_CLIENT | BITS_KEY,
      .words_min = 1,
@@ -189,11 +196,11 @@ static const struct command files[] = {
      .operands = "FILE|-",
      .summary = "restore a backup",
      .detail = "Restores into keyspaces that are empty or do not exist; --replace also\n"
-               "overwrites the others. With --keyspace, restores only that keyspace. If the\n"
-               "backup holds a single keyspace, it is restored under that name. A damaged or\n"
-               "truncated file is rejected before anything is written. Named tokens and the\n"
-               "lease are restored only into a new cluster. Anything that is not restored is\n"
-               "listed on standard error.",
+               "overwrites keyspaces that have keys. With --keyspace, restores only that\n"
+               "keyspace. If the backup holds a single keyspace, --keyspace can give it a new\n"
+               "name. A damaged or truncated file is rejected before anything is written.\n"
+               "Named tokens and the lease length are restored only into a new cluster.\n"
+               "Anything that is not restored is listed on standard error.",
      .examples = "brusio restore monday.backup\n"
                  "brusio restore monday.backup --keyspace orders --replace",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_REPLACE),
@@ -285,9 +292,10 @@ static const struct command nodes[] = {
      .alias = "nodes list",
      .operands = "",
      .summary = "list the nodes of the cluster",
-     .detail = "IN SYNC, JOINING and TARGET count slots over all keyspaces: the slots that the\n"
-               "node has, is copying, and should have. PROGRESS is the share of its target\n"
-               "slots that are in sync.",
+     .detail = "The columns count hash slots, summed over all keyspaces. IN SYNC counts the\n"
+               "slots that the node has up to date, JOINING those that it is copying, and\n"
+               "TARGET those that it should store. PROGRESS is the share of the TARGET slots\n"
+               "that are in sync.",
      .examples = "brusio nodes\n"
                  "brusio nodes --json",
      .options = OPTIONS_OF_CLIENT,
@@ -309,8 +317,8 @@ static const struct command nodes[] = {
      .operands = "NODE",
      .summary = "remove a node from the cluster",
      .detail = "The node keeps serving until other nodes have copied its data, and then its\n"
-               "process exits. The command waits for that. A dead node can be removed too. On\n"
-               "a terminal, asks for confirmation.",
+               "process exits. The command waits until the node is removed. A dead node can be\n"
+               "removed too. On a terminal, asks for confirmation.",
      .examples = "brusio nodes remove 4",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES) | OPTION_BIT(OPTION_NO_WAIT),
      .words_min = 1,
@@ -320,9 +328,10 @@ static const struct command nodes[] = {
     {.name = "fail",
      .operands = "NODE",
      .summary = "take a node's replicas offline (a drill)",
-     .detail = "The node's replicas stop serving until 'brusio recover'. Its process keeps\n"
-               "running, forwards requests and still votes, so a drill does not test the loss\n"
-               "of quorum. To simulate a crash, use 'brusio cluster kill'.",
+     .detail = "Simulates a failure: the node's replicas stop serving until you run 'brusio\n"
+               "recover'. The node's process keeps running, forwards requests and still votes,\n"
+               "so a drill does not test the loss of quorum. To simulate a crash, use 'brusio\n"
+               "cluster kill'.",
      .examples = "brusio fail 2",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -331,8 +340,8 @@ static const struct command nodes[] = {
      .run = fail_command},
     {.name = "recover",
      .operands = "NODE|--all",
-     .summary = "end the drill of a failed node",
-     .detail = "Returns when the node serves again.",
+     .summary = "bring a node back online after 'brusio fail'",
+     .detail = "Returns when the node's replicas serve requests again.",
      .examples = "brusio recover 2\n"
                  "brusio recover --all",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_ALL),
@@ -342,9 +351,9 @@ static const struct command nodes[] = {
     {.name = "lease",
      .operands = "[TIME]",
      .summary = "show or set the failure-detection timeout",
-     .detail = "A node that is silent for this long is considered down. The range is 200ms to\n"
-               "60s, and the default is 1s. A number without a unit means milliseconds. Choose\n"
-               "more than twice the longest round trip between nodes.",
+     .detail = "A node that does not respond for TIME is considered down. The range is 200ms\n"
+               "to 60s, and the default is 1s. A number without a unit means milliseconds.\n"
+               "Choose more than twice the longest round trip between nodes.",
      .examples = "brusio lease\n"
                  "brusio lease 3s",
      .options = OPTIONS_OF_CLIENT,
@@ -354,16 +363,17 @@ static const struct command nodes[] = {
     {.name = "recover-voters",
      .operands = "--destroyed NODE,... DATA_DIRECTORY...",
      .summary = "recover from a permanent loss of quorum",
-     .detail = "Use this when most voters, or the only copies of some keys, are permanently\n"
-               "lost. Stop all surviving nodes and pass the data directories of all of them:\n"
-               "the state of an omitted survivor is lost. For a local cluster, use --dir.\n"
+     .detail = "Use this command when a majority of the voters, or the only copies of some\n"
+               "keys, are permanently lost. Stop all surviving nodes and pass the data\n"
+               "directories of all of them: the state of an omitted survivor is lost. For a\n"
+               "local cluster, use --dir.\n"
                "If the survivors are on several machines, copy the small 'voter' directory of\n"
                "each to one machine, as COPIES/1/voter, COPIES/2/voter and so on. Run the\n"
                "command on COPIES/1 COPIES/2 ..., and then copy the directories back.\n"
                "The command prints its plan, asks for confirmation, and writes a new cluster\n"
                "map without the destroyed nodes. Never start those nodes on their old data\n"
-               "again. If some slots existed only on them, the command fails unless you pass\n"
-               "--accept-loss.",
+               "again. If some slots were stored only on the destroyed nodes, the command\n"
+               "fails unless you pass --accept-loss.",
      .examples = "brusio recover-voters --dir run --destroyed 2,3",
      .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_DESTROYED) |
                 OPTION_BIT(OPTION_ACCEPT_LOSS) | OPTION_BIT(OPTION_YES),
@@ -384,7 +394,8 @@ static const struct command tokens[] = {
      .operands = "NAME",
      .summary = "create a token for a program or person",
      .detail = "Prints the token once; it cannot be shown again. --role sets its permissions.\n"
-               "--keyspace (a comma-separated list) and --prefix restrict it to those keys.\n"
+               "--keyspace (a comma-separated list) and --prefix restrict the token to the\n"
+               "matching keys.\n"
                "The root token remains valid and has full access. Redis clients authenticate\n"
                "with the token alone, or with NAME and the token.",
      .examples = "brusio tokens create shop --role write --keyspace orders",
@@ -410,9 +421,9 @@ static const struct command optimistic[] = {
      .alias = "peers list",
      .operands = "",
      .summary = "list the peers that a node syncs with",
-     .detail = "Shows the view of the first endpoint that answers. HEARD is the time of the\n"
-               "last contact. KEYSPACES counts the keyspaces and channels that the peer\n"
-               "stores.",
+     .detail = "Lists the peers known to the first endpoint that answers. HEARD is the time\n"
+               "since the last contact with the peer. KEYSPACES counts the keyspaces and\n"
+               "channels that the peer stores.",
      .examples = "brusio peers",
      .options = OPTIONS_OF_CLIENT,
      .connects = true,
@@ -420,9 +431,10 @@ static const struct command optimistic[] = {
     {.name = "stability",
      .operands = "NAME",
      .summary = "show which writes the primary has confirmed",
-     .detail = "Shows the view of the first endpoint that answers. An operation is tentative\n"
-               "until the keyspace's primary confirms it, and is then stable. After the\n"
-               "retention period it is below the horizon, and its tombstone can be removed.",
+     .detail = "Shows the counts of the first endpoint that answers. An operation (a write) is\n"
+               "'tentative' until the keyspace's primary confirms it, and is then 'stable'.\n"
+               "After the retention period, a stable operation is 'below the horizon': if it\n"
+               "is a delete, its tombstone can be removed.",
      .examples = "brusio stability carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -432,8 +444,8 @@ static const struct command optimistic[] = {
     {.name = "subscribe",
      .operands = "NAME",
      .summary = "replicate a keyspace or channel to a node",
-     .detail = "Applies to the first endpoint that answers. Cluster members already store\n"
-               "every optimistic keyspace, and every channel that they learn of.",
+     .detail = "The node that subscribes is the first endpoint that answers. Cluster members\n"
+               "already store every optimistic keyspace, and every channel that they learn of.",
      .examples = "brusio subscribe carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -442,8 +454,9 @@ static const struct command optimistic[] = {
      .run = subscribe_command},
     {.name = "unsubscribe",
      .operands = "NAME",
-     .summary = "stop replicating it to a roaming peer",
-     .detail = "Fails while the peer has local writes that no other peer has received.",
+     .summary = "stop replicating a keyspace or channel",
+     .detail = "Applies to a roaming peer (a node that is not a cluster member). Fails while\n"
+               "that peer has local writes that no other peer has received.",
      .examples = "brusio unsubscribe carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -453,8 +466,8 @@ static const struct command optimistic[] = {
     {.name = "exchange",
      .operands = "NAME [PEER]",
      .summary = "sync a keyspace with a peer now",
-     .detail = "PEER is an id from 'brusio peers'. Without it, any peer is chosen. Returns as\n"
-               "soon as the exchange has started.",
+     .detail = "PEER is an id from 'brusio peers'. Without PEER, the node chooses a peer.\n"
+               "Returns as soon as the exchange has started.",
      .examples = "brusio exchange carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -463,11 +476,12 @@ static const struct command optimistic[] = {
      .run = exchange_command},
     {.name = "bundle export",
      .operands = "FILE",
-     .summary = "write operations to a file for offline sync",
+     .summary = "export writes to a file for offline sync",
      .detail = "Exports the keyspace or channel named by --keyspace, which can be omitted if\n"
-               "there is only one optimistic keyspace. '-' is standard output. With --since\n"
-               "and an id from 'brusio peers', the bundle holds only the operations that this\n"
-               "peer lacks, and is complete only for this peer.",
+               "there is only one optimistic keyspace. If FILE is '-', writes to standard\n"
+               "output. With --since and an id from 'brusio peers', the file (a bundle) holds\n"
+               "only the writes that this peer lacks, so other peers may need more than it\n"
+               "holds.",
      .examples = "brusio bundle export carts.bundle --keyspace carts",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_SINCE),
      .words_min = 1,
@@ -476,9 +490,9 @@ static const struct command optimistic[] = {
      .run = bundle_export_command},
     {.name = "bundle import",
      .operands = "FILE",
-     .summary = "apply the operations in a bundle",
-     .detail = "'-' is standard input. A damaged bundle is rejected as a whole. Importing the\n"
-               "same bundle again changes nothing.",
+     .summary = "apply the writes from 'brusio bundle export'",
+     .detail = "If FILE is '-', reads standard input. A damaged bundle is rejected as a whole.\n"
+               "Importing the same bundle again changes nothing.",
      .examples = "brusio bundle import carts.bundle --keyspace carts",
      .options = OPTIONS_OF_CLIENT | BITS_KEY,
      .words_min = 1,
@@ -493,8 +507,9 @@ static const struct command local_cluster[] = {
      .summary = "start a cluster on this machine",
      .detail = "Creates a cluster in DIR. If DIR already holds one, starts its stopped nodes\n"
                "with their original settings; --durability can change only while all nodes are\n"
-               "stopped. Returns when every node serves. If a node cannot serve, prints the\n"
-               "reason and a remedy, leaves the other nodes running, and exits with code 1.",
+               "stopped. Returns when every node serves requests. If a node cannot serve,\n"
+               "prints the reason and a remedy, leaves the other nodes running, and exits with\n"
+               "code 1.",
      .examples = "brusio cluster start --dir run --nodes 3 --redis-port 6379",
      .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NODES) | OPTION_BIT(OPTION_HTTP_PORT) |
                 OPTION_BIT(OPTION_REDIS_PORT) | OPTION_BIT(OPTION_PEER_PORT) |
@@ -515,7 +530,7 @@ static const struct command local_cluster[] = {
      .run = cluster_status_command},
     {.name = "cluster add",
      .operands = "--dir DIR",
-     .summary = "start a new node and add it",
+     .summary = "start a new node and add it to the cluster",
      .detail = "Returns when the data has been rebalanced.",
      .examples = "brusio cluster add --dir run --count 2",
      .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NEW_NODES),
@@ -550,8 +565,8 @@ static const struct command local_cluster[] = {
      .operands = "--dir DIR [NODE]",
      .summary = "restart one node or all nodes",
      .detail = "Without NODE, stops all nodes at once and then starts them. Returns when the\n"
-               "node serves, or when it is waiting for other stopped nodes. Nodes can be\n"
-               "started in any order.",
+               "restarted node serves requests, or when it cannot serve until other stopped\n"
+               "nodes are started. Nodes can be started in any order.",
      .examples = "brusio cluster restart --dir run 2",
      .options = OPTION_BIT(OPTION_DIR),
      .words_max = 1,
@@ -569,11 +584,12 @@ static const struct command others[] = {
     {.name = "demo",
      .operands = "",
      .summary = "show that data survives a node failure",
-     .detail = "Creates a temporary keyspace and writes a few keys. Under each replication\n"
-               "strategy, fails and recovers one node and prints the checks that it makes. The\n"
-               "drill takes that node's replicas offline for all keyspaces, so on a terminal\n"
-               "the demo asks for confirmation. At the end it recovers the node and deletes\n"
-               "the keyspace. Exits with code 1 if a check fails.",
+     .detail = "Creates a temporary keyspace and writes a few keys. For each replication\n"
+               "strategy, simulates the failure and recovery of one node, and prints the\n"
+               "result of each check. The simulated failure takes that node's replicas offline\n"
+               "in all keyspaces, so on a terminal the demo asks for confirmation. At the end\n"
+               "it recovers the node and deletes the keyspace. Exits with code 1 if a check\n"
+               "fails.",
      .examples = "brusio demo --dir run",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_YES),
      .connects = true,

@@ -107,7 +107,8 @@ void help_print_program(const struct command_list *list, const struct options *o
         for (size_t j = 0; j < group->count; j++)
             print_summary(&group->items[j]);
     }
-    printf("\nEvery listing also accepts 'list' and 'ls', as in 'brusio nodes ls'.\n");
+    printf("\n"
+           "Every listing command also accepts 'list' or 'ls', as in 'brusio nodes ls'.\n");
     printf("\nConnection options:\n");
     print_options(options, OPTIONS_OF_CLIENT);
     printf("\nCommon options:\n");
@@ -171,8 +172,9 @@ void help_print_manual(const struct command_list *list, const struct options *op
     manual_heading("SYNOPSIS");
     manual_text("brusio COMMAND [options]");
     manual_heading("COMMANDS");
-    manual_text("Commands that connect to a cluster also accept --endpoint, --token, --token-file, "
-                "--dir and --timeout. Every listing also accepts the words list and ls.");
+    manual_text("Commands that connect to a cluster also accept --endpoint, --token, "
+                "--token-file, --dir and --timeout. Every listing command also accepts 'list' or "
+                "'ls', as in 'brusio nodes ls'.");
     for (size_t i = 0; i < list->group_count; i++) {
         const struct commands *group = list->groups[i];
         manual_subheading(group->title);

@@ -105,9 +105,9 @@ static enum err describe_survivor(const struct rescue *rescue, struct errmsg *de
     case RECOVERY_DIVIDED:
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "%.200s has a different map for the same epoch than an earlier directory: two parts "
-            "of the cluster were recovered separately. Choose one part, and rejoin the other "
-            "part's nodes as new nodes",
+            "%.200s and an earlier directory hold different cluster maps with the same epoch: "
+            "two parts of the cluster were recovered separately. Choose one part, and rejoin the "
+            "other part's nodes as new nodes",
             directory);
     case RECOVERY_STRANGER:
         return errmsg_set(
@@ -117,8 +117,8 @@ static enum err describe_survivor(const struct rescue *rescue, struct errmsg *de
     default:
         return errmsg_set(
             detail, ERR_FOREIGN,
-            "%.200s is an old copy: the node has restarted since it was made. Give the current "
-            "directory, or list the node in --destroyed",
+            "%.200s is an old copy: the node has restarted since the copy was made. Give the "
+            "current directory, or list the node in --destroyed",
             directory);
     }
 }
@@ -215,8 +215,8 @@ static void print_plan(const struct rescue *rescue)
     printf("nodes: %s; ", nodes_text(cluster_map_members(map), nodes));
     printf("voters: %s.\n", nodes_text(map->voters, nodes));
     if (recovery->absent != 0)
-        printf("Neither given nor destroyed: node %s. If it has a newer map, the writes made under "
-               "that map are lost.\n",
+        printf("No data directory given, and not listed in --destroyed: node %s. If that node "
+               "has a newer cluster map, the writes made under that map are lost.\n",
                nodes_text(recovery->absent, nodes));
     printf("A write is lost if only destroyed nodes had acknowledged it. Never start a destroyed "
            "node on its old data again.\n");
@@ -239,7 +239,8 @@ static bool is_agreed(const struct rescue *rescue)
         return true;
     if (session->output.json || isatty(STDIN_FILENO) != 1)
         return false;
-    printf("Write the new map (voter stores: %u)? Type 'yes': ", rescue->request.survivor_count);
+    printf("Write the new cluster map (data directories: %u)? Type 'yes': ",
+           rescue->request.survivor_count);
     fflush(stdout);
     return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
@@ -281,14 +282,17 @@ static void print_done(const struct rescue *rescue)
         return;
     }
     if (rescue->cluster != NULL) {
-        printf("\nWritten (voter stores: %u). Run 'brusio cluster start' to start these nodes, and "
-               "'brusio cluster add' to add new ones.\n",
+        printf("\n"
+               "Wrote the new cluster map (data directories: %u). Run 'brusio cluster start' to "
+               "start these nodes, and 'brusio cluster add' to add new ones.\n",
                rescue->request.survivor_count);
         return;
     }
-    printf("\nWritten (voter stores: %u). If you used copies, move them back to their data "
-           "directories.\nThen start these nodes as usual. They serve after one lease period (%u "
-           "ms). New nodes can then join with empty directories.\n",
+    printf("\n"
+           "Wrote the new cluster map (data directories: %u). If you used copies, move them back "
+           "to their data directories.\n"
+           "Then start these nodes as usual. They serve requests after one lease period (%u ms). "
+           "New nodes can then join with empty directories.\n",
            rescue->request.survivor_count, map->lease_ms);
 }
 

@@ -141,13 +141,15 @@ static enum err fail_empty(const struct import_report *report, const struct note
     size_t private_count = json_array_size(report->private_notes);
     const char *reason = json_string_value(json_array_get(report->left_out, 0));
     if (elsewhere.length > 0)
-        return errmsg_set(
-            detail, ERR_INVALID, "the document only refers to its annotations: import %.*s instead",
-            (int)utf8_prefix(elsewhere, URL_BYTES_SHOWN), (const char *)elsewhere.bytes);
+        return errmsg_set(detail, ERR_INVALID,
+                          "the document contains no annotations, only a link to them: "
+                          "import %.*s instead",
+                          (int)utf8_prefix(elsewhere, URL_BYTES_SHOWN),
+                          (const char *)elsewhere.bytes);
     if (private_count > 0)
         return errmsg_set(detail, ERR_INVALID,
-                          "all usable items are private (%zu; %s): pass --with-private to publish "
-                          "them to all readers of the channel",
+                          "all usable items are private (count: %zu; for example, %s): pass "
+                          "--with-private to publish them to all readers of the channel",
                           private_count,
                           json_string_value(json_array_get(report->private_notes, 0)));
     return errmsg_set(detail, ERR_INVALID, "the file was read as %s, but has no usable item%s%s",

@@ -3,24 +3,33 @@
 // The options must be listed in the order of their OPTION_* constants in annotate_commands.h.
 static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
     SPEC_TEXT("channel", "NAME", "the annotation channel"),
-    SPEC_TEXT("link", "LINK", "only annotations on this URL, magnet or\ned2k link"),
-    SPEC_TEXT("author", "AUTHOR", "only this author (32 hexadecimal digits)"),
-    SPEC_TEXT("search", "TEXT", "only annotations that contain TEXT"),
+    SPEC_TEXT("link", "LINK",
+              "select only annotations on this URL,\n"
+              "magnet link or ed2k link"),
+    SPEC_TEXT("author", "AUTHOR",
+              "select only annotations by the author with\n"
+              "this id (32 hexadecimal digits)"),
+    SPEC_TEXT("search", "TEXT", "select only annotations that contain TEXT"),
     SPEC_FLAG("muted", "include muted authors"),
     SPEC_CHOICE("sort", "time|created|rating",
-                "sort by last change (default), creation\ntime or rating"),
-    SPEC_CHOICE("order", "desc|asc", "newest or best first (default), or last"),
-    SPEC_TEXT("rating", "0-5", "the rating; 'none' removes it"),
-    SPEC_TEXT("tags", "TAG,...", "the tags; '' removes them"),
-    SPEC_TEXT("reply-to", "ID", "the annotation that this one replies to"),
+                "sort by the time of the last change\n"
+                "(default), by creation time or by rating"),
+    SPEC_CHOICE("order", "desc|asc",
+                "desc: newest or highest rated first\n"
+                "(default); asc: oldest or lowest rated first"),
+    SPEC_TEXT("rating", "0-5", "set the rating; 'none' removes the rating"),
+    SPEC_TEXT("tags", "TAG,...", "set the tags; '' removes all tags"),
+    SPEC_TEXT("reply-to", "ID", "write a reply to the annotation ID"),
     SPEC_FLAG("as-own", "import other authors' annotations as yours"),
     SPEC_FLAG("with-private",
               "also import private entries, which every\nreader of the channel can then see"),
-    SPEC_CHOICE(
-        "dates", "day-first|month-first",
-        "how to read a date such as 01/02/2026 if\nthe file's other dates do not decide it"),
+    SPEC_CHOICE("dates", "day-first|month-first",
+                "how to read a date such as 01/02/2026 if\n"
+                "no other date in the file shows the order\n"
+                "of day and month"),
     SPEC_CHOICE("format", "web-annotation|bookmarks|csv|tsv|emulecollection",
-                "the file format (default: by extension)"),
+                "the output format (default: chosen by the\n"
+                "extension of the file name)"),
     SPEC_TEXT("amule", "ADDRESS",
               "a remote aMule: HOST:PORT, or\nhttp://HOST:PORT for its REST interface"),
     SPEC_TEXT("amule-dir", "DIR", "aMule's directory (default ~/.aMule)"),
@@ -41,9 +50,10 @@ static const struct command commands[] = {
     {.name = "annotate add",
      .operands = "LINK [TEXT|-]",
      .summary = "annotate a link",
-     .detail = "Writes an annotation to --channel, signed by the user of the answering node.\n"
+     .detail = "Writes an annotation to --channel, signed with the author key of the node that\n"
+               "handles the request.\n"
                "LINK is a URL, a magnet link or an ed2k file link. '-' reads the text from\n"
-               "standard input. Give at least a text, a rating or tags.",
+               "standard input. At least one of TEXT, --rating and --tags is required.",
      .examples = "brusio annotate add https://example.com 'Worth reading' --channel books",
      .options = OPTIONS_OF_CLIENT | BITS_ANNOTATION | OPTION_BIT(OPTION_REPLY_TO),
      .words_min = 1,
@@ -83,8 +93,8 @@ static const struct command commands[] = {
     {.name = "annotate show",
      .operands = "ID",
      .summary = "show an annotation and its conflicts",
-     .detail = "If there are many conflicting versions, shows only the highest ones.\n"
-               "--conflicts shows all of them.",
+     .detail = "If there are many conflicting versions, shows only those with the highest\n"
+               "version numbers. --conflicts shows all versions.",
      .examples = "brusio annotate show \"$ID\" --conflicts",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL) | OPTION_BIT(OPTION_CONFLICTS),
      .words_min = 1,
@@ -94,8 +104,8 @@ static const struct command commands[] = {
     {.name = "annotate restore",
      .operands = "ID VERSION",
      .summary = "resolve a conflict by choosing a version",
-     .detail = "VERSION is a version that 'annotate show' prints. It is written again, and\n"
-               "replaces all conflicting versions.",
+     .detail = "VERSION is a version number that 'brusio annotate show' prints. The content of\n"
+               "that version is written as a new version, which replaces all conflicting ones.",
      .examples = "brusio annotate restore \"$ID\" \"$VERSION\"",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_CHANNEL),
      .words_min = 2,
@@ -123,8 +133,9 @@ static const struct command commands[] = {
     {.name = "annotate unsubscribe",
      .operands = "CHANNEL",
      .summary = "unsubscribe from a channel",
-     .detail = "A roaming peer deletes its copy. A cluster member keeps its copy for other\n"
-               "peers.",
+     .detail = "A roaming peer (a node that is not a cluster member) deletes its copy of the\n"
+               "channel. A cluster member keeps its copy, so that other nodes can sync with\n"
+               "it.",
      .examples = "brusio annotate unsubscribe books",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -134,7 +145,8 @@ static const struct command commands[] = {
     {.name = "annotate name",
      .operands = "[NAME]",
      .summary = "show or set your display name",
-     .detail = "Readers see NAME next to your annotations. '' removes the name.",
+     .detail = "Readers see NAME next to your annotations. An empty NAME ('') removes your\n"
+               "display name.",
      .examples = "brusio annotate name 'Ada Lovelace'",
      .options = OPTIONS_OF_CLIENT,
      .words_max = 1,
@@ -143,7 +155,7 @@ static const struct command commands[] = {
     {.name = "annotate mute",
      .operands = "AUTHOR",
      .summary = "hide an author's annotations",
-     .detail = "Affects only the listings and feeds of this node.",
+     .detail = "The annotations are hidden only in this node's listings and feeds.",
      .examples = "brusio annotate mute \"$AUTHOR\"",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -152,7 +164,7 @@ static const struct command commands[] = {
      .run = annotate_mute_command},
     {.name = "annotate unmute",
      .operands = "AUTHOR",
-     .summary = "show a muted author again",
+     .summary = "show a muted author's annotations again",
      .examples = "brusio annotate unmute \"$AUTHOR\"",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,
@@ -172,8 +184,8 @@ static const struct command commands[] = {
      .summary = "export a channel",
      .detail = "Writes to standard output, or to --file. The default format is a Web\n"
                "Annotation document. --format, or the extension .html, .csv, .tsv or\n"
-               ".emulecollection, selects another. An eMule collection holds only the ed2k\n"
-               "links.",
+               ".emulecollection, selects another format. An eMule collection holds only the\n"
+               "ed2k links.",
      .examples = "brusio annotate export books --file books.csv",
      .options = OPTIONS_OF_CLIENT | OPTION_BIT(OPTION_FILE) | OPTION_BIT(OPTION_FORMAT),
      .words_min = 1,
@@ -184,11 +196,11 @@ static const struct command commands[] = {
      .operands = "FILE|URL|-",
      .summary = "import annotations or bookmarks",
      .detail = "Detects the format: browser bookmarks, Web Annotations, or an export of\n"
-               "Hypothesis, Pinboard, Pocket, Instapaper or eMule. Paginated documents at a\n"
-               "URL are followed page by page. The entries become your annotations in\n"
-               "--channel. Entries that cannot be parsed are skipped and reported, as are\n"
-               "private entries unless you pass --with-private. Links to local files and URLs\n"
-               "with passwords count as private. --dry-run prints the report without importing.\n"
+               "Hypothesis, Pinboard, Pocket, Instapaper or eMule. If a URL has several pages,\n"
+               "all pages are imported. The entries become your annotations in --channel.\n"
+               "Entries that cannot be parsed are skipped and reported, as are private entries\n"
+               "unless you pass --with-private. Links to local files and URLs with passwords\n"
+               "count as private. --dry-run prints the report without importing.\n"
                "In a file from 'annotate export', your own annotations are restored under\n"
                "their ids, unless the stored version is at least as new. Other authors'\n"
                "annotations are skipped, or become yours with --as-own. Annotations from\n"
@@ -211,9 +223,11 @@ static const struct command commands[] = {
     {.name = "amule sync",
      .operands = "--channel NAME",
      .summary = "sync annotations with a running aMule",
-     .detail = "Shows the annotations on the files that aMule shares or downloads, warnings\n"
-               "first. Your aMule comments and ratings become annotations in the channel, and\n"
-               "the reverse. If both have changed, the annotation wins.\n"
+     .detail = "Shows the annotations on the files that aMule shares or downloads. Annotations\n"
+               "that mark a file as fake come first. Your aMule comments and ratings become\n"
+               "annotations in the channel, and your annotations become comments and ratings\n"
+               "in aMule. If a comment and its annotation have both changed, the annotation\n"
+               "wins.\n"
                "Your local aMule is found through its configuration and needs no password. For\n"
                "a remote aMule or the REST interface, use --amule-password-file or\n"
                "BRUSIO_AMULE_PASSWORD.",

@@ -52,7 +52,7 @@ static enum err explain_refusal(const struct mule *mule, long status, const json
                           "an older aMule, omit http://: --amule HOST:4712)",
                           address);
     case 409:
-        return errmsg_set(detail, ERR_MISMATCH, "aMule does not share the file");
+        return errmsg_set(detail, ERR_MISMATCH, "the file is not among aMule's shared files");
     case 429:
         return errmsg_set(
             detail, ERR_BUSY,

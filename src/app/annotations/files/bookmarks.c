@@ -332,11 +332,12 @@ static void write_tail(struct export_output *output)
     buf_append_slice(&output->bytes, slice_of_text("</DL><p>\n"));
 }
 
-const struct note_format format_bookmarks = {.name = "HTML bookmarks",
-                                             .unit = "line",
-                                             .recognizes = recognizes,
-                                             .read = read,
-                                             .write_head = write_head,
-                                             .write_note = write_note,
-                                             .write_tail = write_tail,
-                                             .losses = "reply parents or commas inside tags"};
+const struct note_format format_bookmarks = {
+    .name = "HTML bookmarks",
+    .unit = "line",
+    .recognizes = recognizes,
+    .read = read,
+    .write_head = write_head,
+    .write_note = write_note,
+    .write_tail = write_tail,
+    .losses = "the link from a reply to its parent, or commas inside tags"};

@@ -314,4 +314,5 @@ const struct note_format format_collection = {
     .write_note = write_note,
     .write_tail = write_tail,
     .capacity = "only the latest annotation on each of at most 1,024 ed2k links",
-    .losses = "tags, reply parents, ratings below 2 or more than 128 characters of text"};
+    .losses = "tags, the link from a reply to its parent, ratings below 2, or more than 128 "
+              "characters of text"};

@@ -320,8 +320,10 @@ static void set_via(struct draft *draft, const struct source_note *note,
     if (draft->annotation.link.length + draft->via.length <= LINK_BYTES_MAX)
         draft->annotation.via = buf_slice(&draft->via);
     else
-        buf_append_counted(&draft->warnings,
-                           slice_of_text("has a link so long that its author's name is omitted"));
+        buf_append_counted(
+            &draft->warnings,
+            slice_of_text("has a link so long that its author's name does not fit and is "
+                          "omitted"));
 }
 
 bool draft_compose(struct draft *draft, const struct source_note *note,
