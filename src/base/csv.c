@@ -29,8 +29,8 @@ void csv_release(struct csv *csv)
 }
 
 // Returns true if the cell starts like a spreadsheet formula, after any leading apostrophes.
-// csv_append escapes such a cell with one more apostrophe, so that the reader, which removes one,
-// restores even '=x unchanged.
+// csv_append escapes such a cell with one more apostrophe, so that the CSV reader, which removes
+// one, restores even '=x unchanged.
 static bool is_formula(struct slice cell)
 {
     size_t first = 0;

@@ -50,7 +50,8 @@ bool csv_next(struct csv *csv);
 // and `_` and `-` match a space.
 bool csv_is_named(struct slice cell, const char *name);
 
-// Returns true if the current row is the header, and then stores the column indexes in `columns`.
+// Returns true if the current row is the header row, and then stores the indexes of the wanted
+// columns in `columns`.
 typedef bool csv_columns(const struct csv *csv, size_t columns[]);
 
 // Searches the first ten non-empty rows for the header, trying comma, semicolon, tab and `|` as the

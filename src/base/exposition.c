@@ -28,8 +28,8 @@ static void append_label(struct buf *out, const struct exposition_label *label)
     buf_append(out, "\"", 1);
 }
 
-// Writes one sample. `suffix` is appended to the family's name. `bound` is the value of the "le"
-// label, or NULL to omit that label.
+// Writes one sample. `suffix` is appended to the metric family's name. `bound` is the value of the
+// "le" label, or NULL to omit that label.
 static void append_line(const struct exposition *family, const char *suffix,
                         const struct exposition_label *labels, size_t label_count,
                         const char *bound, double number)

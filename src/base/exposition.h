@@ -35,7 +35,7 @@ void exposition_add(struct buf *out, const char *name, enum exposition_kind kind
                     double number);
 
 struct exposition_histogram {
-    const double *bounds; // upper bounds of the buckets, ascending
+    const double *bounds; // upper bounds of the histogram buckets, ascending
     size_t bound_count;
     // Observations per bucket, not cumulative. An extra last element counts those above all bounds.
     const uint64_t *counts;

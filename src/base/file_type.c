@@ -8,10 +8,11 @@ enum { QUOTED_PATH_BYTES_MAX = 160 };
 struct file_type {
     size_t offset;
     const char *magic;
-    const char *contains; // optional: text that must also occur in the first bytes
+    const char *contains; // optional: text that must also occur in the file's first bytes
     const char *name;
     const char *advice;
-    bool takes_path; // the advice ends with a command, to which the path is appended
+    // The conversion advice ends with a command, to which the file's path is appended.
+    bool takes_path;
 };
 
 #define SAVE_AS_CSV "save it as CSV (UTF-8), or run: soffice --headless --convert-to csv"

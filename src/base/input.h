@@ -13,7 +13,7 @@
 #include <stdio.h>
 
 struct input {
-    FILE *stream;        // borrowed; NULL once it has ended, or if the input is a slice
+    FILE *stream;        // borrowed; NULL once the stream has ended, or if the input is a slice
     FILE *copy;          // optional file that gets a copy of every byte read; borrowed
     struct slice window; // the unconsumed bytes; borrows from `buffer` or the caller's slice
     struct buf buffer;

@@ -21,8 +21,8 @@ static inline struct nearest nearest_to(struct slice word)
     return (struct nearest){.word = word, .slips = word.length / 3 + 1};
 }
 
-// Makes `name` the suggestion if it is close enough to the word, and closer than all earlier
-// candidates.
+// Makes `name` the suggestion if it is close enough to the mistyped word, and closer than all
+// earlier candidates.
 void nearest_offer(struct nearest *nearest, const char *name);
 
 #endif

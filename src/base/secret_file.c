@@ -48,8 +48,8 @@ static bool is_pem(struct slice line, struct slice text)
            (has_space(line) && contains(text, "-----BEGIN "));
 }
 
-// Recognizes the first line of JSON, YAML, INI, XML, PuTTY and minisign files, and labels such as
-// "token:".
+// Recognizes the typical first line of JSON, YAML, INI, XML, PuTTY and minisign files, and labels
+// such as "token:".
 static bool is_header(struct slice line)
 {
     uint8_t last = line.bytes[line.length - 1];
@@ -59,8 +59,8 @@ static bool is_header(struct slice line)
             (last == ':' || (line.bytes[0] == '[' && last == ']')));
 }
 
-// Returns a description, such as "a comment", of a first line that cannot be a secret. Returns NULL
-// if the line is acceptable.
+// Returns a description, such as "a comment", of a file's first line if that line cannot be a
+// secret. Returns NULL if the line is acceptable.
 static const char *classify(struct slice line, struct slice text)
 {
     bool has_more_lines = line.length < text.length;

@@ -8,7 +8,8 @@
 
 #include <stdlib.h>
 
-// VISITS_MAX limits the records examined per page, so that one page cannot stall the event loop.
+// VISITS_MAX limits the records examined per snapshot page, so that one page cannot stall the event
+// loop.
 enum { VISITS_MAX = 8192, SLOT_BYTES = SLOTS / 8 };
 
 struct covered {
@@ -159,10 +160,10 @@ struct page {
     struct buf *out;
     size_t begun_at;  // length of `out` before this page
     struct slice end; // exclusive upper bound of the page's keys
-    // The page is being read a second time. It must then end at `end`, as it did before, regardless
-    // of the size limits.
+    // The snapshot page is being read a second time. It must then end at `end`, as it did before,
+    // regardless of the size limits.
     bool is_again;
-    struct former *former; // the next saved old version to merge into the scan
+    struct former *former; // the next copy-on-write record version to merge into the store scan
     unsigned visits;
     bool full;
     bool damaged;
@@ -222,7 +223,7 @@ static bool visit(void *context, struct slice name, struct slice value)
     return !page->full;
 }
 
-// Sets the start of the next page to just after the last record examined.
+// Sets the start of the next snapshot page to just after the last record examined.
 static void move_on(struct snapshot *snapshot, const struct page *page)
 {
     snapshot->over = !page->full;

@@ -18,7 +18,7 @@
 
 #define SNAPSHOT_BYTES_MAX ((size_t)256 << 20)
 #define SNAPSHOT_PAGE_BYTES ((size_t)1 << 20)
-// A page can exceed SNAPSHOT_PAGE_BYTES by one entry.
+// A snapshot page can exceed SNAPSHOT_PAGE_BYTES by one entry.
 #define SNAPSHOT_ANSWER_BYTES_MAX (SNAPSHOT_PAGE_BYTES + (10u << 20))
 
 struct snapshot;
@@ -27,8 +27,8 @@ struct snapshot;
 typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 
 // Creates a snapshot of `count` keyspaces, given by ID. All queued writes must have been applied to
-// the store. `bytes_max` limits the memory for saved old versions, and is SNAPSHOT_BYTES_MAX except
-// in tests.
+// the store. `bytes_max` limits the memory for the old record versions that copy-on-write saves,
+// and is SNAPSHOT_BYTES_MAX except in tests.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
                               void *context, size_t bytes_max);
 // Accepts NULL.

@@ -19,7 +19,7 @@ struct done_operation {
 // Returns a 32-bit checksum of the value.
 uint32_t done_operation_sum(struct slice value);
 
-// Returns the entry for the operation that wrote this record.
+// Returns the remembered result of the operation that wrote this record.
 struct done_operation done_operation_of(const struct record *record);
 
 void done_operation_encode(struct buf *out, const struct done_operation *done);
@@ -30,7 +30,8 @@ struct done_operation done_operation_decode(struct cursor *in);
 bool done_operation_find(struct slice all, struct operation_id id, bool deletes,
                          struct done_operation *out);
 
-// A list of at most RECORD_DONE_MAX entries. Adding to a full list drops the oldest entry.
+// A list of at most RECORD_DONE_MAX results of idempotent writes. Adding to a full list drops the
+// oldest entry.
 struct done_operations {
     uint8_t bytes[RECORD_DONE_MAX * DONE_OPERATION_BYTES];
     size_t length;

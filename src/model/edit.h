@@ -8,7 +8,7 @@
 #include "base/integer.h"
 
 enum edit {
-    EDIT_NONE,        // a plain put: the operand replaces the value
+    EDIT_NONE,        // a plain put: the request's operand replaces the value
     EDIT_ADD,         // adds the operand to the value as integers; a missing key counts as 0
     EDIT_APPEND,      // appends the operand to the value
     EDIT_OVERWRITE,   // writes the operand at an offset; zero bytes fill any gap before it
@@ -27,8 +27,9 @@ enum edit {
 WARN_UNUSED enum err edit_make(enum edit edit, uint32_t at, struct slice former, struct slice other,
                                struct buf *out);
 
-// Returns the text of the reply to an edit whose result is `value`: the sum for an addition, and
-// otherwise the length of `value` in decimal. The result points into `value` or `text`.
+// Returns the text of the reply to a read-modify-write operation (edit) whose result is `value`:
+// the sum for an addition, and otherwise the length of `value` in decimal. The result points into
+// `value` or `text`.
 struct slice edit_told(enum edit edit, struct slice value, char text[INTEGER_TEXT_BYTES_MAX]);
 
 #endif

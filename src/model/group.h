@@ -37,13 +37,13 @@ static inline bool group_part_is_told(const struct group_part *part)
 }
 
 void group_part_append(struct buf *out, const struct group_part *part);
-// Decodes the next part of a transaction. Returns false at the end, or with `parts->failed` set for
-// malformed bytes. The slices in `out` point into the input.
+// Decodes the next part (one read, write or condition) of a transaction. Returns false at the end,
+// or with `parts->failed` set for malformed bytes. The slices in `out` point into the input.
 bool group_part_next(struct cursor *parts, struct group_part *out);
 
 void group_reply_append(struct buf *out, const struct reply *reply);
-// Decodes the reply to the next part. Returns false at the end, or with `replies->failed` set for
-// malformed bytes. The slices in `out` point into the input.
+// Decodes the reply to the transaction's next part. Returns false at the end, or with
+// `replies->failed` set for malformed bytes. The slices in `out` point into the input.
 bool group_reply_next(struct cursor *replies, struct reply *out);
 
 #endif

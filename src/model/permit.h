@@ -21,7 +21,7 @@ enum role { ROLE_NONE, ROLE_READ, ROLE_WRITE, ROLE_DRILL, ROLE_ADMIN, ROLE_COUNT
 struct permit {
     char name[PERMIT_NAME_BYTES_MAX + 1];
     enum role role;
-    struct sha256 sum; // hash of the token
+    struct sha256 sum; // hash of the API token
     uint64_t made_ms;  // creation time, UTC
     // Ids of the keyspaces that the token can access. An empty list means all keyspaces.
     uint8_t keyspace_count;
@@ -37,8 +37,8 @@ WARN_UNUSED enum err role_parse(struct slice name, enum role *out);
 
 bool role_includes(enum role role, enum role needed);
 
-// A valid name has 1 to PERMIT_NAME_BYTES_MAX bytes of a-z, 0-9, '-', '_' and '.', and starts with
-// a letter or digit. "default" is reserved, because it is the root token's Redis user name.
+// A valid token name has 1 to PERMIT_NAME_BYTES_MAX bytes of a-z, 0-9, '-', '_' and '.', and starts
+// with a letter or digit. "default" is reserved, because it is the root token's Redis user name.
 bool permit_name_is_valid(struct slice name);
 
 // Returns whether the token's name and role are valid. An admin token is valid only if it is not
@@ -61,7 +61,7 @@ static inline struct slice permit_prefix(const struct permit *permit)
 bool permit_has_keyspace(const struct permit *permit, uint32_t id);
 
 void permit_encode(struct buf *out, const struct permit *permit);
-// Decodes a stored token and validates every field. Sets `in->failed` if a field is invalid.
+// Decodes a stored API token and validates every field. Sets `in->failed` if a field is invalid.
 void permit_decode(struct cursor *in, struct permit *out);
 
 #endif

@@ -12,7 +12,7 @@
 #define SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX (KEY_BYTES_MAX + 32u)
 
 struct snapshot_entry {
-    uint32_t keyspace; // keyspace id in the source cluster
+    uint32_t keyspace; // keyspace id in the cluster that was backed up
     uint8_t type;      // type of the value, as in struct record; 0 is a string
     uint64_t expiry_ms;
     struct slice key;
@@ -21,8 +21,8 @@ struct snapshot_entry {
 
 void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry);
 
-// Decodes the next entry. Returns false at the end, or with `in->failed` set for malformed bytes.
-// The entry's slices point into the input.
+// Decodes the next backup entry. Returns false at the end, or with `in->failed` set for malformed
+// bytes. The entry's slices point into the input.
 bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out);
 
 // Hashes every field except the keyspace id, for a digest of a keyspace's contents.

@@ -10,7 +10,7 @@ struct pipe_ops {
     // Wraps a non-blocking socket, which the caller still owns. Returns NULL on failure.
     void *(*begin)(int socket);
 
-    // Whether the handshake has completed.
+    // Whether the transport's handshake has completed.
     bool (*is_established)(const void *pipe);
 
     // Like recv and send: return the number of bytes, 0 at the end of the stream, or -1 with errno.
@@ -18,7 +18,7 @@ struct pipe_ops {
     ssize_t (*receive)(void *pipe, void *into, size_t capacity);
     ssize_t (*send)(void *pipe, const void *bytes, size_t length);
 
-    // Frees the pipe. Call it before closing the socket. Accepts NULL.
+    // Frees the transport's state for one socket. Call it before closing the socket. Accepts NULL.
     void (*end)(void *pipe);
 };
 

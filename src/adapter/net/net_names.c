@@ -12,13 +12,13 @@ struct net_names_mail {
     pthread_mutex_t lock;
     uv_async_t *bell; // wakes the event loop; NULL after net_names_close
     struct list answered;
-    unsigned references; // one per thread, plus one until net_names_close
+    unsigned references; // one per resolver thread, plus one until net_names_close
 };
 
 // One host name being resolved. Its thread reads `host` and writes `status` and `addresses`. All
 // other fields belong to the event loop.
 struct name {
-    struct list in_names; // in net_names.asked
+    struct list in_names; // link in the list net_names.asked
     struct list in_mail;
     struct list lookups;
     struct net_names_mail *mail;
@@ -100,7 +100,8 @@ void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data)
     names->bell.data = bell_data;
 }
 
-// The thread starts with all signals blocked, so that only the event loop's thread receives them.
+// The resolver thread starts with all signals blocked, so that only the event loop's thread
+// receives them.
 static int start_thread(struct name *name)
 {
     pthread_attr_t attributes;

@@ -33,7 +33,7 @@ struct net_names {
 };
 
 // `status` is the result of getaddrinfo. If it is 0, `addresses` has at least one entry, with port
-// 0. The list is valid only during the call.
+// 0. The address list is valid only during the call.
 typedef void net_names_found(void *owner, int status, const struct addrinfo *addresses);
 
 // A pending lookup. The caller must keep it alive until `found` is called or the lookup is
@@ -46,7 +46,8 @@ struct net_lookup {
 
 void net_names_init(struct net_names *names, uv_loop_t *loop, void *bell_data);
 
-// Starts a lookup. Returns ERR_BUSY and leaves `lookup` cancelled if too many are in progress.
+// Starts a host name lookup. Returns ERR_BUSY and leaves `lookup` cancelled if too many are in
+// progress.
 WARN_UNUSED enum err net_names_find(struct net_names *names, const char *host,
                                     struct net_lookup *lookup, net_names_found *found, void *owner);
 

@@ -101,8 +101,8 @@ static bool has_failed(const struct net_endpoint *endpoint)
     return false;
 }
 
-// Tells the `surveyed` callback which nodes have answered at the seed's addresses. The callback may
-// replace the seeds, so `seed` must not be used afterwards.
+// Tells the `surveyed` callback which nodes have answered at the IP addresses of `seed`, a --join
+// host name. The callback may replace the seeds, so `seed` must not be used afterwards.
 static void report_survey(const struct net_seed *seed)
 {
     char name[NET_ADDRESS_TEXT_BYTES];
@@ -142,9 +142,9 @@ void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net
 
 // --- resolving names
 
-// Makes the seed's endpoints match the resolved addresses in `found`. An address that is still
-// listed keeps its endpoint, including the connection and the ID of the node that answered there.
-// Returns false if some address got no endpoint.
+// Makes the endpoints of a seed (a --join address) match the resolved IP addresses in `found`. An
+// address that is still listed keeps its endpoint, including the connection and the ID of the node
+// that answered there. Returns false if some address got no endpoint.
 static bool update_endpoints(struct net_seed *seed, const struct addrinfo *found)
 {
     struct list previous;
@@ -182,7 +182,7 @@ static void on_resolved(void *owner, int status, const struct addrinfo *found)
     struct net_context *context = seed->seeds->context;
     seed->is_resolving = false;
     seed->resolve_at_ms = uv_now(context->loop) + RESOLVE_INTERVAL_MS;
-    // After a failed lookup, messages still go to the previous addresses.
+    // After a failed lookup, messages still go to the previously resolved addresses.
     seed->is_resolved = status == 0 && update_endpoints(seed, found);
     if (status != 0)
         net_context_log(context, LOG_INFO, "cannot resolve the join address %s: %s",
@@ -202,7 +202,7 @@ void net_seeds_refresh(struct net_seeds *seeds)
     }
 }
 
-// --- the list of seeds
+// --- the list of seed addresses
 
 void net_seeds_init(struct net_seeds *seeds, struct net_context *context, net_surveyed *surveyed)
 {

@@ -1,7 +1,7 @@
 // The seed addresses (--join) at which this node looks for its cluster. Messages to PEER_SEED
 // (port/net.h) go to them.
 //
-// One host name can stand for several nodes. The owner can ask for surveys, which report the nodes
+// One host name can stand for several nodes. The caller can ask for surveys, which report the nodes
 // that answer at a name's IP addresses. Each IP address is then a separate endpoint, and the name
 // is resolved again periodically while messages are sent to it. Without surveys, a seed has one
 // endpoint, which connects to any address of the name.
@@ -28,39 +28,39 @@ struct net_seed {
     struct net_seeds *seeds;
     struct net_address address;
     struct list endpoints;
-    bool is_surveyed; // the seed is a host name with one endpoint per IP address
-    bool is_resolved; // the last lookup succeeded, and each of its addresses has an endpoint
+    bool is_surveyed; // the seed address is a host name with one endpoint per IP address
+    bool is_resolved; // the last DNS lookup succeeded, and each of its addresses has an endpoint
     bool is_resolving;
-    uint64_t resolve_at_ms; // the earliest time of the next lookup
+    uint64_t resolve_at_ms; // the earliest time of the next DNS lookup
     struct net_lookup lookup;
 };
 
 struct net_seeds {
     struct net_context *context;
     net_surveyed *surveyed;         // receives the reports of which nodes answered; may be NULL
-    char text[NET_SEEDS_BYTES_MAX]; // the last argument of net_seeds_set
+    char text[NET_SEEDS_BYTES_MAX]; // the address list last passed to net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];
     unsigned count;
 };
 
 void net_seeds_init(struct net_seeds *seeds, struct net_context *context, net_surveyed *surveyed);
 
-// Replaces the seeds with a comma-separated list, unless the list is unchanged. An empty list
-// removes all seeds. Invalid addresses are logged and skipped.
+// Replaces the seed addresses (--join) with a comma-separated list, unless the list is unchanged.
+// An empty list removes all seeds. Invalid addresses are logged and skipped.
 void net_seeds_set(struct net_seeds *seeds, const char *text);
 
-// Starts a lookup for each host name that has not been resolved recently.
+// Starts a DNS lookup for each --join host name that has not been resolved recently.
 void net_seeds_refresh(struct net_seeds *seeds);
 
-// Iterates over the seed's endpoints that should receive a message of the priority class `lane`.
-// Returns the endpoint after `previous`, or the first one if `previous` is NULL. Returns NULL after
-// the last.
+// Iterates over the endpoints (resolved addresses) of `seed` that should receive a message of the
+// priority class `lane`. Returns the endpoint after `previous`, or the first one if `previous` is
+// NULL. Returns NULL after the last.
 const struct net_endpoint *net_seed_next_recipient(const struct net_seed *seed,
                                                    const struct net_endpoint *previous,
                                                    enum net_lane lane);
 
-// Records that node `peer` answered at `address`, if that address is an endpoint. Calls the
-// `surveyed` callback for each host name that has this address.
+// Records that node `peer` answered at `address`, if that address belongs to a seed (--join). Calls
+// the `surveyed` callback for each host name that has this address.
 void net_seeds_answered(struct net_seeds *seeds, uint64_t peer, const struct net_address *address);
 
 #endif

@@ -27,16 +27,16 @@ void net_tls_free(struct net_tls *tls); // accepts NULL
 uint8_t *net_tls_reserve(struct net_tls *tls, size_t length);
 void net_tls_received(struct net_tls *tls, size_t length);
 
-// Advances the handshake and appends outgoing bytes to `out`. Returns ERR_RETRY if it needs more
-// input.
+// Advances the TLS handshake and appends outgoing bytes to `out`. Returns ERR_RETRY if it needs
+// more input.
 WARN_UNUSED enum err net_tls_handshake(struct net_tls *tls, struct buf *out);
 
-// Decrypts up to `room` bytes from one record. Returns ERR_RETRY if no complete record is buffered,
-// and ERR_INVALID if the record fails authentication.
+// Decrypts up to `room` bytes from one TLS record. Returns ERR_RETRY if no complete record is
+// buffered, and ERR_INVALID if the record fails authentication.
 WARN_UNUSED enum err net_tls_decrypt(struct net_tls *tls, uint8_t *into, size_t room,
                                      size_t *length);
 
-// Encrypts `plain` and appends the records to `out`.
+// Encrypts `plain` and appends the TLS records to `out`.
 WARN_UNUSED enum err net_tls_encrypt(struct net_tls *tls, struct slice plain, struct buf *out);
 
 #endif

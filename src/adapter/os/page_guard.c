@@ -9,7 +9,7 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; // serializes page_guard_install
 static struct sigaction former;
 
-// Where this thread resumes after an unreadable page. NULL outside page_guard_run.
+// Where this thread resumes after an unreadable memory-mapped page. NULL outside page_guard_run.
 static _Thread_local sigjmp_buf *resume_point;
 
 void page_guard_leave(void)
@@ -23,7 +23,8 @@ static void on_signal(int number, siginfo_t *info, void *context)
     page_guard_leave();
     if ((former.sa_flags & SA_SIGINFO) != 0)
         former.sa_sigaction(number, info, context);
-    else // restore the old action; the read is retried and raises the signal again
+    // Restore the previous SIGBUS action; the faulting read is retried and raises the signal again.
+    else
         CHECK(sigaction(SIGBUS, &former, NULL) == 0);
 }
 

@@ -18,11 +18,11 @@
 // Installs the SIGBUS handler, unless it is already installed.
 void page_guard_install(void);
 
-// Runs `work`. Returns false if it was aborted because a page could not be read.
+// Runs `work`. Returns false if it was aborted because a memory-mapped page could not be read.
 WARN_UNUSED bool page_guard_run(void (*work)(void *context), void *context);
 
-// Aborts the calling thread's `work`, as an unreadable page would. Returns normally if the thread
-// is not inside page_guard_run.
+// Aborts the function that page_guard_run is running on this thread, as an unreadable memory-mapped
+// page would. Returns normally if the thread is not inside page_guard_run.
 void page_guard_leave(void);
 
 #endif

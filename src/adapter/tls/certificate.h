@@ -23,11 +23,12 @@ WARN_UNUSED enum err certificate_load(const char *certificate_path, const char *
                                       struct errmsg *detail);
 void certificate_release(void);
 
-// Returns the expiry time in seconds since 1970, or 0 if no certificate is loaded.
+// Returns the server certificate's expiry time in seconds since 1970, or 0 if no certificate is
+// loaded.
 int64_t certificate_expiry_s(void);
 
-// Copies the loaded chain and key. The caller owns the copies, which are allocated as
-// GNUTLS_CERT_RETR_DEINIT_ALL requires. Returns false if GnuTLS runs out of memory.
+// Copies the loaded certificate chain and private key. The caller owns the copies, which are
+// allocated as GNUTLS_CERT_RETR_DEINIT_ALL requires. Returns false if GnuTLS runs out of memory.
 bool certificate_copy(struct gnutls_pcert_st **chain, unsigned *count,
                       struct gnutls_privkey_st **key);
 

@@ -18,7 +18,7 @@ struct client_tls {
     gnutls_session_t session;
     gnutls_certificate_credentials_t credentials;
     bool is_open;
-    bool send_is_pending; // GnuTLS holds a record that the socket has not accepted yet
+    bool send_is_pending; // GnuTLS holds a TLS record that the socket has not accepted yet
 };
 
 // After a TLS 1.3 KeyUpdate, GnuTLS returns GNUTLS_E_AGAIN even if more records are in the socket.
@@ -37,7 +37,8 @@ static int on_key_update(gnutls_session_t session, unsigned type, unsigned when,
 }
 
 // Gives GnuTLS a copy of the server certificate. GnuTLS calls this in every handshake, even in the
-// sessions that the HTTP library creates, so this is also where the KeyUpdate hook is installed.
+// sessions that the HTTP library (libmicrohttpd) creates, so this is also where the KeyUpdate hook
+// is installed.
 static int provide_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *request,
                                gnutls_pcert_st **chain, unsigned *count, gnutls_ocsp_data_st **ocsp,
                                unsigned *ocsp_count, gnutls_privkey_t *key, unsigned *flags)

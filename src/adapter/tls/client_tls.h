@@ -10,8 +10,8 @@
 // Non-blocking TLS for the Redis ports. The first calls to `receive` perform the handshake.
 extern const struct pipe_ops client_tls_ops;
 
-// The HTTP library creates its own GnuTLS sessions. It needs the priority string and the
-// certificate callback, which is a gnutls_certificate_retrieve_function3.
+// The HTTP library (libmicrohttpd) creates its own GnuTLS sessions. It needs the priority string
+// and the certificate callback, which is a gnutls_certificate_retrieve_function3.
 extern const char client_tls_priorities[];
 void *client_tls_certificate_callback(void);
 

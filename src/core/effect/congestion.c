@@ -1,6 +1,7 @@
 #include "core/effect/congestion.h"
 
-// The minimum delay is measured again after this time, because the network route may have changed.
+// The minimum round-trip time is measured again after this time, because the network route may have
+// changed.
 enum { LEAST_AGE_MAX_US = 10 * 1000 * 1000 };
 
 void congestion_init(struct congestion *congestion)
@@ -23,7 +24,9 @@ void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t 
         congestion->least_us = delay_us;
         congestion->least_since_us = now_us;
     } else if (now_us >= congestion->least_since_us + LEAST_AGE_MAX_US) {
-        congestion->least_us = 0; // the next ACK measures it; the small window drains the queue
+        // The next ACK measures the minimum again, while the small window drains the network's
+        // queue.
+        congestion->least_us = 0;
         congestion->window = CONGESTION_WINDOW_MIN;
         return;
     }

@@ -26,11 +26,12 @@ struct congestion {
 
 void congestion_init(struct congestion *congestion);
 
-// Updates the window for an ACK that took `delay_us`. `full` is true if the window was fully used.
+// Updates the congestion window for an ACK whose round trip took `delay_us`. `full` is true if the
+// window was fully used.
 void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t delay_us,
                        bool full);
 
-// Resets the window to its minimum after a timeout.
+// Resets the congestion window to its minimum after a timeout.
 void congestion_on_timeout(struct congestion *congestion);
 
 #endif

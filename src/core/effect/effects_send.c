@@ -1,5 +1,5 @@
 // Sends a message whole or in fragments. Drops the message if its kind requires a higher cluster
-// version than the current one.
+// version than the one in effect.
 #include "core/effect/effects.h"
 
 size_t effects_send(struct effects *effects, uint64_t peer, uint64_t to_incarnation,

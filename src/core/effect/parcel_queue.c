@@ -10,7 +10,7 @@ enum { AGAIN_US = 400 * 1000, AGAIN_DELAYS = 4 };
 struct parcel {
     struct list link;
     uint64_t sequence;
-    uint64_t start; // offset of the message in the stream
+    uint64_t start; // offset of the message in the byte stream to the peer
     enum message_kind kind;
     struct buf bytes;
 };
@@ -129,7 +129,7 @@ void parcel_queue_pump(struct parcel_queue *queue, struct effects *effects)
     invariants(queue);
 }
 
-// Restarts transmission at the last position that the peer acknowledged.
+// Restarts transmission at the last stream position that the peer acknowledged.
 static void rewind_to_taken(struct parcel_queue *queue)
 {
     queue->sent = queue->taken;

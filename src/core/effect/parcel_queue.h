@@ -22,7 +22,7 @@
 
 #define PIECE_BYTES_MAX (32u << 10)
 #define PARCEL_QUEUE_BYTES_MAX (64u << 20)
-// The queue is discarded if the peer acknowledges nothing for this long.
+// A peer's send queue is discarded if the peer acknowledges nothing for this long.
 #define PARCEL_PATIENCE_US (3 * 1000 * 1000)
 
 struct effects;
@@ -34,12 +34,13 @@ struct parcel_queue {
     uint64_t stream; // identifies the stream: the sequence number of its first message
     uint64_t taken;
     uint64_t sent;
-    uint64_t reached; // the highest position ever sent
+    uint64_t reached; // the highest stream position ever sent
     uint64_t end;
-    uint64_t moved_us;   // time of the last acknowledged progress, or the start of the stream
-    uint64_t again_us;   // retransmission deadline
-    uint64_t again_from; // where the last resend began; a gap there triggers no second one
-    uint64_t timed_to;   // the position whose round trip is being measured; 0 if none
+    uint64_t moved_us; // time of the last acknowledged progress, or the start of the stream
+    uint64_t again_us; // retransmission deadline
+    // Stream position at which the last resend began; a gap there triggers no second resend.
+    uint64_t again_from;
+    uint64_t timed_to; // the stream position whose round trip is being measured; 0 if none
     uint64_t timed_us;
     struct congestion congestion;
 };
@@ -61,11 +62,11 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
 
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects);
 
-// Return whether the queue holds a message with at most this sequence number, or of this kind.
+// Return whether the send queue holds a message with at most this sequence number, or of this kind.
 bool parcel_queue_has(const struct parcel_queue *queue, uint64_t sequence);
 bool parcel_queue_has_kind(const struct parcel_queue *queue, enum message_kind kind);
 
-// Returns whether the queue has space for a message of `bytes` (invariant 3).
+// Returns whether the send queue has space for a message of `bytes` (invariant 3).
 bool parcel_queue_has_room(const struct parcel_queue *queue, size_t bytes);
 
 #endif

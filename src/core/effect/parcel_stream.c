@@ -69,7 +69,7 @@ static void keep_ahead(struct parcel_stream *stream, const struct message *messa
     kept->length = piece->bytes.length;
     memcpy(kept->bytes, piece->bytes.bytes, piece->bytes.length);
     stream->ahead_bytes += kept->length;
-    list_append(after->next, &kept->link); // keeps the list sorted by position
+    list_append(after->next, &kept->link); // keeps the list sorted by stream position
 }
 
 static void drop_message(struct parcel_stream *stream)

@@ -34,7 +34,8 @@ void parcel_stream_release(struct parcel_stream *stream);
 // acknowledged.
 bool parcel_stream_take(struct parcel_stream *stream, const struct message *message);
 
-// Returns the position up to which the stream has no gaps, including buffered fragments.
+// Returns the byte position up to which the received stream has no gaps, including buffered
+// fragments.
 uint64_t parcel_stream_reach(const struct parcel_stream *stream);
 
 // Returns the next complete message, or an empty slice if there is none. The slice is valid until

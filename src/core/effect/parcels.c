@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-// The state of a peer is freed after this long without a large transfer.
+// A peer's send queue and reassembly state are freed after this long without a large transfer.
 enum { IDLE_US = 30 * 1000 * 1000 };
 
 struct parcel_peer {

@@ -35,19 +35,20 @@ void parcels_release(struct parcels *parcels);
 bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct message *message);
 
 // Queues a copy of the message, whose header is filled in, and starts sending it. Returns its
-// length, or 0 if the queue is full.
+// length, or 0 if the peer's send queue is full.
 size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t peer,
                     const struct message *message);
 
-// Accepts a fragment and returns the peer's stream, or NULL if no message is complete. The caller
-// must consume all complete messages before the next fragment from this peer.
+// Accepts a fragment and returns the peer's reassembly stream, or NULL if no message is complete.
+// The caller must consume all complete messages before the next fragment from this peer.
 struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *effects,
                                        uint64_t peer, const struct message *message);
 void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t peer,
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);
 
-// Returns whether a message to the peer with at most this sequence number is still in transit.
+// Returns whether a fragmented message to the peer with at most this sequence number is still in
+// transit.
 bool parcels_has(const struct parcels *parcels, uint64_t peer, uint64_t sequence);
 bool parcels_has_kind(const struct parcels *parcels, uint64_t peer, enum message_kind kind);
 
@@ -61,7 +62,7 @@ uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t peer);
 // extends the deadline to at most PARCELS_AGE_MAX_US after the start.
 uint64_t parcels_deadline_us(uint64_t since_us, uint64_t age_us, uint64_t moved_us);
 
-// Returns whether the peer's queue has space for another message of `bytes`.
+// Returns whether the send queue for the peer has space for another message of `bytes`.
 bool parcels_have_room(const struct parcels *parcels, uint64_t peer, size_t bytes);
 
 #endif

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-// A bundle export or import in progress.
+// A running export or import of a bundle (a file of operations).
 struct carried {
     struct list link;
     struct replica *replica; // not owned; the transfer fails when the replica's removal begins
@@ -78,7 +78,7 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
         error = ERR_TOO_LARGE;
     if (error == ERR_OK && !carried->export.over)
         return;
-    // The reply waits until the exported operations are durable here.
+    // The client's reply waits until the exported operations are durable on this node.
     if (error == ERR_OK)
         error = deferred_value(gossip, effects, carried->handle,
                                &(struct reply){.value = buf_slice(out)});
@@ -91,8 +91,8 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
 // --- import
 
 // Processes the bundle's stability record (the primary's list of confirmed operations), even if the
-// bundle's closing version vector was rejected. Then retries adopting the garbage collection
-// horizon, which may have been waiting for the imported operations.
+// version vector at the end of the bundle was rejected. Then retries adopting the garbage
+// collection horizon, which may have been waiting for the imported operations.
 static void take_stability(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            const struct bundle_import *import)
 {
@@ -122,14 +122,14 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
     end(gossip, carried);
 }
 
-// Returns whether an import must pause because too many writes are waiting to become durable.
+// Returns whether a bundle import must pause because too many writes are waiting to become durable.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
     return carried->imports && carried->import.is_checked && deferred_is_busy(gossip);
 }
 
-// Processes the next part of an import. The first pass verifies the bundle, and the second applies
-// it. Returns false when the import has finished or failed.
+// Processes the next part of a bundle import. The first pass verifies the bundle, and the second
+// applies it. Returns false when the import has finished or failed.
 static bool go_on_importing(struct gossip *gossip, struct effects *effects, struct carried *carried,
                             size_t *budget_bytes)
 {
@@ -198,7 +198,7 @@ void bundles_answer(struct gossip *gossip, struct effects *effects, struct repli
         effects_wake(effects, gossip->now_us + 1);
 }
 
-// Returns the next bundle that can make progress, or NULL.
+// Returns the next bundle import or export that can make progress, or NULL.
 static struct carried *next_to_go_on(const struct gossip *gossip)
 {
     for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next)
@@ -224,7 +224,7 @@ void bundles_tick(struct gossip *gossip, struct effects *effects)
     struct carried *carried = next_to_go_on(gossip);
     if (carried == NULL)
         return;
-    // Bundles are served round-robin.
+    // Running imports and exports are served round-robin.
     list_remove(&carried->link);
     list_append(&gossip->carried, &carried->link);
     go_on(gossip, effects, carried);

@@ -5,14 +5,15 @@
 
 #include "core/gossip/replica.h"
 
-// Starts an export or import. Replies ERR_BUSY if GOSSIP_CARRIED_MAX are already running.
+// Starts a bundle export or import. Replies ERR_BUSY if GOSSIP_CARRIED_MAX are already running.
 void bundles_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                     uint64_t handle, const struct request *request);
 
-// Advances one running bundle, and fails every import or export whose replica is being removed.
+// Advances one running bundle import or export, and fails every import or export whose replica is
+// being removed.
 void bundles_tick(struct gossip *gossip, struct effects *effects);
 
-// Returns whether any bundle can make progress now.
+// Returns whether any bundle import or export can make progress now.
 bool bundles_are_due(const struct gossip *gossip);
 
 void bundles_release(struct gossip *gossip);

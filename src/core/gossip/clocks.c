@@ -42,7 +42,8 @@ static void insert(int64_t *sorted, unsigned count, int64_t ahead_ms)
     sorted[count] = ahead_ms;
 }
 
-// Returns the median of the clocks that have run without a jump for at least `steady_ms`.
+// Returns the median of the known wall clocks that have run without a jump for at least
+// `steady_ms`.
 static struct most most_of(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms)
 {
     int64_t sorted[CLOCKS_OTHERS_MAX + 1];
@@ -71,8 +72,8 @@ void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms)
     clocks->own_ahead_ms = ahead_ms;
 }
 
-// Returns the peer's entry. A new peer gets a free entry, or replaces the least recently heard
-// peer.
+// Returns the peer's entry in the table of clock readings. A new peer gets a free entry, or
+// replaces the least recently heard peer.
 static struct clock_told *place_of(struct clocks *clocks, uint64_t peer)
 {
     struct clock_told *oldest = &clocks->others[0];

@@ -23,7 +23,7 @@
 #define CLOCKS_APART_MS 30000
 // A peer's clock reading is discarded after this time.
 #define CLOCKS_HEARD_US_MAX (UINT64_C(24) * 3600 * 1000 * 1000)
-// A reading with a longer round trip than this is too imprecise to use.
+// A peer's clock reading with a longer round trip than this is too imprecise to use.
 #define CLOCKS_ANSWER_US_MAX (UINT64_C(5) * 1000 * 1000)
 
 struct clock_told {
@@ -37,15 +37,15 @@ struct clocks {
     bool is_told; // the local clock has been read at least once
     int64_t own_ahead_ms;
     int64_t steady_ahead_ms; // the local clock's offset after its last jump, or at startup
-    uint64_t steady_us;      // monotonic time of the last jump, or of startup
-    int64_t jump_ms;         // the size of the last jump; 0 if there was none
+    uint64_t steady_us;      // monotonic time of the local clock's last jump, or of startup
+    int64_t jump_ms;         // the size of the local clock's last jump; 0 if there was none
     struct clock_told others[CLOCKS_OTHERS_MAX];
     unsigned count;
 };
 
 // A zero-initialized struct clocks is ready for use.
 
-// Records a reading of the local clock.
+// Records a reading of the local wall clock.
 void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 
 // Records a peer's clock reading `utc_ms`, taken from the reply to a request sent at `asked_us`.
@@ -64,14 +64,14 @@ uint64_t clocks_now_ms(const struct clocks *clocks, uint64_t now_us);
 // Returns the time from which a TTL is counted. It is like clocks_now_ms, but chooses the later
 // time if the clocks disagree and neither side has a majority, so that nothing expires early.
 uint64_t clocks_begin_ms(const struct clocks *clocks, uint64_t now_us);
-// Returns a UTC time that a majority of the clocks has passed, or 0 if no clock has run for
-// `steady_ms` without a jump.
+// Returns a UTC time that a majority of the known clocks (this node's and its peers') has passed,
+// or 0 if no clock has run for `steady_ms` without a jump.
 uint64_t clocks_passed_ms(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms);
 
-// The comparison of the local clock with the others, for warnings and status output.
+// The comparison of the local clock with other peers' clocks, for warnings and status output.
 struct clocks_view {
-    int64_t ahead_ms; // offset from the majority, negative if behind; 0 if they agree
-    unsigned others;  // the number of other clocks
+    int64_t ahead_ms; // offset from the majority of clocks, negative if behind; 0 if they agree
+    unsigned others;  // the number of other peers' clocks
     bool is_outvoted; // a majority contradicts the local clock; false for a tie
 };
 struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);

@@ -30,7 +30,7 @@ static void add(struct gossip *gossip, struct effects *effects, const struct def
     gossip->reply_count++;
     gossip->reply_bytes += entry->value != NULL ? entry->reply.value.length : 0;
     // If the request wrote nothing, the store will report no completed write that releases this
-    // entry, so check the queue now.
+    // reply, so check the queue of deferred replies now.
     deferred_on_durable(gossip, effects, gossip->overlay.durable);
 }
 

@@ -16,7 +16,7 @@
 enum {
     FORGOTTEN_PAIRS = 1024,
     FORGET_MS = 10,
-    IDLE_US = 1000 * 1000, // polling interval for idle sessions
+    IDLE_US = 1000 * 1000, // polling interval for idle anti-entropy sessions
     PACED_US = 50 * 1000,  // polling interval for sessions that are rate-limited
 };
 
@@ -269,8 +269,8 @@ static void tick_replicas(struct gossip *gossip, struct effects *effects)
 void gossip_tick(struct gossip *gossip, struct effects *effects)
 {
     pace_begin_step(gossip, effects);
-    // Running sessions get the send budget before new work does, so they finish even at a low rate
-    // limit.
+    // Running anti-entropy sessions get the rate limit's byte budget before new work does, so they
+    // finish even at a low rate limit.
     sessions_pump(gossip, effects);
     hello_tick(gossip, effects);
     bundles_tick(gossip, effects);
@@ -307,7 +307,8 @@ bool gossip_takes(enum message_kind kind)
     return message_is_optimistic(kind);
 }
 
-// Returns the id of the keyspace that a message refers to, or 0 for a hello.
+// Returns the id of the keyspace that a message refers to, or 0 for a hello (peer discovery)
+// message.
 static uint64_t space_of(const struct message *message)
 {
     switch (message->kind) {

@@ -34,7 +34,7 @@ void gossip_init(struct gossip *gossip, const struct gossip_config *config,
 void gossip_release(struct gossip *gossip);
 
 // Starts replicating a keyspace or channel. Returns ERR_EXISTS if it is already replicated,
-// ERR_BUSY while an earlier replica is being removed, ERR_FULL beyond GOSSIP_REPLICAS_MAX,
+// ERR_BUSY while an earlier replica of it is being removed, ERR_FULL beyond GOSSIP_REPLICAS_MAX,
 // ERR_INVALID if the channel name is too long, and ERR_CORRUPT, ERR_IO or ERR_VERSION for store
 // errors.
 WARN_UNUSED enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace,
@@ -53,10 +53,10 @@ void gossip_leave_on(struct gossip *gossip, uint64_t id);
 // Removes the replica of a deleted keyspace unconditionally, including its logical clock.
 void gossip_drop(struct gossip *gossip, uint64_t id);
 
-// Supplies the machine's UTC time, which the core then advances with the monotonic clock. Nothing
-// expires before the first call. The time determines which versions reads hide and, together with
-// other peers' clocks, when the primary deletes them (rule R16). It does not affect which
-// operations are applied, stored or sent.
+// Supplies the machine's UTC time, which this module then advances with the monotonic clock.
+// Nothing expires before the first call. The time determines which versions reads hide and,
+// together with other peers' clocks, when the keyspace's primary deletes them (rule R16). It does
+// not affect which operations are applied, stored or sent.
 void gossip_tell_utc(struct gossip *gossip, uint64_t now_us, uint64_t utc_ms);
 
 // Limits outgoing traffic to `bytes_per_s`. 0 means no limit.
@@ -65,9 +65,9 @@ void gossip_set_rate(struct gossip *gossip, uint64_t bytes_per_s);
 // --- events
 
 void gossip_tick(struct gossip *gossip, struct effects *effects);
-// Prepares for shutdown; handover_is_over reports when the peer may exit. `for_good` means that the
-// node was removed from the cluster and its disk may be discarded. The node then refuses new writes
-// and sessions, and waits without a timeout until a member has all of its data.
+// Prepares for shutdown; handover_is_over reports when this process may exit. `for_good` means that
+// the node was removed from the cluster and its disk may be discarded. The node then refuses new
+// writes and sessions, and waits without a timeout until a member has all of its data.
 void gossip_part(struct gossip *gossip, struct effects *effects, bool for_good);
 // Returns whether the message kind belongs to optimistic replication. gossip_on_message ignores all
 // other kinds.

@@ -4,7 +4,9 @@
 
 enum {
     HANDOVER_US = 700 * 1000,
-    AGAIN_US = 150 * 1000, // interval between handover attempts; each prefers another peer
+    // Interval between attempts to hand over data before shutdown; each attempt prefers another
+    // peer.
+    AGAIN_US = 150 * 1000,
 };
 
 void handover_begin(struct gossip *gossip, bool for_good)
@@ -27,8 +29,8 @@ static bool has_to_give(const struct gossip *gossip, const struct replica *repli
            !knowledge_is_empty(&replica->space.known);
 }
 
-// Chooses a reachable peer that replicates the keyspace. Prefers members, because they never
-// unsubscribe, and then the peer that was contacted least recently.
+// Chooses a reachable peer that replicates the keyspace. Prefers cluster members, because they
+// never unsubscribe, and then the peer that was contacted least recently.
 static struct peer *find_near(const struct gossip *gossip, uint64_t space)
 {
     struct peer *best = NULL;
@@ -45,8 +47,8 @@ static struct peer *find_near(const struct gossip *gossip, uint64_t space)
 }
 
 // Makes a node that was removed from the cluster refuse new data, once its bundle imports and
-// exports have finished. Open sessions are dropped, so that no peer concludes that its writes are
-// safe on this node.
+// exports have finished. Open anti-entropy sessions are dropped, so that no peer concludes that its
+// writes are safe on this node.
 static void close_down(struct gossip *gossip)
 {
     if (gossip->is_closed || !gossip->parts_for_good || gossip->carried_count > 0)
@@ -67,7 +69,7 @@ void handover_tick(struct gossip *gossip, struct effects *effects)
             struct replica *replica = LIST_ITEM(at, struct replica, link);
             const struct peer *peer =
                 has_to_give(gossip, replica) ? find_near(gossip, replica->space.id) : NULL;
-            // If the session cannot be opened now, the next tick tries again.
+            // If the anti-entropy session cannot be opened now, the next tick tries again.
             enum err error = peer == NULL
                                  ? ERR_OK
                                  : sessions_open(gossip, effects, replica, peer->store_id, false);

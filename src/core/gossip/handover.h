@@ -10,10 +10,11 @@
 
 void handover_begin(struct gossip *gossip, bool for_good);
 
-// Opens the sessions needed for the handover, and schedules the next tick. Call it on every tick.
+// Opens the anti-entropy sessions that hand over this node's data before shutdown, and schedules
+// the next tick. Call it on every tick.
 void handover_tick(struct gossip *gossip, struct effects *effects);
 
-// Returns whether the peer may exit.
+// Returns whether the handover has ended, so that this process may exit.
 bool handover_is_over(const struct gossip *gossip);
 
 #endif

@@ -30,7 +30,7 @@ static void put_spaces(struct gossip *gossip, struct buf *out)
     }
 }
 
-// Sends a hello with this peer's replicas and known peers.
+// Sends a hello (peer discovery) message with this node's replicas and the peers that it knows.
 static void greet(struct gossip *gossip, struct effects *effects, uint64_t peer, bool answer)
 {
     struct buf spaces;
@@ -96,8 +96,8 @@ static void on_told(void *context, uint64_t store_id, struct slice address)
         hello_meet(gossip, gossip->effects, store_id, address, false);
 }
 
-// Parses the replica list of a hello. Stores the ids in `peer`, and reports unknown channels
-// through on_channel.
+// Parses the replica list of a hello message. Stores the replicas' ids in `peer`, and reports
+// unknown channels through on_channel.
 static bool take_spaces(struct gossip *gossip, struct peer *peer, struct slice bytes)
 {
     struct cursor in = cursor_of(bytes);
@@ -118,7 +118,8 @@ static bool take_spaces(struct gossip *gossip, struct peer *peer, struct slice b
     return peer_set_spaces(peer, buf_slice(&gossip->scratch)) == ERR_OK;
 }
 
-// Records the peer's clock. The round-trip time bounds the age of the reading.
+// Records the clock reading in the peer's hello message. The round-trip time bounds the age of the
+// reading.
 static void hear_clock(struct gossip *gossip, struct peer *peer,
                        const struct message_peer_hello *hello)
 {
@@ -145,7 +146,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
         greet(gossip, effects, from, true);
     if (peers_hear(hello->peers, on_told, gossip) != ERR_OK)
         return;
-    // If the peer is new or has returned, start anti-entropy sessions with it immediately.
+    // If the peer is new or is reachable again, start anti-entropy sessions with it immediately.
     if (was_away && hello->answer)
         sessions_give_up(gossip, from);
     for (struct list *at = gossip->replicas.next; was_away && at != &gossip->replicas;
@@ -157,7 +158,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
     }
 }
 
-// Schedules a new hello to every peer, a few per tick.
+// Schedules a new hello message to every peer, a few per tick.
 void hello_tell_anew(struct gossip *gossip)
 {
     for (uint32_t i = 0; i < gossip->peers.count; i++)
@@ -165,8 +166,8 @@ void hello_tell_anew(struct gossip *gossip)
     gossip->next_hello_us = gossip->now_us;
 }
 
-// Sends hellos to some reachable peers that have not been sent this peer's current replica list.
-// Returns true if more such peers remain.
+// Sends hello messages to some reachable peers that have not been sent this peer's current replica
+// list. Returns true if more such peers remain.
 static bool tell_some(struct gossip *gossip, struct effects *effects)
 {
     unsigned told = 0;
@@ -181,8 +182,9 @@ static bool tell_some(struct gossip *gossip, struct effects *effects)
     return false;
 }
 
-// Sends the pending replica list announcements, or else a hello to a random peer. The random choice
-// favors peers that have been discovered but have not exchanged a hello yet.
+// Sends this node's changed replica list to peers that lack it, or else a hello message to a random
+// peer. The random choice favors peers that have been discovered but have not exchanged a hello
+// yet.
 void hello_tick(struct gossip *gossip, struct effects *effects)
 {
     if (gossip->now_us < gossip->next_hello_us)

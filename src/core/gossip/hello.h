@@ -20,7 +20,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t p
                       const struct message_peer_hello *hello);
 // Announces a change of the local replica list to every peer, a few per tick.
 void hello_tell_anew(struct gossip *gossip);
-// Periodically sends a hello to a random peer.
+// Periodically sends a hello (peer discovery) message to a random peer.
 void hello_tick(struct gossip *gossip, struct effects *effects);
 
 #endif

@@ -7,7 +7,8 @@
 
 #define NEARBY_BYTES_MAX (64u << 10)
 
-// Adds a channel, unless it is already listed or the list would exceed NEARBY_BYTES_MAX.
+// Adds a channel that another peer advertised, unless it is already listed or the list would exceed
+// NEARBY_BYTES_MAX.
 void nearby_note(struct gossip *gossip, uint32_t keyspace, struct slice channel);
 
 // Reads the next channel from a cursor over gossip->nearby. Returns false at the end. `channel`

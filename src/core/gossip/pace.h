@@ -4,10 +4,11 @@
 
 #include "core/gossip/state.h"
 
-// Records the current time and refills the token bucket. Call it at the start of every event.
+// Records the current time and refills the rate limiter's token bucket. Call it at the start of
+// every event.
 void pace_begin_step(struct gossip *gossip, struct effects *effects);
 
-// Sends a message that is not part of a session, and counts it as control traffic.
+// Sends a message that is not part of an anti-entropy session, and counts it as control traffic.
 void pace_send(struct gossip *gossip, struct effects *effects, uint64_t peer,
                struct message *message);
 

@@ -6,8 +6,8 @@
 #include "core/gossip/pace.h"
 #include "core/gossip/replica.h"
 
-// Tells a replica which node is its keyspace's primary. If the cluster map, the lease or the
-// primary may have changed, call this before delivering the next event, even a completed store
+// Tells a replica which node is its keyspace's primary. If the cluster map, this node's lease or
+// the primary may have changed, call this before delivering the next event, even a completed store
 // write.
 void publishing_set_primary(struct gossip *gossip, uint64_t id,
                             const struct replica_primary *primary);
@@ -31,7 +31,8 @@ void publishing_help(struct gossip *gossip, struct effects *effects, struct repl
 // a horizon only when it has every operation in it.
 void publishing_retry(struct effects *effects, struct replica *replica);
 
-// Removes the stability record from the store.
+// Removes the replica's stability record (the primary's list of confirmed operations) from the
+// store.
 void publishing_forget(struct gossip *gossip, struct effects *effects,
                        const struct replica *replica);
 

@@ -66,9 +66,9 @@ static bool is_refused(const struct gossip *gossip, const struct replica *replic
            knowledge_intervals_with(&replica->space.known, dot) > SPACE_INTERVALS_MAX;
 }
 
-// Replies to a rumor with two lists: the offered operations that this peer already has, and those
-// that it wants. An operation that was recently requested from some peer is in neither list. That
-// request may fail, so the sender must keep spreading the operation.
+// Replies to a rumor (an offer of new operations) with two lists: the offered operations that this
+// peer already has, and those that it wants. An operation that was recently requested from some
+// peer is in neither list. That request may fail, so the sender must keep spreading the operation.
 void rumors_on_offer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, const struct message_rumor *rumor)
 {

@@ -5,8 +5,8 @@
 
 #include "core/gossip/session.h"
 
-// Advances the audit. The peer that opened the session starts the audit after each side has sent
-// the operations that the other side lacked.
+// Advances the audit (full repair). The peer that opened the session starts the audit after each
+// side has sent the operations that the other side lacked.
 void session_audit_pump(struct session *session, struct effects *effects);
 
 void session_audit_on_groups(struct session *session, struct effects *effects,

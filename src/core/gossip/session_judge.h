@@ -13,7 +13,8 @@
 
 #include "core/gossip/session.h"
 
-// An audit's verdicts, "drop" or "want", on the versions that are current only on the other peer.
+// The verdicts of an audit (full repair), "drop" or "want", on the versions that are current only
+// on the other peer.
 struct session_judgement {
     struct session *session;
     // When it listed its versions, the other peer had every operation in this peer's garbage
@@ -21,7 +22,8 @@ struct session_judgement {
     bool others_horizon_known;
     struct buf drop;
     struct buf want;
-    bool is_unclear; // the horizon advanced during the session, so the verdicts are unreliable
+    // The garbage collection horizon advanced during the session, so the verdicts are unreliable.
+    bool is_unclear;
 };
 
 void session_judgement_init(struct session_judgement *judgement, struct session *session,

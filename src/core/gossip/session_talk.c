@@ -114,7 +114,7 @@ bool session_horizon_is_known(const struct session *session)
     return knowledge_contains(&session->in.known, &session->space->horizon);
 }
 
-// --- items, which identify versions in an audit
+// --- items, which identify versions in an audit (full repair)
 
 void session_item_put(struct buf *out, const struct space_item *item)
 {

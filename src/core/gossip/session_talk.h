@@ -15,8 +15,8 @@ struct message session_end_message(uint64_t space, uint64_t id, enum session_ver
 void session_break(struct session *session, struct effects *effects, enum session_verdict verdict,
                    bool tell);
 
-// Finishes the receiving side. Reports the result, `verdict`, to the other peer once the received
-// operations are durable.
+// Finishes the session's receiving side. Reports the result, `verdict`, to the other peer once the
+// received operations are durable.
 void session_conclude(struct session *session, struct effects *effects,
                       enum session_verdict verdict);
 
@@ -32,13 +32,14 @@ struct hash128 session_horizon_hash(const struct session *session);
 // peer's current garbage collection horizon.
 bool session_horizon_is_known(const struct session *session);
 
-// --- items, which identify versions in audit lists and verdicts
+// --- items, which identify versions in the lists and verdicts of an audit (full repair)
 
 enum { SESSION_ITEM_BYTES_MIN = 8 + 1 + 8, SESSION_ITEM_BYTES_MAX = 8 + 10 + 8 };
 
 void session_item_put(struct buf *out, const struct space_item *item);
 
-// Decodes the next item. Returns false at the end, or with `in->failed` set for malformed bytes.
+// Decodes the next item, which identifies one version of a key. Returns false at the end, or with
+// `in->failed` set for malformed bytes.
 bool session_item_next(struct cursor *in, struct space_item *out);
 
 // Appends a copy of the item without its key. Returns false if the list already has `most` items.

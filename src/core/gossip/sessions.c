@@ -4,10 +4,10 @@
 #include "core/gossip/publishing.h"
 
 enum {
-    // An unanswered session can be evicted after this time.
+    // An anti-entropy session that the other peer has not answered can be evicted after this time.
     UNANSWERED_US = 3 * 1000 * 1000,
     PAUSE_MS = 500, // delay before the next attempt when the rate limit is exhausted
-    // An unfinished audit is retried after the audit interval divided by this number.
+    // An unfinished audit (full repair) is retried after the audit interval divided by this number.
     AUDIT_TRIES = 16,
     AGAIN_SOONER = 8,
 };
@@ -65,8 +65,8 @@ static bool makes_room(const struct gossip *gossip, const struct session *sessio
     return is_unanswered(session) && gossip->now_us >= session->began_us + UNANSWERED_US;
 }
 
-// Returns whether another session can start. If the table is full, evicts the oldest unanswered
-// session, so that unreachable peers cannot block the others.
+// Returns whether another anti-entropy session can start. If the session table is full, evicts the
+// oldest unanswered session, so that unreachable peers cannot block the others.
 static bool make_room(struct gossip *gossip)
 {
     if (gossip->session_count < GOSSIP_SESSIONS_MAX)
@@ -120,8 +120,8 @@ enum err sessions_open(struct gossip *gossip, struct effects *effects, struct re
     struct session *session =
         session_open(&replica->space, &gossip->world, peer->store_id, rng_u64(&gossip->rng),
                      rng_u64(&gossip->rng), audit, replica->stability_number, effects);
-    // The opening message carries only a summary of the local version vector. Keep the full vector:
-    // if the session succeeds, the other peer has all of these operations.
+    // The session's opening message carries only a summary of the local version vector. Keep the
+    // full vector: if the session succeeds, the other peer has all of these operations.
     knowledge_copy(&session->told_known, &replica->space.known);
     add_session(gossip, session);
     gossip->counts.sessions_opened++;
@@ -137,8 +137,8 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
     return replica != NULL && sessions_open(gossip, effects, replica, to, audit) == ERR_OK;
 }
 
-// Returns whether this session has copied all local data to a cluster member. That counts only
-// after this node, which is being removed, has stopped accepting new data.
+// Returns whether this session has copied all local data to a cluster member. The copy is
+// sufficient only after this node, which is being removed, has stopped accepting new data.
 static bool is_handed_over(const struct gossip *gossip, const struct session *session)
 {
     const struct peer *peer = peers_find(&gossip->peers, session->peer);

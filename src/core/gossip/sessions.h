@@ -4,16 +4,16 @@
 
 #include "core/gossip/replica.h"
 
-// Opens a session with `peer`, or with a random peer if it is 0. Returns false if there is no such
-// peer, the session table is full, or a session with that peer is running.
+// Opens an anti-entropy session with `peer`, or with a random peer if it is 0. Returns false if
+// there is no such peer, the session table is full, or a session with that peer is running.
 bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t id, uint64_t peer,
                        bool audit);
 
 void sessions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
 // Like sessions_exchange. Returns ERR_NOT_FOUND for an unknown peer, ERR_UNAVAILABLE if there is no
-// peer to choose, ERR_EXISTS if a session with the peer is running, and ERR_BUSY if the table is
-// full.
+// peer to choose, ERR_EXISTS if a session with the peer is running, and ERR_BUSY if the session
+// table is full.
 WARN_UNUSED enum err sessions_open(struct gossip *gossip, struct effects *effects,
                                    struct replica *replica, uint64_t peer, bool audit);
 
@@ -21,8 +21,8 @@ void sessions_pump(struct gossip *gossip, struct effects *effects);
 
 void sessions_leave(struct gossip *gossip, const struct space *space);
 
-// Drops the sessions that `peer` has not answered. Call it when `peer` becomes reachable again,
-// because the opening messages were lost while it was away.
+// Drops the anti-entropy sessions that `peer` has not answered. Call it when `peer` becomes
+// reachable again, because the opening messages were lost while it was away.
 void sessions_give_up(struct gossip *gossip, uint64_t peer);
 
 void sessions_on_open(struct gossip *gossip, struct effects *effects, struct replica *replica,

@@ -36,7 +36,7 @@ struct gossip_counts {
     uint64_t payload_bytes; // bytes of operations sent
     uint64_t control_bytes; // bytes of all other messages
     uint64_t payloads;      // operations sent
-    uint64_t sessions;      // finished sessions; `verdicts` counts them by outcome
+    uint64_t sessions;      // finished anti-entropy sessions; `verdicts` counts them by outcome
     uint64_t verdicts[SESSION_VERDICT_COUNT];
     uint64_t sessions_opened;
 };
@@ -70,9 +70,9 @@ struct gossip {
     uint64_t now_us;
     uint64_t next_hello_us;
     uint64_t next_found_us;     // earliest time for the next hello to a peer found by broadcast
-    uint64_t handover_until_us; // deadline of the handover before shutdown; 0 if not stopping
+    uint64_t handover_until_us; // deadline for handing over data before shutdown; 0 if not stopping
     uint64_t next_handover_us;
-    bool parts_for_good; // the node was removed, and its disk may be discarded
+    bool parts_for_good; // this node was removed from the cluster, and its disk may be discarded
     bool is_closed;      // this node was removed from the cluster and accepts no more data
     uint64_t refilled_us;
     uint64_t refill_rest; // fractional part of the token bucket, in millionths of a byte

@@ -51,7 +51,8 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
     else
         wants_add_admit(wants, &admit);
     if (change != NULL && change->kind == CHANGE_STRATEGY)
-        // The keyspace's primary would next ask to let the slots have separate primaries (rule 43).
+        // The keyspace's primary would next ask to give each slot of the keyspace its own primary
+        // (rule 43).
         wants_add_part(wants, change->keyspace);
     CHECK(next_map_compute(map, wants, &out->map));
     free(wants);

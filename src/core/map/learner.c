@@ -77,7 +77,7 @@ void agreement_ask_map(struct agreement *agreement, struct effects *effects, uin
     effects_send(effects, peer, 0, &message);
 }
 
-// Discards the state of the previous Paxos instance.
+// Discards the state of the previous Paxos instance. Each instance decides one cluster map.
 static void begin_instance(struct agreement *agreement)
 {
     agreement->promised = (struct ballot){0};
@@ -115,7 +115,8 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
         grants_to_everybody(&agreement->grants, now_us, next->lease_ms);
 }
 
-// Stores the cluster map and discards the finished instance's acceptor state in one batch (rule 3).
+// Stores the cluster map and discards the finished Paxos instance's acceptor state in one batch
+// (rule 3).
 static void store_map(struct agreement *agreement, struct effects *effects)
 {
     voter_store_put_map(effects, &agreement->map);
@@ -154,7 +155,7 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
     bool foreign = !cluster_id_is_zero(*own) && !cluster_id_equal(map->cluster, *own);
     agreement->foreign_seen |= foreign;
     // The generation increases when an operator recovers the cluster from a lost quorum. A cluster
-    // map of an older generation comes from the lost voters and is ignored (rule 11).
+    // map of an older generation comes from the voters of the lost quorum and is ignored (rule 11).
     if (foreign || map->generation < agreement->map.generation ||
         map->epoch <= agreement->map.epoch) {
         cluster_map_release(map);
@@ -177,8 +178,8 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
     if (self != NULL)
         agreement_rename(agreement, effects, self->incarnation);
-    // A node that is still waiting for its first admission does not store the cluster map. After a
-    // restart it joins from scratch.
+    // A node that is still waiting for its first admission to the cluster does not store the
+    // cluster map. After a restart it joins from scratch.
     if ((agreement->was_named || agreement->roams) && remembers(agreement))
         store_map(agreement, effects);
 }

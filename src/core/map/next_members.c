@@ -154,7 +154,8 @@ void next_members_set_state(struct cluster_map *map, const struct change *change
     progress->changed = true;
 }
 
-// Returns the members that have the same incarnation and state as in `base`.
+// Returns the members that have the same incarnation (restart count) and state as in the previous
+// cluster map, `base`.
 static node_set unchanged(const struct cluster_map *map, const struct cluster_map *base)
 {
     node_set nodes = 0;
@@ -196,9 +197,9 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
     return false;
 }
 
-// Removes the leaving nodes that hold no slots. A node that is a voter in `base` is removed only by
-// a later cluster map (rule 4). The new voters decide that later map, which proves that they have
-// stored the map that made them voters.
+// Removes the leaving nodes that hold no slots. A node that is a voter in the previous cluster map,
+// `base`, is removed only by a later cluster map (rule 4). The new voters decide that later map,
+// which proves that they have stored the map that made them voters.
 void next_members_remove_drained(struct cluster_map *map, const struct cluster_map *base,
                                  node_set spared, struct progress *progress)
 {

@@ -13,7 +13,7 @@
 // placement needs.
 struct progress {
     bool changed;
-    node_set restarted;         // nodes readmitted after a restart; their catch-up starts over
+    node_set restarted;         // nodes readmitted after a restart; their data catch-up starts over
     node_set holders;           // nodes with complete data: up, reachable and not restarted
     node_set admissible;        // nodes after an unclean shutdown that may rejoin (suspects.h)
     node_set suspects;          // readmitted nodes that may have lost recent writes

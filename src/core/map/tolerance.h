@@ -10,7 +10,7 @@
 struct tolerance {
     unsigned copies; // the fewest live in-sync replicas of any slot
     unsigned wanted; // the target number of replicas, capped by the cluster's size
-    unsigned needed; // the replicas that a write requires (min_in_sync)
+    unsigned needed; // the number of in-sync replicas that a write requires (min_in_sync)
     unsigned votes;  // voters that are not down
     unsigned voters;
     // If all in-sync replicas of some slot are down, the replicas of the first such slot; otherwise

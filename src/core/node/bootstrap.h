@@ -33,11 +33,11 @@ struct bootstrap {
 
 void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *config);
 
-// Records which node answered at an address. `store_id` is PEER_SEED if the address leads to this
-// node itself.
+// Records which node answered at a --join address. `store_id` is PEER_SEED if the address leads to
+// this node itself.
 void bootstrap_on_met(struct bootstrap *bootstrap, uint64_t store_id, struct slice address);
 
-// Records which nodes answer at the addresses of a host name.
+// Records which nodes answer at the IP addresses of a --join host name.
 void bootstrap_on_survey(struct bootstrap *bootstrap, const struct net_survey *survey);
 
 // Returns true and writes the first cluster map to `out` if this node should create the cluster

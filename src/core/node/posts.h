@@ -13,14 +13,14 @@ struct post {
     struct slice text;
 };
 
-// Starts buffering messages.
+// Starts buffering pub/sub messages.
 void posts_follow(struct recent *posts);
 
-// Appends a message. Does nothing until posts_follow has been called.
+// Appends a pub/sub message. Does nothing until posts_follow has been called.
 void posts_add(struct recent *posts, const struct post *post);
 
-// Reads the message that follows sequence number `after`. Returns ERR_NOT_FOUND if there is none
-// yet, and ERR_TOO_LARGE if it has been evicted.
+// Reads the pub/sub message that follows sequence number `after`. Returns ERR_NOT_FOUND if there is
+// none yet, and ERR_TOO_LARGE if it has been evicted.
 WARN_UNUSED enum err posts_after(const struct recent *posts, uint64_t after, struct post *out);
 
 #endif

@@ -15,8 +15,8 @@ struct redis_address {
 };
 
 struct redis_addresses {
-    char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no address
-    // time of the last broadcast; 0 if there was none since the last cluster map
+    char own[ADDRESS_BYTES_MAX + 1]; // empty if this node has no Redis Cluster address
+    // time of the last broadcast of `own`; 0 if there was none since the last cluster map
     uint64_t told_us;
     struct redis_address heard[NODES_MAX + 1]; // indexed by node id
 };
@@ -28,12 +28,12 @@ void redis_addresses_on_map(struct redis_addresses *addresses, struct effects *e
 void redis_addresses_tick(struct redis_addresses *addresses, const struct agreement *agreement,
                           struct effects *effects);
 
-// Records the address that a member advertised. An invalid address is ignored.
+// Records the Redis Cluster address that a member advertised. An invalid address is ignored.
 void redis_addresses_record(struct redis_addresses *addresses, const struct map_node *from,
                             struct slice address);
 
-// Returns the member's address, or NULL if it is unknown. The string is valid until the member
-// advertises another address.
+// Returns the member's Redis Cluster address, or NULL if it is unknown. The string is valid until
+// the member advertises another address.
 const char *redis_addresses_find(const struct redis_addresses *addresses,
                                  const struct agreement *agreement, node_id node);
 

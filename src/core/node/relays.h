@@ -5,7 +5,7 @@
 
 #include "core/strong/strong.h"
 
-// Size limit of the entries in one reply to a listing.
+// Size limit of the entries in one reply to a key listing.
 #define LIST_BYTES_MAX (4 << 20)
 
 enum relay_state {
@@ -25,13 +25,14 @@ struct relay {
     uint64_t retry_us; // when to retry, or to poll the primary about a large write
     enum relay_state state;
     node_id sent_to;
-    bool for_primary;        // a replica could not serve this read, so it goes to the primary
-    uint64_t sent_sequence;  // sequence number of the FORWARD message
-    uint64_t heard_us;       // when the primary last confirmed that it has the request
-    uint64_t sent_epoch;     // epoch of the last attempt; 0 once that attempt is answered
+    bool for_primary;       // a replica could not serve this read, so it goes to the primary
+    uint64_t sent_sequence; // sequence number of the FORWARD message
+    uint64_t heard_us;      // when the primary last confirmed that it has the request
+    // cluster map epoch of the last attempt; 0 once that attempt is answered
+    uint64_t sent_epoch;
     struct stamp sent_stamp; // version of a write attempt that the primary reported as undecided
     bool lost_try;      // an attempt was never answered, so the version that it wrote is unknown
-    struct buf entries; // the entries of a listing collected so far
+    struct buf entries; // the entries of a key listing collected so far
     struct buf cursor_key;
     struct request request; // its slices point into `bytes` and `cursor_key`
     uint8_t bytes[];

@@ -3,12 +3,12 @@
 #include "base/rule.h"
 
 enum {
-    // Timeout for a member's reply, scaled in proportion to the lease length. The wait costs little
-    // after a restart of all nodes, because an absent member then delays writes by one lease
-    // anyway.
+    // Timeout for a member's reply to the rollback check, scaled in proportion to the lease length.
+    // The wait costs little after a restart of all nodes, because an absent member then delays
+    // writes by one lease anyway.
     SILENT_US = 1000 * 1000,
-    // A process whose address has changed waits this long for more replies. If it runs on a cloned
-    // directory, it can then notice that the original node is still running.
+    // A process whose address has changed waits this long for more replies to its rollback check.
+    // If it runs on a cloned directory, it can then notice that the original node is still running.
     ELSEWHERE_US = 300 * 1000
 };
 
@@ -29,7 +29,8 @@ static node_set others_of(const struct agreement *agreement, node_set nodes)
     return nodes & ~node_bit(agreement_self(agreement));
 }
 
-// Returns the members that are not down in the cluster map and have not replied.
+// Returns the members that are not down in the cluster map and have not replied to the rollback
+// check.
 static node_set awaited(const struct rollback_check *check, const struct agreement *agreement)
 {
     const struct cluster_map *map = &agreement->map;
@@ -37,8 +38,8 @@ static node_set awaited(const struct rollback_check *check, const struct agreeme
            ~(cluster_map_in_state(map, NODE_DOWN) | check->told);
 }
 
-// Returns the newest epoch in which this node may have cast a vote that it has forgotten, or 0 if
-// no forgotten vote can matter.
+// Returns the newest cluster map epoch in which this node may have cast a vote that it has
+// forgotten, or 0 if no forgotten vote can matter.
 static uint64_t forgot_epoch(const struct rollback_check *check, const struct agreement *agreement)
 {
     bool all_told = (others_of(agreement, agreement->map.voters) & ~check->told) == 0;
@@ -72,9 +73,9 @@ static void look_for_end(struct rollback_check *check, struct agreement *agreeme
 
 // Handles a cluster map that lists this node with a higher incarnation (restart count) than this
 // process has. That other process was admitted and then killed, and this one started from an older
-// copy of the directory. This process therefore repeats the check under a still higher incarnation.
-// It does not if the map lists another address, because the other process may still be running
-// there.
+// copy of the directory. This process therefore repeats the rollback check under a still higher
+// incarnation. It does not if the map lists another address, because the other process may still be
+// running there.
 static void outdo_former(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects)
 {
@@ -111,8 +112,8 @@ void rollback_check_answer(const struct watermarks *watermarks, struct effects *
 }
 
 // Compares this node's watermark (its last durable write and epoch) with the one that a member
-// remembers for it. Missing writes indicate an older copy of the directory, unless the store has
-// already reported a power failure.
+// remembers for it. Missing writes indicate an older copy of the data directory, unless the store
+// has already reported a power failure.
 static void judge(struct rollback_check *check, const struct watermark *heard)
 {
     bool lacks_data = watermark_lacks_data(&check->own, heard) && check->claim == CLAIM_WHOLE;

@@ -29,27 +29,27 @@
 #include "core/node/watermark.h"
 
 struct rollback_check {
-    bool asks;            // the check is in progress
-    bool ended;           // this process has been admitted, or no check was needed
+    bool asks;            // the rollback check is in progress
+    bool ended;           // this process has been admitted, or no rollback check was needed
     bool trusts;          // an operator has declared the store trustworthy (--trust-store)
     enum claim claim;     // what this node reports about its data when it asks to be admitted
-    struct watermark own; // this node's watermark at startup
+    struct watermark own; // this node's last durable write and epoch at startup
     node_set told;
-    uint64_t epoch;       // the newest epoch in any reply
+    uint64_t epoch;       // the newest cluster map epoch in any member's reply
     uint64_t heard_epoch; // the newest epoch that this node ever reported as durable
     uint64_t enough_us;   // when a majority of the voters had replied; 0 until then
     bool has_moved;
     bool is_old_copy;
 };
 
-// `own` is this node's last durable position, as loaded from the data store. The check runs only if
-// the cluster map on disk lists this node as a member.
+// `own` is this node's last durable position, as loaded from the data store. The rollback check
+// runs only if the cluster map on disk lists this node as a member.
 void rollback_check_init(struct rollback_check *check, const struct node_config *config,
                          struct agreement *agreement, const struct watermark *own);
 
-// Advances the check. It sends no query of its own, because members answer every JOIN message with
-// the sender's watermark. `has_moved` is true if the cluster map lists this node at another
-// address.
+// Advances the rollback check. It sends no query of its own, because members answer every JOIN
+// message with the last durable position (watermark) that its sender reported to them. `has_moved`
+// is true if the cluster map lists this node at another address.
 void rollback_check_tick(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects, bool has_moved);
 
@@ -58,7 +58,7 @@ void rollback_check_tick(struct rollback_check *check, struct agreement *agreeme
 void rollback_check_answer(const struct watermarks *watermarks, struct effects *effects,
                            const struct map_node *from);
 
-// Handles a PAST message, which is member `from`'s reply to the check.
+// Handles a PAST message, which is member `from`'s reply to the rollback check.
 void rollback_check_on_past(struct rollback_check *check, struct agreement *agreement,
                             struct effects *effects, node_id from, const struct message *message);
 

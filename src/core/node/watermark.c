@@ -1,7 +1,7 @@
 #include "core/node/watermark.h"
 
 enum {
-    WATERMARK_BYTES_MAX = 40, // encoded size per member
+    WATERMARK_BYTES_MAX = 40, // encoded size of one member's watermark
     WRITE_INTERVAL_US = 1000 * 1000
 };
 
@@ -59,7 +59,8 @@ void watermarks_hear(struct watermarks *watermarks, const struct map_node *from,
     }
     if (watermark_lacks_data(known, &heard)) {
         if (known->incarnation != heard.incarnation)
-            watermarks->written_us = 0; // a restart is rare, so persist at the next tick
+            // A restart is rare, so persist the watermarks at the next tick.
+            watermarks->written_us = 0;
         known->incarnation = heard.incarnation;
         known->token = heard.token;
         watermarks->changed = true;

@@ -24,8 +24,8 @@
 #include "model/cluster_map.h"
 
 struct watermark {
-    // The last incarnation that was admitted to the cluster map and wrote data, and its last
-    // durable write sequence number.
+    // The member's last incarnation (process) that was admitted to the cluster map and wrote data,
+    // and its last durable write sequence number.
     uint64_t incarnation;
     uint64_t token;
     uint64_t epoch; // epoch of the newest cluster map that is durable on the node's disk
@@ -41,10 +41,12 @@ struct watermarks {
     uint64_t named_token; // write batches after this sequence number carry `incarnation`
 };
 
-// Returns whether the watermark `own` is behind `heard`, which means that data was lost.
+// Returns whether this node's durable position `own` is behind `heard`, the position that a member
+// remembers for it, which means that data was lost.
 bool watermark_lacks_data(const struct watermark *own, const struct watermark *heard);
 
-// Loads the watermarks from the data store. Missing or corrupt entries become zero.
+// Loads the watermarks (each member's last durable position) from the data store. Missing or
+// corrupt entries become zero.
 void watermarks_init(struct watermarks *watermarks, const struct store *data);
 
 // Call this for each new cluster map, before any write that the map causes. `incarnation` is this
@@ -57,8 +59,8 @@ void watermarks_on_map(struct watermarks *watermarks, const struct effects *effe
 void watermarks_on_durable(const struct watermarks *watermarks, struct effects *effects,
                            uint64_t token);
 
-// Records the watermark in a message from `from`. The sender must be the member's current process,
-// as listed in the cluster map.
+// Records the sender's durable position (watermark) that is carried in a message from `from`. The
+// sender must be the member's current process, as listed in the cluster map.
 void watermarks_hear(struct watermarks *watermarks, const struct map_node *from,
                      const struct message *message);
 
@@ -67,10 +69,11 @@ void watermarks_hear(struct watermarks *watermarks, const struct map_node *from,
 bool watermarks_is_beyond(const struct watermarks *watermarks, const struct map_node *from,
                           const struct message *message);
 
-// Returns the member's highest reported watermark, or zeros if it has reported none.
+// Returns the member's highest reported durable position (watermark), or zeros if it has reported
+// none.
 struct watermark watermarks_of(const struct watermarks *watermarks, const struct map_node *of);
 
-// Adds all watermarks to the open batch of the data store.
+// Adds all watermarks to the open write batch of the data store.
 void watermarks_write(struct watermarks *watermarks, struct effects *effects);
 
 // Persists changed watermarks if no other write has done so for a second.

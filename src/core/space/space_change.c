@@ -286,7 +286,8 @@ static bool lose_origin(struct space *space, struct dot named)
         named.sequence < space->next)
         return false;
     if (space->next > 1) {
-        if (space->lost_count == SPACE_LOST_MAX) { // drop the oldest; a full repair covers it
+        // Drop the oldest abandoned origin; a full repair covers its writes.
+        if (space->lost_count == SPACE_LOST_MAX) {
             space->lost_count--;
             memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
         }
@@ -308,7 +309,7 @@ static void take_dot(struct space *space, struct operation *operation)
         space->clock < OPERATION_COUNTER_MAX ? space->clock + 1 : OPERATION_COUNTER_MAX;
 }
 
-// - issuing
+// - issuing new operations
 
 // Returns whether the keyspace's validation function accepts the operation's header.
 static bool is_fit(const struct space *space, const struct operation *operation)
@@ -319,7 +320,8 @@ static bool is_fit(const struct space *space, const struct operation *operation)
 }
 
 // Assigns the operation's ID (dot) and logical clock value, signs it if `author` is not NULL, and
-// stores it. The key's headers must be loaded. Writes nothing if it returns an error.
+// stores it. The key's headers (its versions without their values) must be loaded. Writes nothing
+// if it returns an error.
 static enum err issue(struct space *space, struct effects *effects, struct operation *operation,
                       const struct signing_secret *author)
 {
@@ -400,7 +402,7 @@ static enum err check_write(const struct space *space, const struct space_write 
     return check_author(space, write->key, write->author);
 }
 
-// Checks the write's condition against the loaded versions.
+// Checks the write's condition against the key's loaded versions.
 static enum err check_versions(const struct space *space, const struct space_write *write,
                                struct space_written *out)
 {
@@ -422,9 +424,9 @@ static void leave_origin(struct space *space)
 }
 
 // Computes the causal context with which the write supersedes all current versions. If the versions
-// do not fit in one context, first issues deletes that supersede the lowest ones. These deletes use
-// a new origin (writer ID). Under the old origin, superseding a delete would implicitly supersede
-// all of that origin's earlier writes to the key too.
+// do not fit in one context, first issues deletes that supersede the lowest of those versions.
+// These deletes use a new origin (writer ID). Under the old origin, superseding a delete would
+// implicitly supersede all of that origin's earlier writes to the key too.
 static enum err replace_versions(struct space *space, struct effects *effects,
                                  const struct space_write *write, struct context *context,
                                  uint32_t *out_count)

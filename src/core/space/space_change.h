@@ -13,8 +13,9 @@
 WARN_UNUSED enum err space_hand_load(struct space *space, struct slice key);
 // Like space_hand_load, and also marks headers that can be garbage-collected (rule R10).
 WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key);
-// Stores the modified headers with their values, digest and counts. `arrived` is the new operation
-// that supplies a value, or NULL. The caller must then call space_put_state.
+// Stores the loaded key's modified versions, and updates the slot's digest and the replica's
+// counts. `arrived` is the new operation that supplies a value, or NULL. The caller must then call
+// space_put_state.
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
 

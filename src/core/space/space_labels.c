@@ -50,7 +50,7 @@ static int compare_labels(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-// Sorts the list and removes duplicates.
+// Sorts the list of labels and removes duplicates.
 static void labels_seal(struct label_list *list)
 {
     size_t kept = 0;

@@ -5,12 +5,13 @@
 
 #include "core/space/space.h"
 
-// Loads the progress of the index build. Returns ERR_IO or ERR_CORRUPT for store errors.
+// Loads the progress of the secondary index build. Returns ERR_IO or ERR_CORRUPT for store errors.
 WARN_UNUSED enum err space_labels_load(struct space *space);
-// Updates the index for the changes to the loaded key. It must run before the versions are stored.
+// Updates the secondary index for the changes to the key that space_hand_load loaded. It must run
+// before the versions are stored.
 void space_hand_label(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
-// Inserts the index rows for all current versions of the key that space_hand_load loaded.
+// Inserts the secondary index rows for all current versions of the key that space_hand_load loaded.
 void space_hand_label_all(struct space *space, struct effects *effects, struct slice key);
 
 #endif

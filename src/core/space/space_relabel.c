@@ -6,12 +6,12 @@
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 
-// Upper limit of the rows or keys examined per step.
+// Upper limit of the index rows or keys examined per rebuild step.
 #define LABEL_STEP_MAX 1024u
 
 enum { FORMAT = 1 };
 
-// --- progress of the build
+// --- progress of the index build
 
 static bool has_labels(const struct space *space)
 {
@@ -26,8 +26,8 @@ static bool note_any(void *context, struct slice name, struct slice value)
     return false;
 }
 
-// Handles a missing progress record. An empty keyspace needs no rebuild, because new writes are
-// indexed.
+// Handles a missing record of the index build's progress. An empty keyspace needs no rebuild,
+// because new writes are indexed.
 static enum err load_missing(struct space *space)
 {
     struct space_key first;
@@ -104,8 +104,8 @@ static bool gather(void *context, struct slice name, struct slice value)
     return true;
 }
 
-// Collects up to `most` store keys that follow the saved position. Sets `*is_last` if no more
-// remain.
+// Collects up to `most` store keys that follow the rebuild's saved position. Sets `*is_last` if no
+// more remain.
 static enum err gather_names(struct space *space, enum store_table table, uint32_t most,
                              struct buf *out, bool *is_last)
 {

@@ -49,7 +49,7 @@ static void append_bound(struct buf *out, const char *before, uint32_t keyspace)
     buf_append_u32_be(out, keyspace);
 }
 
-// Removes the keyspace's entries from one key range, until the batch is full.
+// Removes a deleted keyspace's entries from one key range, until the write batch is full.
 static enum err clear_place(const struct strong *strong, struct effects *effects,
                             const struct place *place, uint32_t keyspace, struct bit *bit)
 {
@@ -70,7 +70,8 @@ static enum err clear_place(const struct strong *strong, struct effects *effects
     return error;
 }
 
-// Removes one batch. A read error needs no handling here: a store error stops the node.
+// Removes one batch of a deleted keyspace's entries. A read error needs no handling here: a store
+// error stops the node.
 static void clear_bit(const struct strong *strong, struct effects *effects, uint32_t keyspace)
 {
     struct bit bit = {.count = 0};

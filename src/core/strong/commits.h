@@ -27,7 +27,7 @@ struct commit {
     struct stamp former;
 };
 
-// Starts recording commits.
+// Starts recording commits in the change feed.
 void commits_follow(struct recent *commits);
 
 // Appends a commit. Does nothing until commits_follow has been called.

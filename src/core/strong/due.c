@@ -9,8 +9,10 @@
 enum {
     VISITS_MAX = 65536,
     ENDS_PER_TICK = 1024,
-    AGAIN_MS = 20,      // delay before the next scan if this one found expired keys
-    LEFT_MS = 5000,     // entries of other primaries are checked once they are this overdue
+    // delay before the next scan of the expiry index if this scan found expired keys
+    AGAIN_MS = 20,
+    // Index entries of other primaries' slots are checked once they are this overdue.
+    LEFT_MS = 5000,
     LOOK_MS_MAX = 1000, // maximum scan interval, because a scan does not see queued writes
 };
 
@@ -31,7 +33,7 @@ static bool is_in_flight(const struct strong *strong, const struct expiry *expir
 static bool is_to_be_taken(const struct strong *strong, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);
-    // A replica that is catching up keeps its index entries, because the records that it has
+    // A replica that is catching up keeps its expiry index entries, because the records that it has
     // fetched may not be visible in the store yet. A node that no longer replicates the slot must
     // remove its entries here, because garbage collection finds only entries that have a record.
     return set != NULL && !node_set_has(set->joining, strong->self) &&
@@ -58,13 +60,13 @@ static bool visit(void *context, struct slice name, struct slice value)
     return is_due && look->count < ENDS_PER_TICK && look->visits < VISITS_MAX;
 }
 
-// Deletes the expired record, or removes the index entry if no record matches it. Returns false if
-// the primary cannot start any more deletes now.
+// Deletes the expired record, or removes the expiry index entry if no record matches it. Returns
+// false if the primary cannot start any more deletes now.
 static bool take(struct strong *strong, struct effects *effects, const struct expiry *expiry)
 {
     const struct replica_set *set = strong_slot(strong, expiry->keyspace, expiry->slot);
     if (is_in_flight(strong, expiry))
-        return true; // another index entry of the same key has just been handled
+        return true; // another expiry index entry of the same key has just been handled
     if (strong_expiry(strong, expiry->keyspace, expiry->slot, expiry->key, NULL) != expiry->at_ms)
         expiries_move(&strong->expiries, effects, expiry->keyspace, expiry->slot, expiry->key,
                       expiry->at_ms, 0);

@@ -61,8 +61,8 @@ enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit
                             entry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context);
 }
 
-// Removes deleted keyspaces from the list. A full list may have overflowed and therefore means "all
-// keyspaces", so it is left unchanged.
+// Removes deleted keyspaces from the list of keyspaces that may have TTLs. A full list may have
+// overflowed and therefore means "all keyspaces", so it is left unchanged.
 void expiries_on_map(struct expiries *expiries, const struct cluster_map *map)
 {
     unsigned kept = 0;

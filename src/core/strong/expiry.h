@@ -17,10 +17,10 @@
 struct expiries {
     uint32_t keyspaces[KEYSPACES_MAX]; // the keyspaces that may have TTLs; a full list means all
     unsigned count;
-    uint64_t next_ms; // time of the next scan
+    uint64_t next_ms; // time of the next scan for expired keys
 };
 
-// One entry of the index.
+// One entry of the expiry index.
 struct expiry {
     uint32_t keyspace;
     uint64_t at_ms;
@@ -36,16 +36,16 @@ void expiries_on_map(struct expiries *expiries, const struct cluster_map *map);
 // Returns whether the keyspace may have records with a TTL.
 bool expiries_has(const struct expiries *expiries, uint32_t keyspace);
 
-// Updates the index for a record that is written or removed in this step's batch. `former_ms` and
-// `next_ms` are the old and new expiry times; 0 means no TTL or no record.
+// Updates the expiry index for a record that is written or removed in the current write batch.
+// `former_ms` and `next_ms` are the old and new expiry times; 0 means no TTL or no record.
 void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
                    uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms);
 
-// Visits the entries of a keyspace, the earliest first.
+// Visits the expiry index entries of a keyspace, the earliest first.
 WARN_UNUSED enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit *visit,
                                    void *context);
 
-// Parses the store key of an index entry. Returns false if it is malformed.
+// Parses the store key of an expiry index entry. Returns false if it is malformed.
 bool expiry_parse(struct slice bytes, struct expiry *out);
 
 #endif

@@ -48,7 +48,7 @@ bool strong_has_all(const struct strong *strong, uint32_t id)
     return true;
 }
 
-// A node that has just caught up has received records that never entered the change feed.
+// A node that has just caught up on a slot has received records that never entered the change feed.
 // COMMIT_MISSED tells its watchers to read the keyspace again.
 void follow_on_map(struct strong *strong)
 {

@@ -80,7 +80,7 @@ static void group_release(struct group *group)
 }
 
 // Initializes `group` and collects the transaction's keys. Returns false if the request is
-// malformed, has no parts or spans keyspaces.
+// malformed, has no reads or writes, or spans keyspaces.
 static bool group_begin(struct group *group, struct strong *strong, const struct request *request)
 {
     struct cursor parts = cursor_of(request->value);
@@ -209,8 +209,8 @@ static enum err find_earlier_try(const struct group *group)
     return found;
 }
 
-// Rebuilds the reply to one part of a transaction that an earlier attempt has already applied.
-// Returns false if the reply cannot be derived from the key's current record.
+// Rebuilds the reply to one read or write of a transaction that an earlier attempt has already
+// applied. Returns false if the reply cannot be derived from the key's current record.
 static bool tell_part_again(struct group *group, const struct group_part *part)
 {
     struct member *member = member_of(group, part->request.key);
@@ -243,9 +243,9 @@ static enum err tell_again(struct group *group)
 
 // --- executing the reads and writes
 
-// Returns whether a key that is absent now has been absent ever since the client watched it
-// (rule 47). `look->expected` is the tombstone watermark that the client's read returned. If it is
-// zero, the condition requires only that the key is absent now.
+// Returns whether a key that is absent now has been absent ever since the client watched it (rule
+// 47). `look->expected` is the tombstone watermark (the version of the slot's last delete) that the
+// client's read returned. If it is zero, the condition requires only that the key is absent now.
 static bool stayed_absent(const struct group *group, const struct request *look,
                           const struct order *order)
 {
@@ -303,8 +303,8 @@ static struct reply read_part(const struct order *order)
     return strong_reply_of(&record);
 }
 
-// Executes a copy or a move. The source's value is duplicated, because later parts of the
-// transaction may change the source and free its buffer.
+// Executes a transaction's copy or move of a key. The source key's value is duplicated, because
+// later parts of the transaction may change the source and free its buffer.
 static struct reply copy_part(struct group *group, const struct group_part *part,
                               struct order *order)
 {
@@ -345,8 +345,9 @@ static struct reply do_part(struct group *group, const struct group_part *part, 
     return order_one(group->strong, order, &part->request);
 }
 
-// Executes the transaction's parts in order. An error in one part normally becomes that part's
-// reply. Returns ERR_FULL or ERR_TOO_LARGE if the whole transaction must be aborted.
+// Executes the transaction's parts (its reads and writes) in order. An error in one part normally
+// becomes that part's reply. Returns ERR_FULL or ERR_TOO_LARGE if the whole transaction must be
+// aborted.
 static enum err do_parts(struct group *group)
 {
     struct cursor parts = cursor_of(group->request->value);
@@ -493,7 +494,7 @@ void group_wants(const struct strong *strong, struct wants *out)
         slot_set_clear(&slots);
         slot_set_add(&slots, 0);
         // An in-sync replica that is down may hold a multi-slot transaction that no other node has.
-        // Remove it from the in-sync set before the slots get separate primaries.
+        // Remove that replica from the in-sync set before the slots get separate primaries.
         if ((set->in_sync & ~cluster_map_live(map)) != 0)
             wants_add_shrink(out, keyspace->id, &slots);
         else if (!has_wide_group(strong, keyspace->id))

@@ -91,7 +91,8 @@ void primary_send_again(struct strong *strong, struct effects *effects, struct f
     }
     // Ask the replicas whether they need the record, instead of resending it. If two copies were in
     // transit, a replica could apply the second after the record had committed. A copy is therefore
-    // sent only in response to this round's question, when no other copy is in transit.
+    // sent only in response to the primary's latest question (`round`), when no other copy is in
+    // transit.
     flight->round++;
     flight->served = 0;
     struct message message = {.kind = MESSAGE_INV_AGAIN,

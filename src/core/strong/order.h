@@ -24,8 +24,9 @@ struct order {
     // after the first write.
     uint8_t type;
     struct slice value; // empty if the key is absent
-    struct buf made;    // the value loaded or computed last; `value` may point into it
-    struct buf former;  // the value before `made`; a reply may still point into it
+    // the key's value that was loaded or computed last; `value` may point into it
+    struct buf made;
+    struct buf former; // the value before `made`; a reply may still point into it
     char told[INTEGER_TEXT_BYTES_MAX];
 };
 
@@ -43,12 +44,12 @@ bool order_is_repeated(const struct request *request, const struct order *order)
 bool order_is_past_knowing(const struct strong *strong, const struct request *request,
                            const struct order *order);
 
-// Applies one put or delete to `order` and returns the reply. If the newest version has expired, it
-// is deleted first, so `order` can change even if the request fails.
+// Applies one put or delete to `order` and returns the reply. If the key's newest version has
+// expired, it is deleted first, so `order` can change even if the request fails.
 struct reply order_one(struct strong *strong, struct order *order, const struct request *request);
 
-// Replaces the newest version with a tombstone if it has expired, so that later requests see the
-// key as absent.
+// Replaces the key's newest version with a tombstone if it has expired, so that later requests see
+// the key as absent.
 void order_end_due(struct strong *strong, struct order *order);
 
 // Returns ERR_OK if this node may accept a write to the slot now. Returns ERR_RETRY if the node is
@@ -62,8 +63,8 @@ struct reply primary_unavailable(const struct strong *strong, const struct repli
 // map arrives.
 void primary_park(struct strong *strong, uint64_t now_us, uint64_t handle,
                   const struct request *request);
-// Makes `flight` a barrier: every write that this primary starts later commits after it (rule 46).
-// No later write may be in flight yet, except those of the same transaction.
+// Makes the in-flight write `flight` a barrier: every write that this primary starts later commits
+// after it (rule 46). No later write may be in flight yet, except those of the same transaction.
 void primary_add_barrier(struct strong *strong, struct flight *flight);
 // Queues `order->record` for the store and returns its in-flight write. The caller must then send
 // the record to the replicas.

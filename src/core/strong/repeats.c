@@ -77,7 +77,7 @@ bool repeats_find(const struct store *store, uint32_t keyspace, uint16_t slot,
                                request->kind == REQUEST_DELETE, out);
 }
 
-// --- transfer to joining replicas
+// --- transfer of saved idempotency keys to replicas that are catching up
 
 static bool tell(void *context, struct slice name, struct slice note)
 {

@@ -25,11 +25,11 @@ struct turn {
     uint64_t since_us;
     uint32_t keyspace;
     struct table keys;
-    struct list waiting; // requests (struct pending) that wait for the reservation to end
+    struct list waiting; // requests (struct pending) that wait for the key reservation to end
 };
 
 void turn_init(struct turn *turn);
-// Frees the reservation. `turn->waiting` must be empty.
+// Frees the key reservation. `turn->waiting` must be empty.
 void turn_release(struct turn *turn);
 
 // Reserves the keys of a waiting transaction that arrived at `since_us`. Returns false if this
@@ -37,8 +37,8 @@ void turn_release(struct turn *turn);
 // caller must retry the requests in `turn->waiting`, which waited for the previous holder.
 bool turn_take(struct turn *turn, uint64_t handle, uint64_t since_us, const struct request *group);
 
-// Ends the reservation if the transaction `handle` holds it, and returns whether it did. The caller
-// must then retry the requests in `turn->waiting`.
+// Ends the key reservation if the transaction `handle` holds it, and returns whether it did. The
+// caller must then retry the requests in `turn->waiting`.
 bool turn_end(struct turn *turn, uint64_t handle);
 
 // Returns the arrival time of the transaction that has reserved this key, or UINT64_MAX if the key

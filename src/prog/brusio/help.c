@@ -58,7 +58,7 @@ static void print_summary(const struct command *command)
     printf("%*s%s\n", OPTION_HELP_COLUMN - width, "", command->summary);
 }
 
-// Formats the summary as a sentence, followed by the details.
+// Formats the command's summary as a sentence, followed by its detailed help text.
 static void describe(const struct command *command, char text[TEXT_BYTES_MAX])
 {
     bool has_detail = command->detail != NULL;

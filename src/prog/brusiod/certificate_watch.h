@@ -10,8 +10,8 @@ struct certificate_watch {
     int64_t look_s; // time of the next check
 };
 
-// Logs the expiry warning if one is due. Call it in every iteration of the event loop, with the
-// wall-clock time.
+// Logs the certificate expiry warning if one is due. Call it in every iteration of the event loop,
+// with the wall-clock time.
 void certificate_watch_poll(struct certificate_watch *watch, uint64_t wall_ms);
 
 #endif

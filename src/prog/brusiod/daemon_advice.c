@@ -6,7 +6,8 @@
 #include <stdio.h>
 
 // A nearly full store often alternates between refusing and accepting writes. To avoid flooding the
-// log, recovery is logged no sooner than this after the "store is full" warning.
+// log, the return to accepting writes is logged no sooner than this after the "store is full"
+// warning.
 enum { FULL_MS = 10 * 1000 };
 
 enum { ALONE_MS = 5 * 1000, ADDRESSES_BYTES_MAX = 1024 };

@@ -20,8 +20,9 @@ void daemon_advise(struct daemon_advice *advice, const struct daemon_options *op
 // Logs when writes start or stop being refused for lack of space. Call it periodically.
 void daemon_advise_on_space(struct daemon_advice *advice, const struct host *host, uint64_t now_ms);
 
-// Call it when the node starts serving. It warns if a new node has the address of a member that is
-// down, which usually means that the member's data directory was lost or is not mounted.
+// Call it when the node starts serving. It warns if this node is new and has the address of a
+// member that is down, which usually means that the member's data directory was lost or is not
+// mounted.
 void daemon_advise_on_reused_address(const struct daemon_advice *advice, const struct host *host);
 
 // Returns advice for a fatal error from host_failure, to be logged after the error's description.

@@ -8,8 +8,8 @@ void reload(const struct daemon_options *running, struct host *host, struct http
     struct daemon_options fresh;
     struct errmsg detail = {""};
     enum err error = daemon_options_read_again(running, &fresh) ? ERR_OK : ERR_INVALID;
-    // Load the certificate first. It is the only step that can fail once the settings are valid, so
-    // a failure leaves all settings unchanged.
+    // Load the TLS certificate first. It is the only step of a reload that can fail once the
+    // settings are valid, so a failure leaves all settings unchanged.
     if (error == ERR_OK && running->https_certificate != NULL && fresh.https_certificate != NULL)
         error = certificate_load(fresh.https_certificate, fresh.https_key, &detail);
     if (error == ERR_OK)

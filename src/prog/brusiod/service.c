@@ -21,7 +21,7 @@ void service_notify(const char *state)
     if (length == 0 || length >= sizeof address.sun_path)
         return;
     memcpy(address.sun_path, path, length);
-    if (path[0] == '@') // a socket in the abstract namespace
+    if (path[0] == '@') // a socket in Linux's abstract socket namespace
         address.sun_path[0] = '\0';
     int file = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     socklen_t size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);

@@ -9,7 +9,7 @@
 // `state` holds newline-separated assignments, such as "READY=1".
 void service_notify(const char *state);
 
-// Returns the interval at which to send "WATCHDOG=1", or 0 if the watchdog is disabled.
+// Returns the interval at which to send "WATCHDOG=1", or 0 if systemd's watchdog is disabled.
 uint64_t service_watchdog_ms(void);
 
 #endif

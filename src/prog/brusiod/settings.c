@@ -135,7 +135,7 @@ static void warn_if_misspelled(const struct settings_table *table, const char *v
 {
     char names[OPTIONS_MAX][NAME_BYTES_MAX];
     struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
-    // allow at most 2 edits; the long common prefix would inflate the default limit
+    // allow at most 2 edits; the variables' long common prefix would inflate the default limit
     nearest.slips = 3;
     for (size_t i = 0; i <= table->shared_count; i++) {
         size_t option = i < table->shared_count ? i : table->config;
@@ -175,7 +175,7 @@ static bool read_environment(struct settings *settings)
     return true;
 }
 
-// --- the file
+// --- the settings file
 
 static bool bad_line(const struct settings *settings, unsigned line, const char *what,
                      const char *word)
@@ -185,7 +185,7 @@ static bool bad_line(const struct settings *settings, unsigned line, const char 
     return false;
 }
 
-// Reads the whole file into `out`.
+// Reads the whole settings file into `out`.
 static enum err read_bytes(const char *path, struct buf *out, struct errmsg *why)
 {
     FILE *file = fopen(path, "re");
@@ -364,8 +364,8 @@ static bool add_from_file(struct settings *settings, struct setting setting)
                : bad_line(settings, setting.line, "expected yes or no, not", setting.value);
 }
 
-// Reads the text after the '='. For an option that accepts a list, each value becomes a separate
-// setting, as if the line had been repeated with that value.
+// Reads the text after the '=' of a settings file line. For an option that accepts a list, each
+// value becomes a separate setting, as if the line had been repeated with that value.
 static bool read_values(struct settings *settings, struct setting setting, char *text)
 {
     bool is_list = (settings->table->lists >> setting.option & 1) != 0;

@@ -24,9 +24,11 @@ enum { SETTINGS_MAX = 1024, SETTINGS_FILE_BYTES_MAX = 1 << 20 };
 struct settings_table {
     const struct option_spec *specs;
     size_t count;
-    size_t shared_count; // options below this index may also be set in the environment or the file
-    size_t config;       // index of the option that names the settings file; at least shared_count
-    // index of the first option, such as --help, that skips the environment and the file
+    // Options below this index may also be set in the environment or the settings file.
+    size_t shared_count;
+    size_t config; // index of the option that names the settings file; at least shared_count
+    // Options from this index on, such as --help, make the program ignore the environment and the
+    // settings file.
     size_t alone;
     uint64_t lists;      // bit mask of the options that accept several values
     const char *program; // program name for messages
@@ -47,13 +49,13 @@ struct settings {
     int argument_count;
     char **arguments; // the command line (argv); borrowed
     const char *path; // path of the settings file, or NULL
-    char *text;       // owned contents of the file, split in place
+    char *text;       // owned contents of the settings file, split in place
     struct setting items[SETTINGS_MAX];
     size_t count;
 };
 
-// Reads all sources. Returns false after printing an error. The resulting strings point into
-// `arguments`, the environment and `out`.
+// Reads the command line, the environment and the settings file. Returns false after printing an
+// error. The resulting strings point into `arguments`, the environment and `out`.
 bool settings_read(const struct settings_table *table, int count, char **arguments,
                    struct settings *out);
 void settings_release(struct settings *settings);
@@ -69,7 +71,7 @@ bool settings_agree(const struct settings *a, const struct settings *b, size_t o
 // nothing for a setting from the command line.
 void settings_print_source(const struct settings *settings, const struct setting *setting);
 
-// Prints the effective settings in the file's format, each with its source in a comment.
+// Prints the effective settings in the settings file's format, each with its source in a comment.
 void settings_print(const struct settings *settings);
 
 #endif

@@ -7,8 +7,8 @@
 
 #include "base/err.h"
 
-// Checks an existing directory that contains no node data. Returns ERR_UNAVAILABLE if it is below a
-// mount point that is not mounted. Returns ERR_OK if the mount tables cannot be read.
+// Checks an existing data directory that contains no node data. Returns ERR_UNAVAILABLE if it is
+// below a mount point that is not mounted. Returns ERR_OK if the mount tables cannot be read.
 WARN_UNUSED enum err unmounted_check(const char *directory, struct errmsg *detail);
 
 #endif

@@ -47,8 +47,8 @@ uint64_t store_budget_left(const struct store_budget *budget)
 }
 
 // Keys and small values count twice, because a B+tree leaf is only half full after a split. Each
-// large value wastes up to one page. The extra 1/8 and 1/16 allow for branch pages and for the keys
-// of the chunks into which long values are split.
+// large value wastes up to one LMDB page. The extra 1/8 and 1/16 allow for branch pages and for the
+// keys of the chunks into which long values are split.
 uint64_t store_budget_need(const struct store_budget *budget, const struct store_load *load)
 {
     uint64_t leaves = 2 * load->small_bytes;

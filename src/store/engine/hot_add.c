@@ -26,8 +26,9 @@ static void prefetch_index(struct addition *additions, size_t count)
     }
 }
 
-// Reads up to PREFETCH_GROUP operations of the open batch into `out`, and prefetches the memory
-// that applying them will touch. Returns the number of operations, or 0 at the end of the batch.
+// Reads up to PREFETCH_GROUP operations of the open write batch into `out`, and prefetches the
+// memory that applying them will touch. Returns the number of operations, or 0 at the end of the
+// batch.
 static size_t next_additions(struct hot_store *store, size_t *position, struct addition *out)
 {
     size_t count = 0;

@@ -153,8 +153,8 @@ bool hot_store_is_full(const struct hot_store *store)
 }
 
 // Returns true if `batch` would push a non-empty memtable past its hard size limit. WAL replay uses
-// a lower limit, the size at which backpressure begins. Otherwise replay could leave the memtable
-// so full that the first clients after a restart would have to wait.
+// a lower limit, the size at which backpressure on writes begins. Otherwise replay could leave the
+// memtable so full that the first clients after a restart would have to wait.
 static bool outgrows(const struct hot_store *store, const struct store_batch *batch)
 {
     size_t bytes = store->shards.bytes;

@@ -18,7 +18,7 @@ static enum err replay_record(void *context, const struct log_record *record)
 static enum err replay(struct hot_store *store, struct log_end *out)
 {
     store->replaying = true;
-    // all records count as synced, because store_log_replay syncs the files first
+    // all WAL records count as synced, because store_log_replay syncs the files first
     store->synced = UINT64_MAX;
     enum err error = store_log_replay(&store->log, store->sequence + 1, replay_record, store, out);
     store->replaying = false;
@@ -31,8 +31,8 @@ static enum err replay(struct hot_store *store, struct log_end *out)
 // Returns true if the WAL lacks records that a crash or a power loss cannot explain.
 static bool is_damaged(const struct log_mark *former, const struct log_end *end)
 {
-    // A gap is a missing record that has later records after it. With DURABILITY_COMMIT, unsynced
-    // records were never acknowledged, so a gap among them just ends the WAL. With
+    // A gap is a missing WAL record that has later records after it. With DURABILITY_COMMIT,
+    // unsynced records were never acknowledged, so a gap among them just ends the WAL. With
     // DURABILITY_INTERVAL, a gap is damage unless the machine has rebooted and lost its page cache.
     return end->lost_synced ||
            (end->gap && former->same_boot && former->durability == DURABILITY_INTERVAL);
@@ -52,8 +52,8 @@ static enum err note_suspicion(struct hot_store *store)
     return store_suspicion_raise(&store->config.files);
 }
 
-// Reads the checkpoint from LMDB and opens the WAL. Fails if the checkpoint says that a WAL exists
-// but its files are missing.
+// Reads the WAL checkpoint from LMDB and opens the WAL. Fails if the checkpoint says that a WAL
+// exists but its files are missing.
 static enum err open_log(struct hot_store *store, const char *where, struct errmsg *detail)
 {
     struct log_checkpoint checkpoint;

@@ -27,7 +27,7 @@ struct hot_store {
     uint64_t flush_batch;       // number of the LMDB batch in progress, or 0
     bool lacks_room;            // the last flush failed with ERR_FULL
     bool replaying;             // WAL replay is in progress
-    bool has_log;               // the checkpoint says that a WAL exists
+    bool has_log;               // LMDB's checkpoint says that a WAL exists
     struct store_budget budget; // LMDB's used and free space after its last batch
 
     struct read_cache cache; // values read from LMDB, for keys that are not in a memtable
@@ -43,7 +43,7 @@ struct hot_store {
 
 void hot_store_fail(struct hot_store *store, enum err error);
 
-// Applies the open batch to the memtable. The batch must already be in the WAL.
+// Applies the open write batch to the memtable. The batch must already be in the WAL.
 void hot_store_add(struct hot_store *store);
 
 // Returns the combined size of the unflushed changes.
@@ -77,7 +77,8 @@ bool hot_store_is_full(const struct hot_store *store);
 // LMDB has no space, or the error with which the store has failed.
 WARN_UNUSED enum err hot_store_flush_all(struct hot_store *store);
 
-// Records in the checkpoint whether a WAL exists. The whole memtable must have been flushed.
+// Records in LMDB's checkpoint record whether a WAL exists. The whole memtable must have been
+// flushed.
 WARN_UNUSED enum err hot_store_note_log(struct hot_store *store, bool has_log);
 
 #endif

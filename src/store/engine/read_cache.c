@@ -26,8 +26,8 @@ void read_cache_release(struct read_cache *cache)
     read_cache_init(cache, cache->bytes_max);
 }
 
-// The cache is set-associative: a key can be in any of WAYS adjacent slots, whose tags share a
-// cache line.
+// The cache is set-associative: a key can be in any of WAYS adjacent slots, whose tags (high hash
+// bits) share a cache line.
 static size_t slot_of(const struct read_cache *cache, uint64_t hash, unsigned way)
 {
     return (hash & (cache->count - 1)) ^ way;
@@ -87,7 +87,7 @@ void read_cache_keep(struct read_cache *cache, uint64_t hash, enum store_table t
     if (cache->count == 0)
         return;
     cache->kept++;
-    // Use an empty slot of the set if there is one. Otherwise evict in rotation.
+    // Use an empty slot of the key's cache set if there is one. Otherwise evict in rotation.
     size_t at;
     unsigned tried = 0;
     do

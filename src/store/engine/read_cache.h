@@ -18,7 +18,7 @@ struct read_slot;
 
 struct read_cache {
     size_t bytes_max;
-    size_t count;   // number of slots: 0 or a power of two
+    size_t count;   // number of cache slots: 0 or a power of two
     uint32_t *tags; // per slot: the high bits of the key's hash, or 0 if empty
     struct read_slot *slots;
     size_t kept; // insertions since the cache last grew
@@ -28,8 +28,9 @@ struct read_cache {
 void read_cache_init(struct read_cache *cache, size_t bytes_max);
 void read_cache_release(struct read_cache *cache);
 
-// Prefetches the memory that a lookup of `hash` will read. Step 0 prefetches the tags. Step 1 reads
-// the tags and prefetches the matching slots. Later steps do nothing.
+// Prefetches the memory that a lookup of `hash` will read. Step 0 prefetches the tags (the high
+// hash bits of the cached keys). Step 1 reads the tags and prefetches the matching slots. Later
+// steps do nothing.
 void read_cache_prefetch(const struct read_cache *cache, uint64_t hash, int step);
 
 // Returns true on a hit. `value` is borrowed until the cache next changes.

@@ -2,9 +2,9 @@
 
 #include "store/lmdb/store_chunks.h"
 
-// The number of pages that an operation frees, in addition to the old value's overflow pages. LMDB
-// is copy-on-write, so a put copies its leaf page and frees the original. A delete may also copy
-// the neighbour that its leaf is merged with.
+// The number of LMDB pages that a put or delete frees, in addition to the old value's overflow
+// pages. LMDB is copy-on-write, so a put copies its leaf page and frees the original. A delete may
+// also copy the neighbour that its leaf is merged with.
 enum { PUT_PAGES = 1, REMOVE_PAGES = 2, PAGE_BYTES_LEAST = 4096 };
 
 static MDB_val value_of(struct slice slice)
@@ -27,7 +27,7 @@ static int open_cursor(struct store_change *change, int table, MDB_cursor **out)
     return result;
 }
 
-// Returns an upper bound on the overflow pages of a stored value.
+// Returns an upper bound on the LMDB overflow pages of a stored value.
 static size_t pages_of(size_t stored_bytes)
 {
     return stored_bytes > STORE_LARGE_VALUE_BYTES ? stored_bytes / PAGE_BYTES_LEAST + 1 : 0;
@@ -127,7 +127,8 @@ static int put_pair(struct store_change *change, const struct store_op *op)
 // --- an operation
 
 // Deletes the old value's chunks that the new value will not overwrite, last first. Then writes or
-// removes the entry under the key itself. Stops early if the transaction is full.
+// removes the entry under the key itself. Stops early if the LMDB transaction has reached its page
+// limit.
 static int step_drop(struct store_change *change, const struct store_op *op,
                      struct store_stage *stage)
 {
@@ -170,7 +171,7 @@ int store_change_step(struct store_change *change, const struct store_op *op,
     return result;
 }
 
-// Applies the whole operation in this transaction.
+// Applies the whole put or remove in this LMDB transaction.
 static int apply(struct store_change *change, const struct store_op *op)
 {
     struct store_stage stage = {0};

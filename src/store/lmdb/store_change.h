@@ -29,15 +29,15 @@ struct store_change {
     size_t pages_max;
 };
 
-// The progress of one put or remove across transactions. A zeroed struct means that the operation
-// has not started.
+// The progress of one put or remove across LMDB transactions. A zeroed struct means that the
+// operation has not started.
 struct store_stage {
     enum { STAGE_BEGIN, STAGE_DROP, STAGE_PUT } at;
     uint32_t chunk; // next chunk to write, or number of chunks left to delete
 };
 
-// Begins a transaction and borrows `env`. store_change_step stops once the transaction has freed
-// `pages_max` pages. On failure, no transaction is open.
+// Begins an LMDB write transaction and borrows `env`. store_change_step stops once the transaction
+// has freed `pages_max` pages. On failure, no transaction is open.
 int store_change_begin(struct store_change *change, const struct store_env *env, size_t pages_max);
 
 // Applies as much of `op` as fits into this transaction, and sets `*out_ended` if it is complete.
@@ -54,7 +54,7 @@ static inline bool store_change_is_full(const struct store_change *change)
     return change->pages >= change->pages_max;
 }
 
-// Commits the transaction. On success, updates `budget` with the space that is now in use. On
+// Commits the LMDB transaction. On success, updates `budget` with the space that is now in use. On
 // failure, aborts the transaction.
 int store_change_commit(struct store_change *change, struct store_budget *budget);
 

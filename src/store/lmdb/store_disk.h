@@ -10,16 +10,16 @@
 
 #include "store/common/store_budget.h"
 
-// Sets `budget->disk_bytes` to the space allocated to the file plus the free space on its disk. The
-// call may block on a slow file system. Fails with ERR_IO.
+// Sets `budget->disk_bytes` to the space allocated to the data file plus the free space on its
+// disk. The call may block on a slow file system. Fails with ERR_IO.
 WARN_UNUSED enum err store_disk_measure(int fd, struct store_budget *budget);
 
-// Preallocates disk space for the store's reserve. The file's unused pages count towards the
-// reserve. `budget` must be up to date.
+// Preallocates disk space for the store's reserve, which new user writes cannot use. The data
+// file's unused pages count towards the reserve. `budget` must be up to date.
 void store_disk_reserve(int fd, const struct store_budget *budget);
 
-// Returns true if the file cannot grow. LMDB reports a short write as a generic I/O error, and this
-// function identifies a full disk as the cause.
+// Returns true if the data file cannot grow. LMDB reports a short write as a generic I/O error, and
+// this function identifies a full disk as the cause.
 bool store_disk_is_full(int fd);
 
 #endif

@@ -37,8 +37,9 @@ static int put_entries(struct store_flush *flush, struct store_change *change)
     return result;
 }
 
-// Commits one transaction of a flush. Only the last transaction syncs LMDB's meta page. If a power
-// loss drops the meta page of an earlier transaction, that transaction is just rolled back.
+// Commits one LMDB transaction of a memtable flush. Only the last transaction syncs LMDB's meta
+// page. If a power loss drops the meta page of an earlier transaction, that transaction is just
+// rolled back.
 static int commit(struct store_change *change, struct store_budget *budget, bool last)
 {
     MDB_env *lmdb = change->env->lmdb;

@@ -22,19 +22,19 @@
 #include "store/memtable/hot_table.h"
 #include "store/lmdb/store_change.h"
 
-// The maximum number of leaf and overflow pages that one transaction frees. Freed branch pages add
-// at most a seventh to this number.
+// The maximum number of leaf and overflow pages that one LMDB transaction of a flush frees. Freed
+// branch pages add at most a seventh to this number.
 #define STORE_FLUSH_PAGES_MAX 120u
 
 // In a nearly full store, a transaction is limited to freeing 1/STORE_FLUSH_FREE_SHARE of the
-// remaining pages, or STORE_FLUSH_PAGES_LEAST if that is more. Each freed page is replaced by a
-// copy, and LMDB can reuse the original only two transactions later.
+// store's remaining free pages, or STORE_FLUSH_PAGES_LEAST if that is more. Each freed page is
+// replaced by a copy, and LMDB can reuse the original only two transactions later.
 #define STORE_FLUSH_FREE_SHARE 8u
 #define STORE_FLUSH_PAGES_LEAST 16u
 
 struct store_flush {
     const struct hot_table *table;
-    // the batch with the checkpoint, written in the last transaction
+    // the batch with the WAL checkpoint, written in the last transaction
     const struct store_batch *last;
     int at; // the table (enum store_table) that the cursor `next` is in
     struct hot_cursor next;
@@ -46,9 +46,9 @@ struct store_flush {
 void store_flush_init(struct store_flush *flush, const struct hot_table *table,
                       const struct store_batch *last);
 
-// Writes one transaction, using `change`, and sets `flush->ended` if it was the last. On failure
-// the position is unchanged and the step can be retried. Updates `budget` as store_change_commit
-// does.
+// Writes one LMDB transaction of the flush, using `change`, and sets `flush->ended` if it was the
+// last. On failure the flush's position is unchanged and the step can be retried. Updates `budget`
+// as store_change_commit does.
 int store_flush_step(struct store_flush *flush, struct store_change *change,
                      const struct store_env *env, struct store_budget *budget);
 

@@ -29,7 +29,7 @@ struct store_reader {
 int store_reader_open(struct store_reader *reader, struct store_env *env);
 void store_reader_close(struct store_reader *reader);
 
-// Releases the snapshot, so that the next read sees the latest state.
+// Releases the LMDB read snapshot, so that the next read sees the latest state.
 void store_reader_reset(struct store_reader *reader);
 
 // These implement get and scan of port/store.h. `out` is valid until the next read.

@@ -13,7 +13,7 @@ struct hot_entry {
     uint16_t key_room;
     bool removed;
     bool is_separator; // an inner node of the B+tree refers to this key
-    bool loose;        // not yet inserted into the B+tree
+    bool loose;        // not yet inserted into the memtable's B+tree
 };
 
 static inline struct slice hot_entry_key(const struct hot_entry *entry)

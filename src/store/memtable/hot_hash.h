@@ -28,8 +28,8 @@ struct hot_entry *hot_hash_guess(const struct hot_hash *index, uint64_t hash);
 // Returns the entry of `key`, or NULL.
 struct hot_entry *hot_hash_find(const struct hot_hash *index, uint64_t hash, struct slice key);
 
-// Inserts an entry, which the table borrows. Its key must not be present. Returns the number of
-// bytes by which the table grew.
+// Inserts an entry, which the hash table borrows. Its key must not be present. Returns the number
+// of bytes by which the table grew.
 size_t hot_hash_add(struct hot_hash *index, uint64_t hash, struct hot_entry *entry);
 
 // Iterates in no particular order. Start with `*position` at 0. Returns NULL at the end.

@@ -2,9 +2,9 @@
 
 #include "base/check.h"
 
-// A shard is split at FAR_MORE times the target size, and merged below 1/FAR_LESS of it. The
-// initial single shard is split at 1/FIRST_SHARE of the target size. FAR_MORE is well above 2,
-// because under random writes a shard normally has twice the average size just before it is
+// A memtable shard is split at FAR_MORE times the target shard size, and merged below 1/FAR_LESS of
+// it. The initial single shard is split at 1/FIRST_SHARE of the target size. FAR_MORE is well above
+// 2, because under random writes a shard normally has twice the average size just before it is
 // flushed.
 enum { FAR_MORE = 4, FAR_LESS = 4, FIRST_SHARE = 4 };
 
@@ -21,7 +21,7 @@ void hot_shards_release(struct hot_shards *shards)
         hot_table_clear(&shards->shards[i].table);
 }
 
-// Returns true if the shard's range starts after `key`.
+// Returns true if the shard's key range starts after `key`.
 static bool starts_after(const struct hot_shard *shard, enum store_table table, struct slice key)
 {
     if (shard->first_table != table)
@@ -58,7 +58,7 @@ struct slice hot_shards_end(const struct hot_shards *shards, const struct hot_sh
     return slice_of(next->first_key, next->first_length);
 }
 
-// Subtracts one shard's table from the totals `bytes` and `load`. count_in adds it back.
+// Subtracts one shard's memtable from the totals `bytes` and `load`. count_in adds it back.
 static void leave_out(struct hot_shards *shards, const struct hot_table *table)
 {
     shards->bytes -= table->bytes;

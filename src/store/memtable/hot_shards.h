@@ -24,7 +24,7 @@
 struct hot_shard {
     struct hot_table table;
     uint64_t stored;
-    enum store_table first_table; // with `first_key`: the start of the shard's range
+    enum store_table first_table; // with `first_key`: the start of the shard's key range
     uint16_t first_length;
     uint8_t first_key[STORE_KEY_BYTES_MAX];
 };
@@ -50,20 +50,21 @@ void hot_shards_forget(struct hot_shards *shards, struct hot_shard *shard, enum 
                        struct slice key, uint64_t hash);
 void hot_shards_order(struct hot_shards *shards, struct hot_shard *shard);
 
-// Returns the shard whose range contains `key`.
+// Returns the shard whose key range contains `key`.
 struct hot_shard *hot_shards_find(struct hot_shards *shards, enum store_table table,
                                   struct slice key);
 
-// Returns the exclusive end of the shard's range within `table`, or an empty slice if the range
-// extends to the end of that table.
+// Returns the exclusive end of the shard's key range within the store table `table`, or an empty
+// slice if the range extends to the end of that table.
 struct slice hot_shards_end(const struct hot_shards *shards, const struct hot_shard *shard,
                             enum store_table table);
 
-// Moves the table of the next non-empty shard into `out`, which must be empty. `out` stays empty if
-// all shards are empty. `last` is the sequence number of the latest WAL record.
+// Moves the memtable of the next non-empty shard into `out`, which must be empty. `out` stays empty
+// if all shards are empty. `last` is the sequence number of the latest WAL record.
 //
 // `usual_bytes` is the target size of a shard. A much larger shard is split, and a much smaller one
-// is merged with its neighbour. Pass 0 while flushing everything, to keep the boundaries unchanged.
+// is merged with its neighbour. Pass 0 while flushing everything, to keep the shard boundaries
+// unchanged.
 void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_bytes,
                      struct hot_table *out);
 
@@ -72,8 +73,8 @@ void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_byte
 // few changed keys on each.
 bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes);
 
-// Serializes, for the checkpoint, each shard's start key and the WAL sequence number up to which
-// the shard is flushed. Clears `out` if the result does not fit.
+// Serializes, for the WAL checkpoint, each shard's start key and the WAL sequence number up to
+// which the shard is flushed. Clears `out` if the result does not fit.
 void hot_shards_append(const struct hot_shards *shards, struct buf *out);
 
 // Recreates the shards, all empty, from the output of hot_shards_append. `stored` is the WAL

@@ -18,7 +18,7 @@ struct log_checkpoint {
 // Returns the checkpoint's key in STORE_META.
 struct slice log_checkpoint_key(void);
 
-// Reads the checkpoint, or zeros if the store never had a WAL. `out->ranges` is valid until the
+// Reads the WAL checkpoint, or zeros if the store never had a WAL. `out->ranges` is valid until the
 // next read from the store. Fails with ERR_CORRUPT or ERR_IO.
 WARN_UNUSED enum err log_checkpoint_read(const struct store *store, struct log_checkpoint *out);
 
@@ -29,7 +29,7 @@ WARN_UNUSED enum err log_checkpoint_read(const struct store *store, struct log_c
 struct slice log_checkpoint_value(struct log_checkpoint checkpoint,
                                   uint8_t bytes[LOG_CHECKPOINT_BYTES_MAX]);
 
-// Adds the checkpoint to the store's open batch.
+// Adds the WAL checkpoint to the store's open write batch.
 void log_checkpoint_put(const struct store *store, struct log_checkpoint checkpoint);
 
 // Returns ERR_CORRUPT, and explains in `detail` that the WAL is missing.
