@@ -4,8 +4,8 @@
 
 #include "app/annotations/annotation.h"
 
-// Returns a hash of the link, text, tags, rating and reply parent. The id, the timestamps and the
-// provenance (`via`, `proof`) do not affect it.
+// Returns a hash of an annotation's link, text, tags, rating and reply parent. The id, the
+// timestamps and the provenance (`via`, `proof`) do not affect it.
 uint64_t annotation_content_hash(const struct annotation *annotation);
 
 #endif

@@ -17,16 +17,16 @@
 
 struct annotation_proof {
     uint64_t space;          // numeric id of the channel in which the annotation was written
-    struct annotation_id id; // the annotation's id in that channel
+    struct annotation_id id; // the annotation's id in the channel `space`
     struct slice value;      // the encoded annotation; points into the proof's bytes
 };
 
-// Decodes a proof. Returns ERR_INVALID unless it holds a put operation whose key is an annotation
-// id of the operation's own author. Decode `out->value` with annotation_decode.
+// Decodes a proof of authorship. Returns ERR_INVALID unless it holds a put operation whose key is
+// an annotation id of the operation's own author. Decode `out->value` with annotation_decode.
 WARN_UNUSED enum err annotation_proof_read(struct slice bytes, struct annotation_proof *out);
 
-// Returns true if the author's signature in the proof is valid for the annotation's id and value.
-// Takes about 0.2 ms.
+// Returns true if the author's signature in a proof of authorship is valid for the annotation's id
+// and value. Takes about 0.2 ms.
 bool annotation_proof_is_good(struct slice bytes);
 
 #endif

@@ -16,7 +16,7 @@ struct atom_feed {
     const json_t *annotations;
 };
 
-// Appends the feed to `out` as a complete XML document.
+// Appends the Atom feed to `out` as a complete XML document.
 void atom_append(struct buf *out, const struct atom_feed *feed);
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/text.h"
 
 // The first byte of an encoded display name. An encoded annotation starts with its format version,
-// which is a smaller number, so a name cannot be mistaken for an annotation.
+// which is smaller than this byte, so a name cannot be mistaken for an annotation.
 enum { MARK = 'N' };
 _Static_assert(MARK > ANNOTATION_FORMAT, "the first byte is not an annotation version");
 

@@ -12,8 +12,8 @@
 #include "app/annotations/annotation_id.h"
 
 #define AUTHOR_NAME_BYTES_MAX 64u
-// The reserved channel that stores all display names. Users cannot create an annotation channel
-// with this name, because the name is invalid for one.
+// The reserved channel that stores all authors' display names. Users cannot create an annotation
+// channel with this name, because it is not a valid name for a user's channel.
 #define AUTHOR_NAMES_CHANNEL "authors/names"
 
 // Validates a display name. If it is invalid, returns ERR_INVALID or ERR_TOO_LARGE, with the reason

@@ -138,7 +138,7 @@ static size_t find_word(struct slice text, const char *word)
     return found == NULL ? text.length : (size_t)(found - text.bytes);
 }
 
-// Recognizes fragments that select content: "!...", "/...", and "F!..." for mega.nz folders.
+// Recognizes URL fragments that select content: "!...", "/...", and "F!..." for mega.nz folders.
 static bool begins_route(struct slice fragment)
 {
     return fragment.length > 0 && (fragment.bytes[0] == '!' || fragment.bytes[0] == '/' ||
@@ -167,7 +167,7 @@ static void append_fragment(struct buf *out, struct slice fragment)
     buf_release(&text);
 }
 
-// Returns true if the path is a slash and one word, as in a short URL.
+// Returns true if a URL's path is a slash and one word, as in a short URL.
 static bool is_word(struct slice path)
 {
     for (size_t i = 1; i < path.length; i++)

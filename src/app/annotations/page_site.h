@@ -17,7 +17,7 @@ struct page_site {
     const char *path;
 };
 
-// Returns the rules for a lower-case host without "www.", or NULL if it has none.
+// Returns the site-specific URL rules for a lower-case host without "www.", or NULL if it has none.
 const struct page_site *page_site_of(struct slice host);
 
 // Replaces the host name at the end of `text` with the site's canonical host. The host name starts

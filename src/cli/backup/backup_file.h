@@ -52,11 +52,11 @@ WARN_UNUSED enum err backup_file_write(struct backup_file *file, enum backup_blo
 WARN_UNUSED enum err backup_file_write_json(struct backup_file *file, enum backup_block kind,
                                             json_t *object, struct errmsg *detail);
 
-// Reads the header. Returns ERR_INVALID if the file is not a backup, and ERR_VERSION if its format
-// is newer than this release's.
+// Reads the backup file's header. Returns ERR_INVALID if the file is not a backup, and ERR_VERSION
+// if its format is newer than this program supports.
 WARN_UNUSED enum err backup_file_open(struct backup_file *file, struct errmsg *detail);
-// Reads the next block. Returns ERR_CORRUPT if the file is damaged, is truncated, or has data after
-// the BACKUP_END block.
+// Reads the backup file's next block. Returns ERR_CORRUPT if the file is damaged, is truncated, or
+// has data after the BACKUP_END block.
 WARN_UNUSED enum err backup_file_read(struct backup_file *file, struct errmsg *detail);
 
 #endif

@@ -10,7 +10,7 @@
 
 enum { COPY_BYTES = 1 << 16 };
 
-// The file is read twice, so input from a pipe is first copied to a private temporary file.
+// The backup file is read twice, so input from a pipe is first copied to a private temporary file.
 static enum err open_seekable(struct backup_reader *reader, const char *path, struct errmsg *detail)
 {
     struct stat status;

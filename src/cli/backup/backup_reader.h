@@ -12,7 +12,7 @@ struct backup_reader {
     uint64_t bytes;             // the file's size
     json_t *cluster;            // owned; cluster-wide settings; NULL in backup format 1
     struct contents contents;   // the keyspaces and channels, with their digests
-    bool has_unsupported_types; // some value is not a string
+    bool has_unsupported_types; // some key's value is not of the string type
 };
 
 // Opens and verifies the backup at `path`, or on standard input if `path` is "-". Call
@@ -21,7 +21,7 @@ WARN_UNUSED enum err backup_reader_open(struct backup_reader *reader, const char
                                         struct errmsg *detail);
 void backup_reader_release(struct backup_reader *reader);
 
-// Calls `visit` for every entry, with the number of unread bytes of the file as `left`.
+// Calls `visit` for every key in the backup, with the number of unread bytes of the file as `left`.
 WARN_UNUSED enum err backup_reader_walk(struct backup_reader *reader, contents_visit *visit,
                                         void *context, struct errmsg *detail);
 

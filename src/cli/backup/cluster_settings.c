@@ -9,11 +9,12 @@
 
 enum {
     // The source cluster may have kept issuing key versions after the backup. A restore raises the
-    // epoch to the backup's epoch plus this margin, so that new versions are greater than those.
-    // `brusio recover-voters` skips the same number of epochs.
+    // cluster map's epoch, with which every key version starts, to the backup's epoch plus this
+    // margin, so that new versions are greater than those. `brusio recover-voters` skips the same
+    // number of epochs.
     EPOCH_MARGIN = 1 << 16,
-    // The epoch to set after a backup in format 1, which records none. It is high enough even if
-    // the source cluster went through `brusio recover-voters` 15 times.
+    // The cluster map epoch to set after restoring a backup in format 1, which records none. It is
+    // high enough even if the source cluster went through `brusio recover-voters` 15 times.
     EPOCH_AFTER_FORMAT_1 = 1 << 20,
     MAP_WAIT_MS = 5000,
     MAP_POLL_MS = 20,
@@ -152,7 +153,7 @@ static bool contains(const json_t *tokens, const json_t *token)
     return false;
 }
 
-// Returns NULL if the token was restored, and otherwise the reason.
+// Returns NULL if the API token was restored, and otherwise the reason.
 static const char *restore_token(struct client *client, const json_t *token, bool is_new_cluster,
                                  struct errmsg *why)
 {
@@ -163,8 +164,8 @@ static const char *restore_token(struct client *client, const json_t *token, boo
         return "all keyspaces that the token could access had been deleted";
     if (!is_new_cluster)
         return NOT_NEW ", and the token may have been revoked here";
-    // With a low epoch, a later restore would also treat this cluster as new, and would bring the
-    // token back even if it had been revoked since.
+    // An epoch below EPOCH_MARGIN marks a cluster as new. A later restore would then bring this API
+    // token back, even if it had been revoked since.
     if (epoch_at(client) < EPOCH_MARGIN)
         return "the cluster's epoch could not be raised, so a later restore could undo a "
                "revocation of the token";

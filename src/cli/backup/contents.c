@@ -172,8 +172,8 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
              content->digest.sum_low);
 }
 
-// For a signed item, only the key is hashed. The key is already a hash of the item's content,
-// whereas the value is encoded differently in each cluster.
+// For a signed item, such as an annotation, only the key is hashed. The key is already a hash of
+// the item's content, whereas the value is encoded differently in each cluster.
 void content_add_entry(struct content *content, const struct snapshot_entry *entry)
 {
     struct snapshot_entry key_only = {.key = entry->key};
@@ -233,7 +233,8 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
     return error;
 }
 
-// Reads one key of an optimistic keyspace and visits its winning version. Runs on a worker thread.
+// Reads one key of an optimistic keyspace and visits the version that wins among conflicting
+// writes. Runs on a worker thread.
 static enum err read_key(void *context, struct client *client, const struct worker_job *job,
                          struct errmsg *detail)
 {
@@ -323,8 +324,9 @@ static enum err walk_optimistic(struct walk *walk, struct session *session, size
     enum err error = read_at(walk, session, &session->client, detail);
     if (error != ERR_NOT_FOUND || content->digest.count > 0)
         return error;
-    // The session's node does not store this keyspace, for example because it is at its channel
-    // limit. Read from a member that does. If no member stores the keyspace, it is empty.
+    // The node that the client is connected to does not store this keyspace, for example because it
+    // is at its channel limit. Read from a member that stores it. If no member stores the keyspace,
+    // it is empty.
     if (holder != NULL)
         return read_at(walk, session, holder, detail);
     return converged && !content->is_requested ? ERR_OK : error;

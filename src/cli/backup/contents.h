@@ -2,8 +2,9 @@
 //
 // Guarantees
 //  1. Strong keyspaces are read as one consistent snapshot (cut.h).
-//  2. An optimistic keyspace has no such snapshot. It is read from one node after the members have
-//     converged (convergence.h). Of conflicting versions, only the one that readers see is read.
+//  2. An optimistic keyspace has no such snapshot. It is read from one node after the cluster's
+//     members have converged (convergence.h). Of conflicting versions, only the one that readers
+//     see is read.
 //  3. Each key is visited once, and by one thread at a time.
 //
 // A keyspace that contains channels (a "family") is read channel by channel. The keys of a signed
@@ -51,13 +52,13 @@ WARN_UNUSED enum err contents_find(struct contents *contents, struct session *se
                                    const char *name, struct errmsg *detail);
 void contents_release(struct contents *contents);
 
-// Appends an item. Copies `name` and `settings`.
+// Appends a keyspace or channel to `contents`. Copies `name` and `settings`.
 void contents_add(struct contents *contents, const char *name, const json_t *settings);
 
-// Adds an entry to the content's digest.
+// Adds an entry to the digest of its keyspace or channel.
 void content_add_entry(struct content *content, const struct snapshot_entry *entry);
 
-// Formats the digest. Equal contents have equal digests in any cluster.
+// Formats the digest of a keyspace or channel. Equal contents have equal digests in any cluster.
 void content_digest_text(const struct content *content, char text[CONTENT_DIGEST_BYTES]);
 
 // Called for each key of `items[item]`. `left` estimates the remaining work. An error stops the
@@ -65,8 +66,8 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
 typedef enum err contents_visit(void *context, size_t item, const struct snapshot_entry *entry,
                                 uint64_t left, struct errmsg *detail);
 
-// Reads every key and computes the digests. Unless `visit` is NULL, calls it for each key, with the
-// number of unread slots as `left`.
+// Reads every key and computes each keyspace's digest. Unless `visit` is NULL, calls it for each
+// key, with the number of unread hash slots as `left`.
 WARN_UNUSED enum err contents_walk(struct contents *contents, struct session *session,
                                    contents_visit *visit, void *context, struct errmsg *detail);
 

@@ -7,7 +7,7 @@
 
 enum { DIGEST_BYTES = 33, POLL_MS = 50, POLLS_PER_EXCHANGE = 10 };
 
-// The result of asking every member once.
+// The result of asking every cluster member once for its digest of a keyspace.
 struct poll {
     size_t answers;
     char digest[DIGEST_BYTES]; // the keyspace's digest at the last member that replied
@@ -27,8 +27,8 @@ void convergence_release(struct convergence *convergence)
     convergence->members = NULL;
 }
 
-// Returns the number of members, and opens their clients on the first call. Returns 0 if the member
-// list cannot be fetched.
+// Returns the number of cluster members, and opens their clients on the first call. Returns 0 if
+// the member list cannot be fetched.
 static size_t member_count(struct convergence *convergence)
 {
     struct errmsg ignored;

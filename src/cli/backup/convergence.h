@@ -1,4 +1,4 @@
-// Waits until the members hold the same data of an optimistic keyspace.
+// Waits until the cluster's members hold the same data of an optimistic keyspace.
 //
 // A backup waits so that it includes recent writes at any member. A restore waits so that the
 // restored keys can be read at every member.
@@ -23,9 +23,9 @@ void convergence_release(struct convergence *convergence);
 // to the JSON object `names`.
 void convergence_add_channels(struct convergence *convergence, const char *family, json_t *names);
 
-// Returns false if a member is unreachable, or if the members still differ when the time is up, as
-// they may under continuous writes. Sets `holder` (borrowed) to the client of a member that holds
-// the keyspace or channel, or to NULL if none does.
+// Returns false if a member is unreachable, or if the members' copies of the keyspace still differ
+// when the time is up, as they may under continuous writes. Sets `holder` (borrowed) to the client
+// of a member that holds the keyspace or channel, or to NULL if none does.
 bool convergence_await(struct convergence *convergence, const char *keyspace,
                        const struct client **holder);
 

@@ -63,8 +63,8 @@ static json_t *snapshot_request(const struct cut *cut)
     return body;
 }
 
-// Parses the node's reply to a snapshot request. Assigns to `share` the slots that the node offers
-// and that are not yet assigned to another node.
+// Parses the node's reply to a snapshot request. Assigns to `share` the hash slots that the node
+// offers and that are not yet assigned to another node.
 static enum err read_slots(struct cut *cut, struct share *share, const json_t *answer,
                            struct errmsg *detail)
 {
@@ -99,7 +99,7 @@ static void end_share(struct share *share)
     char path[PATH_BYTES];
     struct errmsg ignored;
     snprintf(path, sizeof path, "/v1/snapshots/%s", share->snapshot);
-    // If the request fails, the snapshot times out on the node.
+    // If this DELETE request fails, the snapshot times out on the node.
     if (share->snapshot[0] != '\0' &&
         client_ask_json(&share->client, METHOD_DELETE, path, NULL, NULL, &ignored) != ERR_OK)
         share->snapshot[0] = '\0';
@@ -155,7 +155,8 @@ static bool pause_writes(struct node_clients *members)
     return all;
 }
 
-// Resumes writes. Returns true if every node stayed paused until now.
+// Resumes the writes that were paused for the snapshot. Returns true if every node stayed paused
+// until now.
 static bool resume_writes(struct node_clients *members)
 {
     bool lasted = members->all;
@@ -205,7 +206,8 @@ static enum err try_all(struct cut *cut, struct errmsg *detail)
 
 // --- the whole snapshot
 
-// Starts a snapshot on the session's current node only, which is enough if it stores every slot.
+// Starts a snapshot only on the node that the client is connected to, which is enough if that node
+// stores every hash slot.
 static enum err try_one(struct cut *cut, struct errmsg *detail)
 {
     const struct client *asked = &cut->session->client;
@@ -270,8 +272,8 @@ struct reading {
     unsigned slot; // the slot of the previous entry
 };
 
-// Visits an entry unless its slot is assigned to another node. Entries arrive ordered by keyspace
-// and slot, so a change of either means that one slot is finished.
+// Visits an entry unless its hash slot is read from another node. Entries arrive ordered by
+// keyspace and slot, so a change of either means that one slot is finished.
 static enum err take_entry(struct reading *reading, const struct snapshot_entry *entry,
                            struct errmsg *detail)
 {

@@ -1,7 +1,7 @@
 // Reads a consistent snapshot (a consistent cut) of strong keyspaces while writes continue.
 //
 // Guarantees
-//  1. Every slot is read once, from one in-sync replica.
+//  1. Every hash slot is read once, from one in-sync replica.
 //  2. If cut_is_one_moment, the snapshot contains every write acknowledged before cut_begin and
 //     none that started after it returned. If it contains a concurrent write, it also contains
 //     every write acknowledged before that one started.
@@ -19,7 +19,7 @@
 struct cut;
 
 // Starts a snapshot of the strong keyspaces `names`; end it with cut_end. Returns ERR_UNAVAILABLE
-// if some slot has no reachable in-sync replica.
+// if some hash slot has no reachable in-sync replica.
 WARN_UNUSED enum err cut_begin(struct session *session, const char *const *names, size_t count,
                                struct cut **out, struct errmsg *detail);
 void cut_end(struct cut *cut);
@@ -27,7 +27,7 @@ void cut_end(struct cut *cut);
 bool cut_is_one_moment(const struct cut *cut);
 
 // Called for each key. `keyspace` is an index into `names`, `entry` is borrowed, and `left` is the
-// number of unread slots. An error stops the read.
+// number of unread hash slots. An error stops the read.
 typedef enum err cut_visit(void *context, size_t keyspace, const struct snapshot_entry *entry,
                            uint64_t left, struct errmsg *detail);
 WARN_UNUSED enum err cut_read(struct cut *cut, cut_visit *visit, void *context,

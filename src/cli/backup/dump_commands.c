@@ -34,9 +34,9 @@ struct dump {
     uint64_t done;   // keys exported or deleted
 };
 
-// Submits the collected keys as one job. `job.key` holds the keys, and `job.number` is the index of
-// the endpoint that listed them. `job.value` holds a cursor over the keys not yet processed, so
-// that a retried job does not export a key twice.
+// Submits the collected keys to the worker pool as one job. `job.key` holds the keys, and
+// `job.number` is the index of the endpoint that listed them. `job.value` holds a cursor over the
+// keys not yet processed, so that a retried job does not export a key twice.
 static bool submit_keys(struct dump *dump)
 {
     if (dump->key_count == 0)

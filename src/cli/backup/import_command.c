@@ -163,7 +163,8 @@ static enum err check_absent(void *context, struct client *client, const struct 
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
     import->submitted++;
-    // Only a dry run checks expiry here. In a real import, the server checks it with its own clock.
+    // Only a dry run checks a key's expiry here. In a real import, the server checks it with its
+    // own clock.
     if (import->dry_run && entry->expiry_ms != 0 && entry->expiry_ms <= import->reader.now_ms)
         return true;
     if (import->dry_run && import->if_absent)
@@ -295,7 +296,8 @@ static enum exit_code print_report(struct import *import)
     return session_finish(import->session);
 }
 
-// An empty batch writes nothing, but fails if the keyspace is missing or the token cannot write.
+// An empty batch of keys writes nothing, but fails if the keyspace is missing or the API token
+// cannot write.
 static enum err check_keyspace(struct session *session, struct errmsg *detail)
 {
     uint64_t written;

@@ -24,8 +24,8 @@ struct writer {
     pthread_mutex_t mutex; // guards restore->keys
     json_t *signed_batch;  // owned; signed items waiting to be written
     size_t signed_channel; // the backup's index of the channel that `signed_batch` is for
-    // Signed items that were skipped because they originate in the destination cluster, where only
-    // their authors can write them again.
+    // The number of signed items, such as annotations, that were skipped because they originate in
+    // the destination cluster, where only their authors can write them again.
     uint64_t signed_local;
     // For --replace: the hashes of all restored keys. `pruned` is the index of the keyspace whose
     // other keys are being deleted.

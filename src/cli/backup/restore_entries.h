@@ -4,8 +4,9 @@
 
 #include "cli/backup/restore.h"
 
-// Writes the keys, and updates `restore->keys` and `restore->rejected` even after an error. With
-// --replace, also deletes the keys that the backup does not contain, except in signed channels.
+// Writes the backup's keys, and updates `restore->keys` and `restore->rejected` even after an
+// error. With --replace, also deletes the keys that the backup does not contain, except in signed
+// channels.
 WARN_UNUSED enum err restore_entries(struct restore *restore, struct errmsg *detail);
 
 #endif

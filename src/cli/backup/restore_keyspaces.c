@@ -273,7 +273,7 @@ static enum err apply(struct plan *plan, const struct needed *needed, struct err
                     strcmp(text_of(existing, "primaries"), settings.primaries) == 0);
     enum err error =
         is_same ? ERR_OK : keyspace_change(plan->client, needed->name, &settings, NULL, detail);
-    // report_differences tells the user about a rejected change.
+    // report_differences tells the user if the cluster rejected the keyspace's new settings.
     return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
@@ -306,9 +306,9 @@ static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct 
 }
 
 // The cluster assigns keyspace ids in increasing order, so the keyspaces that can keep their ids
-// are created first, sorted by id. The remaining keyspaces get ids that the source cluster never
-// used. Otherwise a Redis client that still selects an old database number could reach the wrong
-// keyspace.
+// from the backup are created first, sorted by id. The remaining keyspaces get ids that the source
+// cluster never used. Otherwise a Redis client that still selects an old database number could
+// reach the wrong keyspace.
 static enum err apply_all(struct plan *plan, struct errmsg *detail)
 {
     const struct restore *restore = plan->restore;

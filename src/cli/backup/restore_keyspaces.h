@@ -2,15 +2,15 @@
 //
 // A new keyspace keeps its id from the backup, unless the destination has already used that id. The
 // id is also the keyspace's Redis database number. Every setting that ends up different from the
-// backup's is listed in the restore's omissions.
+// backup's is reported in `restore->omissions`.
 #ifndef BRUSIO_CLI_BACKUP_RESTORE_KEYSPACES_H
 #define BRUSIO_CLI_BACKUP_RESTORE_KEYSPACES_H
 
 #include "cli/backup/restore.h"
 
-// Creates the keyspaces, and sets `restore->destinations` and `restore->is_cluster_empty`. Returns
-// ERR_EXISTS, before changing anything, if a destination keyspace has a different mode, or if it
-// holds keys and --replace was not given.
+// Creates the backup's keyspaces, and sets `restore->destinations` and `restore->is_cluster_empty`.
+// Returns ERR_EXISTS, before changing anything, if a destination keyspace has a different mode
+// (strong or optimistic), or if it holds keys and --replace was not given.
 WARN_UNUSED enum err restore_keyspaces(struct restore *restore, struct errmsg *detail);
 
 #endif

@@ -10,7 +10,7 @@
 enum { CURSOR_BYTES_MAX = 8192 };
 
 // Advances `cursor` ("" for the first page) past `page`, and sets `more` if another page follows.
-// Returns ERR_CORRUPT if the new cursor is too long or equals the old one.
+// Returns ERR_CORRUPT if the new cursor is too long or equals the previous cursor.
 WARN_UNUSED enum err cursor_move(char cursor[CURSOR_BYTES_MAX], const json_t *page, bool *more,
                                  struct errmsg *detail);
 

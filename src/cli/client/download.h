@@ -1,7 +1,7 @@
 // Downloads a document from any web server, over libcurl.
 //
 // A download is aborted after `timeout_ms` without data, and promptly after an interrupt. The
-// cluster's token is never sent. Redirects are followed, but only to http and https URLs.
+// cluster's API token is never sent. Redirects are followed, but only to http and https URLs.
 #ifndef BRUSIO_CLI_CLIENT_DOWNLOAD_H
 #define BRUSIO_CLI_CLIENT_DOWNLOAD_H
 
@@ -11,9 +11,9 @@ enum { DOWNLOAD_ADDRESS_BYTES_MAX = 4096 };
 
 bool download_is_address(const char *text);
 
-// Appends the document to `out`. `accept` is the value of the Accept header. Returns ERR_NETWORK,
-// ERR_TIMEOUT, ERR_RETRY after an interrupt, ERR_NOT_FOUND for an HTTP error status, or
-// ERR_TOO_LARGE if the document exceeds the buffer's limit.
+// Appends the document at `address` to `out`. `accept` is the value of the Accept header. Returns
+// ERR_NETWORK, ERR_TIMEOUT, ERR_RETRY after an interrupt, ERR_NOT_FOUND for an HTTP error status,
+// or ERR_TOO_LARGE if the document exceeds the buffer's limit.
 WARN_UNUSED enum err download(struct buf *out, const char *address, const char *accept,
                               long timeout_ms, struct errmsg *detail);
 

@@ -8,13 +8,14 @@
 #include "base/sha256.h"
 #include "cli/client/client.h"
 
-// Called for each signed item. `id` is derived from the item's content and author, and is the same
-// in every cluster. `item` is valid only during the call.
+// Called for each signed item, such as an annotation. `id` is derived from the item's content and
+// author, and is the same in every cluster. `item` is valid only during the call.
 typedef enum err signed_visit(void *context, const struct sha256 *id, const json_t *item,
                               struct errmsg *detail);
 
-// The result of writing a batch of items. An item in neither count was skipped because it
-// originates in the destination cluster, where only its author can write it again.
+// The result of writing a batch of signed items, such as annotations. An item that is neither
+// `stored` nor `rejected` was skipped because it originates in the destination cluster, where only
+// its author can write it again.
 struct signed_counts {
     uint64_t stored;   // written now, or already present
     uint64_t rejected; // the server did not accept their proof of authorship
@@ -22,17 +23,17 @@ struct signed_counts {
 
 struct signed_family {
     const char *name;
-    // The name of the channel that holds application state instead of items. It is backed up
+    // The name of the channel that holds application state instead of signed items. It is backed up
     // through save_state, not through `read`.
     const char *state_channel;
-    // Visits every item of a channel. `channel` is the name without the "KEYSPACE/" prefix.
+    // Visits every signed item of a channel. `channel` is the name without the "KEYSPACE/" prefix.
     enum err (*read)(struct client *client, const char *channel, signed_visit *visit, void *context,
                      struct errmsg *detail);
-    // Imports an array of items.
+    // Imports an array of signed items.
     enum err (*write)(struct client *client, const char *channel, const json_t *items,
                       struct signed_counts *counts, struct errmsg *detail);
-    // Sets `*state` to the application's data other than items, or to NULL if there is none. The
-    // caller owns `*state`.
+    // Sets `*state` to the application's data other than signed items, or to NULL if there is none.
+    // The caller owns `*state`.
     enum err (*save_state)(struct client *client, json_t **state, struct errmsg *detail);
     // Applies the saved `state`, but only if `is_new_cluster`. Then lists in `omissions`
     // (omissions.h) every part of the cluster's state that differs from the saved one.

@@ -4,7 +4,7 @@
 
 #include "cli/client/client.h"
 
-// The most keys that the server accepts in one request.
+// The most keys that the server accepts in one GET /v1/values request.
 enum { VALUES_KEYS_MAX = 128 };
 
 // Reads the values of one or more keys from the front of `keys`, and advances `keys` past them. The

@@ -91,7 +91,8 @@ static enum err probe(struct client *client, const struct cluster_file *file, un
             process_state(&file->nodes[i].process) == PROCESS_RUNS)
             e = check_listed(&list, file->nodes[i].number, detail);
     }
-    // Skip /readyz for a node in a failure drill: the check fails until the drill ends.
+    // Skip /readyz for a node in a failure drill (a simulated outage): the check fails until the
+    // drill ends.
     bool drilled = e == ERR_OK && !node_entry_up(node_list_find(&list, number));
     if (e == ERR_OK && !drilled)
         e = check_ready(client, detail);
@@ -127,7 +128,8 @@ static enum err explain_removal(unsigned number, struct errmsg *detail)
     return errmsg_set(detail, ERR_LOCKED, "node %u was removed by another command", number);
 }
 
-// Checks the node once. Returns ERR_BUSY if waiting may help, and sets `missing` to the reason.
+// Checks once whether the node is ready. Returns ERR_BUSY if waiting may help, and sets `missing`
+// to the reason.
 static enum err check_once(struct cluster *cluster, struct client *client, unsigned number,
                            bool others, struct errmsg *missing, struct errmsg *detail)
 {
@@ -145,7 +147,7 @@ static enum err check_once(struct cluster *cluster, struct client *client, unsig
         return e;
     if (e == ERR_CUT_OFF)
         return errmsg_set(detail, e, "%s", missing->text);
-    // Waiting cannot fix a wrong token or a wrong node.
+    // Waiting cannot fix a wrong API token, or another node answering on this node's port.
     if (e == ERR_DENIED || e == ERR_FOREIGN)
         return errmsg_set(detail, e, "node %u: %s", number, missing->text);
     return ERR_BUSY;

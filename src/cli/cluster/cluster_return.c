@@ -75,7 +75,7 @@ static void await(struct restart *restart, unsigned number, uint64_t end_ms)
     struct errmsg detail = {0};
     size_t at = cluster_file_find(&cluster->file, number);
     if (at < cluster->file.node_count && cluster->file.nodes[at].record == NODE_LEAVING) {
-        // A leaving node exits by itself, possibly right away.
+        // A node that is leaving the cluster exits by itself, possibly right away.
         report(restart, number, "is leaving");
         return;
     }
@@ -114,7 +114,8 @@ static bool is_lost(const struct restart *restart, unsigned number)
     return restart->outcomes[number] == OUTCOME_LOST || restart->outcomes[number] == OUTCOME_EXITED;
 }
 
-// Appends the ids of the lost nodes, such as "2,3", and returns how many there are.
+// Appends the ids of the nodes that lost their data or exited during startup, such as "2,3", and
+// returns how many there are.
 static size_t list_lost(const struct restart *restart, struct buf *out)
 {
     size_t count = 0;
@@ -126,7 +127,8 @@ static size_t list_lost(const struct restart *restart, struct buf *out)
     return count;
 }
 
-// Reports the lost nodes, with the commands that replace them.
+// Reports the nodes that lost their data or exited during startup, with the commands that replace
+// them.
 static void advise_lost(struct restart *restart)
 {
     const char *directory = restart->cluster->directory;

@@ -11,8 +11,9 @@ typedef bool cluster_destroyed[CLUSTER_NODES_MAX + 1];
 size_t cluster_survivors(const struct cluster *cluster, const cluster_destroyed destroyed,
                          char paths[CLUSTER_NODES_MAX][FILE_PATH_BYTES_MAX]);
 
-// Removes the destroyed nodes from the cluster file; the caller holds the lock. Renames what is
-// left of their data to node-N.destroyed-K, so that no process starts on it again.
+// Removes the destroyed nodes from the local cluster's file; the caller holds the lock on the
+// cluster's directory. Renames what is left of their data to node-N.destroyed-K, so that no process
+// starts on it again.
 WARN_UNUSED enum err cluster_forget(struct cluster *cluster, const cluster_destroyed destroyed,
                                     struct errmsg *detail);
 

@@ -12,7 +12,7 @@
 enum {
     PAGE_KEYS = 1000,
     PAGES_MAX = 1 << 24,
-    SORTED_KEYS_MAX = 100000 // the limit on a terminal
+    SORTED_KEYS_MAX = 100000 // the most keys that are listed on a terminal
 };
 
 struct listing {
@@ -124,8 +124,8 @@ static enum err take_page(struct listing *listing, json_t *page, uint64_t wanted
     return ERR_OK;
 }
 
-// Fetches pages until the end or the limit. At the limit, requests one more key to learn whether
-// the listing is truncated.
+// Fetches pages of keys until the listing ends or the maximum number of keys is reached. At that
+// maximum, requests one more key to learn whether the listing is truncated.
 static enum err list_pages(struct listing *listing, struct errmsg *detail)
 {
     const struct session *session = listing->session;

@@ -64,8 +64,8 @@ static void name_owner(struct lock *lock)
     snprintf(lock->owner, sizeof lock->owner, "%s %" PRIx64, host, number);
 }
 
-// Reads the key. Returns ERR_OK and updates the ETag if this process owns it, ERR_MISMATCH if it
-// does not, and another error if the read fails.
+// Reads the lock's key. Returns ERR_OK and updates the ETag if this process owns it, ERR_MISMATCH
+// if it does not, and another error if the read fails.
 static enum err check_owner(struct lock *lock, struct errmsg *detail)
 {
     struct answer answer;
@@ -104,8 +104,8 @@ static enum err take_lease(struct lock *lock, const struct kv_condition *conditi
     enum err e = put(lock, condition, detail);
     if (e != ERR_MISMATCH && e != ERR_UNKNOWN)
         return e;
-    // A put whose reply was lost may have succeeded. If this process turns out to own the key,
-    // write it again, because the expiry time from that put is unknown.
+    // A put whose reply was lost may have succeeded. If this process turns out to own the lock's
+    // key, write it again, because the expiry time from that put is unknown.
     enum err owned = check_owner(lock, NULL);
     if (owned == ERR_OK)
         e = put(lock, &(struct kv_condition){.etag = lock->etag}, detail);
@@ -158,7 +158,7 @@ static enum err delete_key(struct lock *lock)
                      &(struct kv_condition){.etag = lock->etag}, NULL);
 }
 
-// Deletes the key if this process still owns it. If that fails, the key expires by itself.
+// Deletes the lock's key if this process still owns it. If that fails, the key expires by itself.
 static void release(struct lock *lock)
 {
     interrupt_clear();
@@ -185,7 +185,8 @@ static struct job_deadline deadline_of(const struct lock *lock)
                                  .kill_ms = kill_ms};
 }
 
-// Renews the lease until the job is over. Sets `failure` to the reason why a renewal last failed.
+// Renews the lock's TTL until the job (the command and its descendants) has exited. Sets `failure`
+// to the reason why a renewal last failed.
 static struct job_result hold(struct lock *lock, struct job *job, struct errmsg *failure)
 {
     struct job_result result;
@@ -211,7 +212,7 @@ static struct job_result hold(struct lock *lock, struct job *job, struct errmsg 
     return result;
 }
 
-// Runs the command under the lock, and sets `status` to its exit code.
+// Runs the user's command under the lock, and sets `status` to its exit code.
 static enum err run(struct lock *lock, int *status, struct errmsg *detail)
 {
     const struct session *session = lock->session;
@@ -242,7 +243,7 @@ enum exit_code lock_command(struct session *session)
         .session = session, .name = slice_of_text(session->words[0]), .ttl_ms = ttl_s * 1000};
     struct errmsg detail = {0};
     int status = 0;
-    // Limit each request to a quarter of the TTL, to leave time for a retry before the lock
+    // Limit each request to a quarter of the lock's TTL, to leave time for a retry before the lock
     // expires.
     uint64_t timeout_ms = options_have(options, OPTION_TIMEOUT)
                               ? (uint64_t)session->client.timeout_ms

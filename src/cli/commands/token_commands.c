@@ -98,7 +98,7 @@ static json_t *request_body(const struct session *session)
     return body;
 }
 
-// Prints only the token to standard output, so that a script can capture it.
+// Prints only the new API token to standard output, so that a script can capture it.
 static void print_created(const json_t *answer)
 {
     fprintf(stderr, "created a token with the role %s; it is shown only once:\n",

@@ -24,8 +24,8 @@ struct table {
 
 // --- the header
 
-// Sets `columns[role]` to the 1-based position of the column with that role, or to 0 if there is
-// none. Returns whether the row names both a key column and a value column.
+// Sets `columns[role]` to the 1-based position of the column with that role (key, value and so on),
+// or to 0 if there is none. Returns whether the row names both a key column and a value column.
 static bool find_columns(const struct csv *csv, size_t columns[])
 {
     memset(columns, 0, (KEY_ROLE_NONE + 1) * sizeof *columns);
@@ -72,7 +72,7 @@ static void describe_columns(struct table *table, const size_t columns[])
 // --- reading rows
 
 // Returns whether the row has only whitespace. In a Brusio export, an unquoted cell of spaces
-// counts as data, because earlier releases did not quote keys that consist of spaces.
+// counts as data, because earlier Brusio releases did not quote keys that consist of spaces.
 static bool is_blank(const struct table *table, const struct csv *csv)
 {
     for (size_t i = 0; i < csv->cell_count; i++) {
@@ -83,7 +83,7 @@ static bool is_blank(const struct table *table, const struct csv *csv)
     return true;
 }
 
-// Concatenated files repeat the header, possibly after another byte-order mark.
+// Concatenated files repeat the header row, possibly after another byte-order mark.
 static bool repeats_header(const struct table *table, const struct csv *csv)
 {
     static const char mark[] = "\xef\xbb\xbf";

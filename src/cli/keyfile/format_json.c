@@ -85,7 +85,8 @@ static bool has_number(const struct parser *parser, const char *name)
 
 static enum key_origin origin_of(const struct parser *parser)
 {
-    // Check only that the revisions are present: etcd's HTTP gateway writes them as strings.
+    // Check only that etcd's revision fields are present, not their type: etcd's HTTP gateway
+    // writes them as strings.
     if (find(parser, "mod revision") != NULL && find(parser, "create revision") != NULL)
         return KEY_ORIGIN_ETCD;
     return has_number(parser, "flags") ? KEY_ORIGIN_CONSUL : KEY_ORIGIN_UNKNOWN;

@@ -69,7 +69,7 @@ static enum err malformed(struct parser *parser)
                       "the command is truncated, or a length in it does not match the data");
 }
 
-// Reads a line such as "$12". Sets `line_end` to the line ending that it used.
+// Reads a RESP length line such as "$12". Sets `line_end` to the line ending that it used.
 static bool read_count(struct parser *parser, char kind, size_t *count, struct slice *line_end)
 {
     struct slice text = input_peek(&parser->reader->input, COUNT_LINE_BYTES_MAX);
@@ -87,9 +87,9 @@ static bool read_count(struct parser *parser, char kind, size_t *count, struct s
     return true;
 }
 
-// Reads a bulk string. Its data must be followed by the same line ending (CRLF or LF) as its "$N"
-// line. This check detects a file whose line endings were converted, which corrupts values that
-// contain line breaks.
+// Reads a RESP bulk string. Its data must be followed by the same line ending (CRLF or LF) as its
+// "$N" line. This check detects a file whose line endings were converted, which corrupts values
+// that contain line breaks.
 static enum err read_bulk_string(struct parser *parser)
 {
     size_t length;
@@ -203,8 +203,8 @@ static struct slice word_at(const struct parser *parser, size_t index)
     return slice_of(length > 0 ? parser->text.bytes + from : NULL, length);
 }
 
-// One accepted syntax of a command, with the word positions of its arguments. The key is always the
-// first argument.
+// One accepted syntax of a Redis command, with the word positions of its arguments. The key is
+// always the first argument.
 struct form {
     const char *command;
     size_t count;
@@ -231,7 +231,7 @@ static const struct form *find_form(const struct parser *parser)
 
 static enum err convert_command(struct parser *parser)
 {
-    // Append-only files and dump tools begin by selecting the default database.
+    // Redis append-only files and dump tools begin by selecting the default database.
     if (parser->count == 0 || (parser->count == 2 && csv_is_named(word_at(parser, 0), "select") &&
                                csv_is_named(word_at(parser, 1), "0")))
         return ERR_OK;

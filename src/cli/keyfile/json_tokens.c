@@ -138,8 +138,8 @@ bool json_tokens_take(struct json_tokens *tokens, char byte)
     return found;
 }
 
-// Finds the end of the next value. If the scan reaches the end of the buffered input, the value may
-// continue, so the scan is repeated with twice as much input.
+// Finds the end of the next JSON value. If the scan reaches the end of the buffered input, the
+// value may continue, so the scan is repeated with twice as much input.
 static enum err scan_value(struct json_tokens *tokens, struct scan *scan, struct errmsg *problem)
 {
     for (size_t wanted = 1;; wanted = 2 * scan->text.length) {
@@ -170,7 +170,8 @@ static uint32_t take_code_unit(struct cursor *in)
     return unit;
 }
 
-// Decodes the escape after a backslash. Returns false if it is unknown or an unpaired surrogate.
+// Decodes the JSON escape after a backslash. Returns false if it is unknown or an unpaired
+// surrogate.
 static bool append_escape(struct buf *out, struct cursor *in)
 {
     static const char letters[] = "\"\\/bfnrt";

@@ -17,7 +17,7 @@ const struct key_format *key_file_format(const char *path)
     return &key_format_json;
 }
 
-// Returns NULL if no format matches.
+// Returns NULL if no file format matches the leading bytes `start`.
 static const struct key_format *recognize(struct slice start)
 {
     for (size_t i = 0; i < FORMATS; i++)

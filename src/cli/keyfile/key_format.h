@@ -21,7 +21,8 @@ struct key_format {
     void (*write)(struct buf *out, const struct snapshot_entry *entry);
 };
 
-// The number of leading bytes that are examined to recognize a format or to find a header.
+// The number of leading bytes that are examined to recognize a file's format or to find its header
+// row.
 #define KEY_FORMAT_START_BYTES ((size_t)64 << 10)
 
 extern const struct key_format key_format_json, key_format_csv, key_format_tsv, key_format_resp;

@@ -19,8 +19,8 @@ enum { SHOWN_BYTES_MAX = 60 };
 #define SHOWN(slice)                                                                               \
     (int)utf8_prefix(slice, SHOWN_BYTES_MAX), (slice).length > 0 ? (const char *)(slice).bytes : ""
 
-// The fields of a row, indexed by role. take() removes each field that is used, and the fields that
-// remain are reported as ignored.
+// The fields of a row, indexed by role (key, value, expiry and so on). take() removes each field
+// that is used, and the fields that remain are reported as ignored.
 struct row {
     const struct key_field *fields[KEY_ROLE_NONE];
     enum key_origin origin;
@@ -85,8 +85,8 @@ static bool has_content(const struct key_field *field)
 
 // --- key and value
 
-// Takes the field with role `plain`. Takes the `base64` field instead if the plain one is missing,
-// or if only the `base64` field is non-empty.
+// Takes the row's field with the role `plain`, such as the unencoded key. Takes the `base64` field
+// instead if the plain one is missing, or if only the `base64` field is non-empty.
 static const struct key_field *take_either(struct row *row, enum key_role plain,
                                            enum key_role base64)
 {
@@ -224,7 +224,8 @@ static enum err parse_expiry(struct key_reader *reader, const struct key_field *
     if (parse_unix_time(field->role, text, expiry_ms))
         return ERR_OK;
     if (utc_time_parse_rfc3339(text, expiry_ms) == ERR_OK) {
-        // Turn time 0 into 1 ms, because 0 in an entry means that the key never expires.
+        // Turn an expiry at Unix time 0 into 1 ms, because 0 in an entry means that the key never
+        // expires.
         *expiry_ms += *expiry_ms == 0;
         return ERR_OK;
     }
@@ -234,7 +235,7 @@ static enum err parse_expiry(struct key_reader *reader, const struct key_field *
                       SHOWN(field->name), SHOWN(text));
 }
 
-// Uses the first of the expiry fields that is set. An absolute time has priority over a TTL.
+// Uses the first of the row's expiry fields that is set. An absolute time has priority over a TTL.
 static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t *expiry_ms)
 {
     for (enum key_role role = KEY_ROLE_EXPIRES; role <= KEY_ROLE_TTL_MS; role++) {

@@ -70,14 +70,14 @@ void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, k
                      void *context);
 void key_reader_release(struct key_reader *reader);
 
-// Returns the role of the column or JSON member with this name.
+// Returns the role (key, value, expiry and so on) of the column or JSON member with this name.
 enum key_role key_role_of(struct slice name);
 
 // Records a warning about the current row.
 void key_reader_warn(struct key_reader *reader, enum key_warning_kind kind);
 
-// Converts a row and visits its entry. Returns ERR_INVALID or ERR_TOO_LARGE with `problem` set, or
-// the visitor's error.
+// Converts a row to a key-value entry and passes the entry to the reader's visitor. Returns
+// ERR_INVALID or ERR_TOO_LARGE with `problem` set, or the visitor's error.
 WARN_UNUSED enum err key_reader_row(struct key_reader *reader, const struct key_field *fields,
                                     size_t count, enum key_origin origin);
 

@@ -8,8 +8,8 @@
 
 #include "base/buf.h"
 
-// Each row is X(name, code, message). The code appears in the JSON output. The message of
-// IGNORED_FIELD is printed after the field's name.
+// Each kind of import warning is X(name, code, message). The code appears in the JSON output. The
+// message of IGNORED_FIELD is printed after the field's name.
 #define KEY_WARNINGS(X)                                                                            \
     X(IGNORED_FIELD, "ignored_field", "was not imported")                                          \
     X(MORE_FIELDS, "more_ignored_fields", "more fields were not imported than can be listed")      \
@@ -63,7 +63,7 @@ struct key_report {
 void key_report_add(struct key_report *report, enum key_warning_kind kind, uint64_t line,
                     uint64_t count);
 
-// Records that a field with content was not imported.
+// Records that a non-empty field was not imported.
 void key_report_ignored(struct key_report *report, struct slice field, uint64_t line);
 
 const char *key_warning_code(const struct key_warning *warning);

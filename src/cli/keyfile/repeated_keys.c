@@ -18,7 +18,7 @@ void repeated_keys_release(struct repeated_keys *keys)
     *keys = (struct repeated_keys){0};
 }
 
-// Adds a hash to the filter. Returns true if it may have been added before.
+// Adds a hash to the Bloom filter. Returns true if it may have been added before.
 static bool filter_add(uint8_t *filter, struct hash128 hash)
 {
     bool seen = true;
@@ -31,7 +31,7 @@ static bool filter_add(uint8_t *filter, struct hash128 hash)
     return seen;
 }
 
-// Returns the slot that holds `hash`, or the free slot where it belongs.
+// Returns the hash table slot that holds `hash`, or the free slot where it belongs.
 static struct repeated_key *find(const struct repeated_keys *keys, struct hash128 hash)
 {
     for (size_t i = hash.low;; i++) {
@@ -41,8 +41,8 @@ static struct repeated_key *find(const struct repeated_keys *keys, struct hash12
     }
 }
 
-// Doubles the table. Its size depends on the user's file, so a failed allocation returns false
-// instead of aborting.
+// Doubles the hash table of repeated keys. Its size depends on the user's file, so a failed
+// allocation returns false instead of aborting.
 static bool grow(struct repeated_keys *keys)
 {
     struct repeated_keys old = *keys;

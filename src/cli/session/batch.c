@@ -10,7 +10,7 @@ enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 #define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + ENTRY_BYTES)
 // A value larger than this is sent in a request of its own.
 #define ALONE_BYTES (1u << 20)
-// A job larger than this may exceed the request body limit of older servers.
+// A batch of entries larger than this may exceed the request body limit of older servers.
 #define LARGE_BYTES (VALUE_BYTES_MAX - ENTRY_BYTES)
 
 void batch_init(struct batch *batch, struct worker_pool *pool)

@@ -19,11 +19,12 @@ struct batch {
 
 void batch_init(struct batch *batch, struct worker_pool *pool);
 
-// Adds a copy of the entry to the batch. Returns false if the pool has failed; worker_pool_finish
-// then returns the error.
+// Adds a copy of the entry to the batch. Returns false if a job in the worker pool has failed;
+// worker_pool_finish then returns the error.
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry);
 
-// Submits the remaining entries and releases the batch. Returns false if the pool has failed.
+// Submits the remaining entries and releases the batch. Returns false if a job in the worker pool
+// has failed.
 bool batch_end(struct batch *batch);
 
 // Writes one entry, encoded by snapshot_entry_append, with a PUT. Sets `written` to 1, or to 0 if
@@ -32,8 +33,8 @@ WARN_UNUSED enum err batch_write_one(struct client *client, const char *keyspace
                                      struct slice bytes, const struct kv_condition *condition,
                                      uint64_t *written, struct errmsg *detail);
 
-// Writes the entries of a job, on a worker thread. Sets `written` to the number of keys written,
-// which excludes expired keys.
+// Writes the entries of a worker pool job, on a worker thread. Sets `written` to the number of keys
+// written, which excludes expired keys.
 WARN_UNUSED enum err batch_write(struct client *client, const char *keyspace,
                                  const struct worker_job *job, uint64_t *written,
                                  struct errmsg *detail);

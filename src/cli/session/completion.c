@@ -49,9 +49,9 @@ bool completion_print_script(const char *shell)
     return false;
 }
 
-// Forms a candidate from the prefix `before` and the first `length` bytes of `word`, and prints it
-// if it starts with `begun`, the text typed so far. The first line of `about` is the candidate's
-// description.
+// Forms a completion candidate from the prefix `before` and the first `length` bytes of `word`, and
+// prints it if it starts with `begun`, the text typed so far. The first line of `about` is the
+// candidate's description.
 static void offer(const char *begun, const char *before, const char *word, size_t length,
                   const char *about)
 {
@@ -97,7 +97,8 @@ static void offer_names(const char *begun, const struct command_list *list, cons
             name += group_length + 1;
         }
         size_t length = strcspn(name, " ");
-        // Commands with the same first word are adjacent in the table. Offer that word once.
+        // Commands with the same first word are adjacent in the command table. Offer that word
+        // once.
         if (strncmp(former, name, length) != 0 || (former[length] != '\0' && former[length] != ' '))
             offer(begun, "", name, length, name[length] == '\0' ? command->summary : "");
         former = name;

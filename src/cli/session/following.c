@@ -22,15 +22,15 @@ static void take(void *context, struct slice piece)
     event_stream_take(&following->events, piece);
 }
 
-// ERR_OK means that the node has closed the stream.
+// ERR_OK means that the node has closed the event stream.
 static bool is_transient(enum err e)
 {
     return e == ERR_OK || e == ERR_NETWORK || e == ERR_TIMEOUT || e == ERR_UNAVAILABLE ||
            e == ERR_CUT_OFF || e == ERR_BUSY;
 }
 
-// Follows the stream until it ends. If a node cannot serve the stream, tries the next endpoint, but
-// each endpoint at most once.
+// Follows the event stream until it ends. If a node cannot serve the stream, tries the next
+// endpoint, but each endpoint at most once.
 static enum err follow_once(struct client *client, const char *path, struct following *following,
                             struct errmsg *detail)
 {

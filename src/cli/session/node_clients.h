@@ -1,4 +1,4 @@
-// Opens a separate client for each node of the cluster, with the session's token.
+// Opens a separate client for each node of the cluster, with the session's API token.
 #ifndef BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 #define BRUSIO_CLI_SESSION_NODE_CLIENTS_H
 

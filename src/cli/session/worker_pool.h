@@ -25,7 +25,7 @@ typedef enum err worker_task(void *context, struct client *client, const struct 
 
 struct worker_pool;
 
-// Starts the workers. The caller must call worker_pool_finish. Borrows `context`.
+// Starts the worker threads. The caller must call worker_pool_finish. Borrows `context`.
 WARN_UNUSED enum err worker_pool_start(const struct session *session, worker_task *work,
                                        void *context, struct worker_pool **out,
                                        struct errmsg *detail);
@@ -38,7 +38,7 @@ bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job);
 // this function can be passed to key_pages_walk.
 bool worker_pool_submit_key(void *pool, struct slice key);
 
-// Waits for all jobs and frees the pool. Returns the first error, and sets `*number` to the
+// Waits for all jobs and frees the worker pool. Returns the first error, and sets `*number` to the
 // `number` field of the job that failed.
 WARN_UNUSED enum err worker_pool_finish(struct worker_pool *pool, uint64_t *number,
                                         struct errmsg *detail);

@@ -86,8 +86,8 @@ size_t descendants_signal(enum descendants_scope scope, int signal)
     size_t count = table.length / sizeof *tasks;
     pid_t session = getsid(0);
     size_t signaled = 0;
-    // The search is breadth-first, so a shell gets the signal before its child does, and cannot
-    // react to the child's exit by starting the next command.
+    // The search for descendant processes is breadth-first, so a shell gets the signal before its
+    // child does, and cannot react to the child's exit by starting the next command.
     size_t found = gather_children(tasks, 0, count, getpid());
     for (size_t i = 0; i < found; i++) {
         found = gather_children(tasks, found, count, tasks[i].pid);

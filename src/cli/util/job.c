@@ -26,8 +26,8 @@ enum {
 
 #define NEVER UINT64_MAX
 
-// The parent sends the supervisor either a new struct job_deadline, or this single byte to stop the
-// job. The supervisor sends back one struct job_result and exits.
+// The parent process sends the job's supervisor process either a new struct job_deadline, or this
+// single byte to stop the job. The supervisor sends back one struct job_result and exits.
 static const char stop_request = 0;
 
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
@@ -73,7 +73,7 @@ static void schedule_stop(struct supervisor *supervisor, uint64_t terminate_ms, 
     supervisor->kill_ms = earlier(supervisor->kill_ms, kill_ms);
 }
 
-// Waits briefly for a message from the parent, and applies it.
+// Waits briefly for a message from the supervisor's parent process, and applies it.
 static void receive(struct supervisor *supervisor)
 {
     struct pollfd ready = {.fd = supervisor->socket, .events = POLLIN};
@@ -169,7 +169,7 @@ static _Noreturn void supervise(int socket, char *const *arguments, struct job_d
 
 // --- the parent process
 
-// The socket of the running job, or -1.
+// The socket to the running job's supervisor process, or -1.
 static volatile sig_atomic_t signal_socket = -1;
 
 static void forward_signal(int signal, siginfo_t *info, void *context)
@@ -249,8 +249,8 @@ bool job_wait(struct job *job, uint64_t until_ms, struct job_result *out)
     if (poll(&ready, 1, (int)wait_ms) <= 0)
         return false;
     ssize_t length = recv(job->socket, out, sizeof *out, 0);
-    // If the supervisor exited with unread messages, the first recv fails with ECONNRESET. The
-    // second recv returns the supervisor's result.
+    // If the supervisor process exited with unread messages, the first recv fails with ECONNRESET.
+    // The second recv returns the supervisor's result.
     if (length < 0 && errno == ECONNRESET)
         length = recv(job->socket, out, sizeof *out, 0);
     signal_socket = -1;

@@ -50,7 +50,8 @@ uint64_t job_now_ms(void);
 WARN_UNUSED enum err job_start(struct job *job, char *const *arguments,
                                struct job_deadline deadline, struct errmsg *detail);
 
-// Replaces the deadline. This cannot revive a job that has already missed its deadline.
+// Replaces the deadline at which the job's processes are stopped. This cannot revive a job that has
+// already missed its deadline.
 void job_set_deadline(const struct job *job, struct job_deadline deadline);
 
 // Waits until the job is over, but not past `until_ms`. Returns true and fills `out` when all its

@@ -37,9 +37,9 @@ WARN_UNUSED enum err part_file_begin(struct part_file *file, const char *path,
 WARN_UNUSED enum err part_file_begin_with_mode(struct part_file *file, const char *path,
                                                mode_t mode, struct errmsg *detail);
 
-// `error` is the caller's result of writing the file. If it is ERR_OK, commits the file; otherwise
-// discards the file and returns `error`. Returns ERR_IO if the commit or any earlier write to the
-// stream failed.
+// `error` is the caller's result of writing the file. If it is ERR_OK, commits the file by renaming
+// it into place; otherwise discards the file and returns `error`. Returns ERR_IO if the commit or
+// any earlier write to the stream failed.
 WARN_UNUSED enum err part_file_end(struct part_file *file, enum err error, struct errmsg *detail);
 
 #endif

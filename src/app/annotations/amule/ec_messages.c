@@ -57,7 +57,7 @@ void ec_ask_login(struct buf *out)
     ec_packet_end(out);
 }
 
-// aMule hashes the salt as text: uppercase hexadecimal digits without leading zeros.
+// aMule hashes the login salt as text: uppercase hexadecimal digits without leading zeros.
 void ec_answer_salt(struct buf *out, struct ec_tags salt, const char password[EC_PASSWORD_DIGITS])
 {
     struct ec_tag tag;

@@ -17,8 +17,8 @@ enum ec_operation {
     EC_SALT = 0x4F,
 };
 
-// Length of the password hash, which is the password's MD5 in lowercase hexadecimal, as stored in
-// amule.conf.
+// Length of the hash of aMule's remote-access password, which is the password's MD5 in lowercase
+// hexadecimal, as stored in amule.conf.
 #define EC_PASSWORD_DIGITS 32
 void ec_hash_password(struct slice password, char out[EC_PASSWORD_DIGITS + 1]);
 
@@ -29,11 +29,12 @@ void ec_ask_shared(struct buf *out);
 void ec_set_opinion(struct buf *out, const uint8_t hash[ED2K_HASH_BYTES], struct slice comment,
                     uint64_t rating);
 
-// Returns the reason in an EC_REFUSED packet, or an empty slice. The slice points into the packet.
+// Returns aMule's reason for the refusal in an EC_REFUSED packet, or an empty slice. The slice
+// points into the packet.
 struct slice ec_refusal(struct ec_tags tags);
 
-// Adds the files of an EC_DOWNLOADS or EC_SHARED packet to `files`. Returns ERR_INVALID if the
-// packet is malformed.
+// Adds the files that aMule lists in an EC_DOWNLOADS or EC_SHARED packet to `files`. Returns
+// ERR_INVALID if the packet is malformed.
 WARN_UNUSED enum err ec_read_files(uint8_t operation, struct ec_tags tags, json_t *files);
 
 #endif

@@ -29,8 +29,8 @@ enum err ec_body_read(struct slice body, uint8_t *operation, struct ec_tags *tag
     return tags->in.failed ? ERR_INVALID : ERR_OK;
 }
 
-// Reads a tag's header. Returns the length in bytes of the tag's contents: `*child_count` child
-// tags, followed by the value.
+// Reads the header of a packet's tag (field). Returns the length in bytes of the tag's contents:
+// `*child_count` child tags, followed by the value.
 static size_t read_head(struct cursor *in, struct ec_tag *tag, uint16_t *child_count)
 {
     uint16_t name = cursor_u16_be(in);
@@ -111,7 +111,7 @@ void ec_packet_end(struct buf *out)
     put_at(out, 4, (uint32_t)(out->length - EC_HEAD_BYTES), 4);
 }
 
-// Writes the header of a tag that has no children. The caller appends the value.
+// Writes the header of a packet tag (field) that has no children. The caller appends the value.
 static void put_head(struct buf *out, uint16_t name, uint8_t type, size_t length)
 {
     if (!out->overflown)

@@ -4,7 +4,7 @@
 // type and a value, and may contain child tags. Integers are big-endian.
 //
 // The reader accepts arbitrary bytes and never reads out of bounds. The writer requests no optional
-// features, so responses are neither compressed nor encrypted.
+// protocol features, so responses are neither compressed nor encrypted.
 //
 // Invariants
 //  1. A tag's value and children point into the packet.
@@ -16,8 +16,8 @@
 
 enum { EC_HEAD_BYTES = 8, EC_BODY_BYTES_MAX = 64 * 1024 * 1024 };
 
-// Reads the body length from a header. Returns ERR_INVALID for unsupported flags or an empty body,
-// and ERR_TOO_LARGE above EC_BODY_BYTES_MAX.
+// Reads the body length from a packet's header. Returns ERR_INVALID for unsupported flags or an
+// empty body, and ERR_TOO_LARGE above EC_BODY_BYTES_MAX.
 WARN_UNUSED enum err ec_head_read(const uint8_t head[EC_HEAD_BYTES], size_t *body_bytes);
 
 // --- reading
@@ -33,15 +33,15 @@ struct ec_tag {
     struct slice value;
 };
 
-// Reads the opcode and sets `tags` to point into `body`. Returns ERR_INVALID if the body is too
-// short.
+// Reads a packet's opcode and sets `tags` to point into `body`. Returns ERR_INVALID if the body is
+// too short.
 WARN_UNUSED enum err ec_body_read(struct slice body, uint8_t *operation, struct ec_tags *tags);
 
-// Reads the next tag. Returns false at the end, or on malformed input, which also sets
-// tags->in.failed.
+// Reads a packet's next tag (field). Returns false after the last tag, or on malformed input, which
+// also sets tags->in.failed.
 bool ec_tags_next(struct ec_tags *tags, struct ec_tag *tag);
 
-// Finds the first tag with this name. Returns false if there is none.
+// Finds the first packet tag (field) with this name. Returns false if there is none.
 bool ec_tags_find(struct ec_tags tags, uint16_t name, struct ec_tag *tag);
 
 // ec_tag_number returns the value of an integer tag, or 0 for another type. ec_tag_text returns the

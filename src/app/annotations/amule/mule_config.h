@@ -9,11 +9,11 @@
 
 struct mule_config {
     bool takes_connections; // External Connections (EC) are enabled
-    uint64_t port;          // the EC port
-    struct slice address;   // the EC listen address; empty for all interfaces
-    struct slice password;  // MD5 of the EC password in hexadecimal; empty if not set
-    bool has_rest;          // amuleapi, the REST server, is enabled
-    bool needs_rest;        // EC uses a newer login scheme that brusio does not support
+    uint64_t port;          // aMule's port for External Connections
+    struct slice address;   // aMule's listen address; empty for all interfaces
+    struct slice password;  // MD5 of aMule's password in hexadecimal; empty if not set
+    bool has_rest;          // amuleapi, aMule's REST server, is enabled
+    bool needs_rest;        // aMule's login scheme is too new for brusio's EC client
     uint64_t rest_port;
     struct slice rest_address; // the address that amuleapi binds to; empty if not set
 };

@@ -18,7 +18,7 @@ static struct slice from(struct slice text, size_t at)
     return slice_of(text.bytes + at, text.length - at);
 }
 
-// Returns the length of the variable name at the start of `text`.
+// Returns the length of the environment variable's name at the start of `text`.
 static size_t name_length(struct slice text)
 {
     size_t length = 0;

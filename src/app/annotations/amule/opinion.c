@@ -61,8 +61,8 @@ static size_t count_characters(struct slice text)
     return count;
 }
 
-// Truncates a line to aMule's limit at a grapheme boundary, so that an accented letter or an emoji
-// sequence is never split.
+// Truncates a line to aMule's maximum comment length at a grapheme boundary, so that an accented
+// letter or an emoji sequence is never split.
 static struct slice cut(struct slice line)
 {
     char *begins = memory_zeroed(line.length + 1, 1); // marks the start of each grapheme
@@ -149,7 +149,8 @@ enum opinion_change opinion_compare(const char *name, const json_t *mule, const 
     bool note_changed = !is_same(name, note, note_then);
     if (is_same(name, mule, note) || (!mule_changed && !note_changed))
         return OPINION_SAME;
-    // If aMule and the note both changed the field, an edit takes precedence over a deletion.
+    // If aMule and the note both changed the comment or the rating, an edit takes precedence over a
+    // deletion.
     if (mule_changed && note_changed && !is_same(name, mule, NULL) && !is_same(name, note, NULL))
         return OPINION_OF_BOTH;
     if (mule_changed && note_changed)

@@ -40,8 +40,8 @@ bool opinion_is_same(const json_t *a, const json_t *b);
 // Whether the note marks its file as fake or corrupt.
 bool opinion_is_warning(const json_t *note);
 
-// Where a comment or rating has changed since the last synchronization: nowhere, in aMule, in the
-// note, or in both. If both changed, the note's value overwrites aMule's.
+// Where a file's comment or rating has changed since the last synchronization: nowhere, in aMule,
+// in the note, or in both. If both changed, the note's value overwrites aMule's.
 enum opinion_change { OPINION_SAME, OPINION_OF_MULE, OPINION_OF_NOTE, OPINION_OF_BOTH };
 
 // Determines whether aMule, the note or both have changed the field `name` ("comment" or "rating").
@@ -50,12 +50,12 @@ enum opinion_change { OPINION_SAME, OPINION_OF_MULE, OPINION_OF_NOTE, OPINION_OF
 enum opinion_change opinion_compare(const char *name, const json_t *mule, const json_t *mule_then,
                                     const json_t *note, const json_t *note_then);
 
-// Returns the request body that applies aMule's comment, rating or both to `note`, or that creates
-// a note if `note` is NULL. The comment replaces the note's first line. If aMule had only a
-// truncated copy of that line, the comment is inserted above it instead.
+// Returns the body of a Brusio API request that applies aMule's comment, rating or both to `note`,
+// or that creates a note if `note` is NULL. The comment replaces the note's first line. If aMule
+// had only a truncated copy of that line, the comment is inserted above it instead.
 json_t *opinion_body(const json_t *note, const json_t *mule, bool comment, bool rating);
 
-// Whether applying `body` would leave the note without text, rating and tags.
+// Whether applying the update request `body` would leave the note without text, rating and tags.
 bool opinion_empties(const json_t *note, const json_t *body);
 
 #endif

@@ -19,7 +19,8 @@ static bool is_transient(enum err e)
            e == ERR_CUT_OFF || e == ERR_UNKNOWN || e == ERR_UNDECIDED || e == ERR_RETRY;
 }
 
-// Synchronizes once. After a transient error it reconnects to aMule and retries once.
+// Synchronizes aMule and the channel once. After a transient error it reconnects to aMule and
+// retries once.
 static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *detail)
 {
     enum err e = mule_sync_run(sync, news, detail);
@@ -30,8 +31,8 @@ static enum err run_again(struct mule_sync *sync, bool *news, struct errmsg *det
     return e == ERR_OK ? mule_sync_run(sync, news, detail) : e;
 }
 
-// Synchronizes repeatedly until interrupted. If aMule or the node is unreachable, prints the error
-// once and keeps trying.
+// Synchronizes repeatedly until interrupted. If aMule or the Brusio node is unreachable, prints the
+// error once and keeps trying.
 static enum err watch(const struct session *session, struct mule_sync *sync,
                       struct mule_report *report, struct errmsg *detail)
 {

@@ -44,7 +44,7 @@ static enum err save_names(struct client *client, json_t *state, struct errmsg *
     members_put(state, "names", reader.names);
     enum err error = key_pages_walk(client, NAMES_KEYSPACE, NULL, read_name, &reader, detail);
     error = error == ERR_OK ? reader.error : error;
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // the names channel does not exist yet
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // no display names are stored yet
 }
 
 static enum err save_subscriptions(struct client *client, json_t *state, struct errmsg *detail)
@@ -100,7 +100,8 @@ struct restorer {
 };
 
 // Restores one setting with an HTTP request, whose body is {"name": name} unless `name` is NULL. If
-// the cluster is not new or the request fails, lists the setting as not restored.
+// the destination is not a new cluster (cluster_settings.h) or the request fails, lists the setting
+// as not restored.
 static void apply(const struct restorer *restorer, enum method method, const char *path,
                   const char *name, const char *what, const char *which)
 {

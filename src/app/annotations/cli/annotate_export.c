@@ -20,7 +20,7 @@ struct exporter {
 
 // --- Web Annotation documents
 
-// The channel name needs no escaping, because the server has accepted it.
+// The channel name needs no JSON escaping, because the server has accepted it.
 static void write_document_head(struct export_output *output)
 {
     int length = (int)output->channel.length;

@@ -44,7 +44,7 @@ static enum err upload(struct import *import, struct channel_upload *items, stru
 
 // --- Brusio's own Web Annotation documents
 
-// Returns the items of a collection or a page, or NULL for a single annotation.
+// Returns the items of a Web Annotation collection or page, or NULL for a single annotation.
 static json_t *items_of(const json_t *document)
 {
     const json_t *first = json_object_get(document, "first");

@@ -7,8 +7,8 @@
 
 enum { PAGES_MAX = 10000, PAGE_BYTES_MAX = 64 * 1024 * 1024 };
 
-// `page` is the value of a "first" or "next" member. Returns the URL that it links to, or NULL if
-// the page's items are embedded in the document or there is no page.
+// `page` is the value of a Web Annotation document's "first" or "next" member. Returns the URL that
+// it links to, or NULL if the page's items are embedded in the document or there is no page.
 static const char *address_of(const json_t *page)
 {
     const json_t *id = json_object_get(page, "id");

@@ -13,9 +13,9 @@
 // The Accept header for downloading Web Annotation documents.
 #define ANNOTATION_PAGES_ACCEPT "application/ld+json, application/json;q=0.9, */*;q=0.1"
 
-// Fetches the pages that follow `*document`, which came from `address`. If there are any,
-// `*document` becomes an array of the original document and all pages. After an error the array may
-// lack some pages.
+// Fetches the pages of a Web Annotation collection that follow `*document`, which came from
+// `address`. If there are any, `*document` becomes an array of the original document and all pages.
+// After an error the array may lack some pages.
 WARN_UNUSED enum err annotation_pages_fetch(json_t **document, const char *address, long timeout_ms,
                                             struct errmsg *detail);
 

@@ -19,15 +19,16 @@ struct annotation_spool {
     size_t count;
 };
 
-// Creates the temporary file. Call annotation_spool_close afterwards, even after an error.
+// Creates the temporary file that holds the annotations to sort. Call annotation_spool_close
+// afterwards, even after an error.
 WARN_UNUSED enum err annotation_spool_open(struct annotation_spool *spool,
                                            enum annotation_sort sort, bool ascending,
                                            struct errmsg *detail);
 void annotation_spool_close(struct annotation_spool *spool);
 
-// Appends `item`, an annotation as the REST API returns it, to the temporary file. Annotations with
-// equal sort keys are ordered by insertion, so add the channels in name order to match the server's
-// order.
+// Appends `item`, an annotation as Brusio's HTTP API returns it, to the temporary file. Annotations
+// with equal sort keys are ordered by insertion, so add the channels in name order to match the
+// server's order.
 WARN_UNUSED enum err annotation_spool_add(struct annotation_spool *spool, const json_t *item,
                                           struct errmsg *detail);
 

@@ -57,7 +57,8 @@ enum err channel_for_each(struct client *client, const char *channel, channel_vi
 
 // --- upload
 
-// Returns a new array with as many items, from `first` on, as fit into one request.
+// Returns a new array with as many annotations, from index `first` on, as fit into one upload
+// request.
 static json_t *make_page(const struct channel_upload *upload, size_t first)
 {
     json_t *page = json_array();
@@ -86,7 +87,7 @@ static void report_skipped(const struct channel_upload *upload, size_t first, co
     }
 }
 
-// Sends the page that starts at item `*next`, and advances `*next` past it.
+// Uploads one page of annotations, starting at index `*next`, and advances `*next` past that page.
 static enum err send_page(const struct channel_upload *upload, const char *path, size_t *next,
                           long long sums[CHANNEL_SUMS], struct errmsg *detail)
 {
@@ -114,7 +115,7 @@ enum err channel_upload(const struct channel_upload *upload, long long sums[CHAN
     const char *text = annotations_path_end(&path, detail);
     enum err e = text != NULL ? ERR_OK : ERR_TOO_LARGE;
     size_t next = 0;
-    // An empty upload is sent too, so that the server checks the channel name and the token.
+    // An empty upload is sent too, so that the server checks the channel name and the API token.
     for (bool more = true; more && e == ERR_OK; more = next < upload->item_count)
         e = send_page(upload, text, &next, sums, detail);
     struct errmsg cause = *detail;

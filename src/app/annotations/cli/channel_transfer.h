@@ -9,8 +9,8 @@
 // stops the download.
 typedef enum err channel_visit(void *context, json_t *item, struct errmsg *detail);
 
-// Calls `visit` for every item of the channel. The items include their authors' signatures. Returns
-// ERR_NOT_FOUND if the node does not have the channel.
+// Calls `visit` for every annotation in the channel. The annotations include their authors'
+// signatures. Returns ERR_NOT_FOUND if the node does not have the channel.
 WARN_UNUSED enum err channel_for_each(struct client *client, const char *channel,
                                       channel_visit *visit, void *context, struct errmsg *detail);
 
@@ -34,12 +34,13 @@ struct channel_upload {
     json_t *(*item_at)(const void *items, size_t index);
     const void *items;
     size_t item_count;
-    // Optional. Called for each item that the server skipped, with the server's reason code.
+    // Optional. Called for each uploaded annotation that the server skipped, with the server's
+    // reason code.
     void (*on_skipped)(void *context, size_t index, const char *reason);
     void *context;
 };
 
-// Uploads the items and adds the server's counters to `sums`.
+// Uploads the annotations and adds the counters of the server's import replies to `sums`.
 WARN_UNUSED enum err channel_upload(const struct channel_upload *upload,
                                     long long sums[CHANNEL_SUMS], struct errmsg *detail);
 

@@ -46,7 +46,7 @@ static enum err receive(struct mule *mule, struct packet *answer, struct errmsg 
     return e;
 }
 
-// Sends the request in `question`, clears that buffer, and reads the response.
+// Sends aMule the request in `question`, clears that buffer, and reads the response.
 static enum err exchange(struct mule *mule, struct buf *question, struct packet *answer,
                          struct errmsg *detail)
 {
@@ -103,8 +103,8 @@ static enum err log_in(struct mule *mule, struct errmsg *detail)
     return e;
 }
 
-// Connects and logs in. Tries up to TRIES times, because aMule 2.3.3 occasionally closes a new
-// connection for no reason.
+// Connects to aMule and logs in. Tries up to TRIES times, because aMule 2.3.3 occasionally closes a
+// new connection for no reason.
 static enum err open_ec(struct mule *mule, struct errmsg *detail)
 {
     enum err e = ERR_NETWORK;

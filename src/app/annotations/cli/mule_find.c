@@ -36,7 +36,7 @@ static enum err set_address(struct mule_place *place, const char *address, struc
                : errmsg_set(detail, ERR_INVALID, "the address of aMule is too long");
 }
 
-// Reads the password from --amule-password-file or BRUSIO_AMULE_PASSWORD, if either is set.
+// Reads aMule's password from --amule-password-file or BRUSIO_AMULE_PASSWORD, if either is set.
 static enum err read_password(const struct session *session, struct mule_place *place,
                               struct errmsg *detail)
 {
@@ -71,7 +71,7 @@ static void write_address(const char *scheme, struct slice bound, uint64_t port,
              (int)host.length, (const char *)host.bytes, needs_brackets ? "]" : "", port);
 }
 
-// Chooses the transport and address from amule.conf.
+// Chooses the protocol (External Connections or REST) and aMule's address from amule.conf.
 static enum err use_config(struct mule_place *place, const struct mule_config *config,
                            const char *path, struct errmsg *detail)
 {
@@ -136,8 +136,8 @@ enum err mule_find(const struct session *session, struct mule_place *place, stru
     bool has_directory = options_have(&session->options, OPTION_AMULE_DIR);
     *place = (struct mule_place){.address = ""};
     enum err e = read_password(session, place, detail);
-    // amule.conf holds the local aMule's password hash, which must not leak to another host. With
-    // --amule, read the file only if the user also passed --amule-dir.
+    // amule.conf holds the local aMule's password hash, which must not leak to another host. If
+    // --amule gives an address, read amule.conf only if the user also passed --amule-dir.
     if (e == ERR_OK && (address == NULL || has_directory))
         e = read_config(session, place, detail);
     if (e == ERR_OK && address != NULL)

@@ -18,9 +18,9 @@ struct mule_memory {
     json_t *files;
 };
 
-// Locks and loads the state for `names`: the aMule address, the channel and the author. Returns
-// ERR_LOCKED if another process holds the lock, and ERR_CORRUPT or ERR_IO if the file cannot be
-// read. Call mule_memory_release even on failure.
+// Locks and loads the saved result of the last synchronization for `names`: the aMule address, the
+// channel and the author. Returns ERR_LOCKED if another process holds the lock, and ERR_CORRUPT or
+// ERR_IO if the file cannot be read. Call mule_memory_release even on failure.
 WARN_UNUSED enum err mule_memory_open(struct mule_memory *memory, const char *const names[3],
                                       struct errmsg *detail);
 void mule_memory_release(struct mule_memory *memory);

@@ -65,7 +65,7 @@ static enum err explain_refusal(const struct mule *mule, long status, const json
     }
 }
 
-// Sends one request with an optional body. The caller owns the JSON reply.
+// Sends one request to aMule's REST API, with an optional body. The caller owns the JSON reply.
 static enum err ask_once(struct mule *mule, enum method method, const char *path,
                          const json_t *body, json_t **reply, struct errmsg *detail)
 {

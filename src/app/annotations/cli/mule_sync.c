@@ -43,9 +43,9 @@ static bool is_text(const json_t *object, const char *name, const char *text)
     return value != NULL && strcmp(value, text) == 0;
 }
 
-// Returns the note to synchronize with aMule: the first of `notes` that the user wrote in the
-// synchronized channel and that is not a reply. Returns NULL if there is none. The result is owned
-// by `notes`.
+// Returns the note to synchronize with aMule: the first of `notes` that this node's user wrote in
+// the synchronized channel and that is not a reply. Returns NULL if there is none. The result is
+// owned by `notes`.
 static json_t *own_among(const struct mule_sync *sync, const json_t *notes)
 {
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -112,8 +112,8 @@ static enum err ask_about(struct mule_sync *sync, enum method method, const json
     return e;
 }
 
-// Applies aMule's comment or rating to the user's note. Creates the note if `own` is NULL, and
-// deletes it if it becomes empty.
+// Applies aMule's comment or rating to the user's note on the same file. Creates the note if `own`
+// is NULL, and deletes it if it becomes empty.
 static enum err write_note(struct mule_sync *sync, const json_t *file, const json_t *own,
                            bool comment, bool rating, struct errmsg *detail)
 {
@@ -146,7 +146,8 @@ static void tell(struct mule_sync *sync, const char *identity, const char *done,
     members_append(sync->events, event);
 }
 
-// Whether an error concerns only this note, so that the run can continue with other files.
+// Whether an error concerns only this note, so that the synchronization can continue with other
+// files.
 static bool is_of_note(enum err e)
 {
     return e == ERR_INVALID || e == ERR_TOO_LARGE || e == ERR_MISMATCH || e == ERR_NOT_FOUND ||
@@ -166,8 +167,8 @@ static bool goes_to_amule(enum opinion_change change)
     return change == OPINION_OF_NOTE || change == OPINION_OF_BOTH;
 }
 
-// Applies aMule's changes to the note, and replaces `*said` with the comment and rating of the
-// updated note.
+// Applies aMule's changed comment or rating to the user's note, and replaces `*said` with the
+// comment and rating of the updated note.
 static enum err take_from_amule(struct mule_sync *sync, const char *identity, const json_t *file,
                                 const json_t *own, bool comment, bool rating, json_t **said,
                                 struct errmsg *detail)
@@ -188,8 +189,8 @@ static enum err take_from_amule(struct mule_sync *sync, const char *identity, co
     return e;
 }
 
-// Merges one file's changes in both directions. Writes to aMule are recorded in `asked`, so that
-// they can be verified afterwards.
+// Merges the changes to one file's comment and rating, from aMule to the note and back. Writes to
+// aMule are recorded in `asked`, so that they can be verified afterwards.
 static enum err step(struct mule_sync *sync, const char *identity, json_t *file, const json_t *own,
                      json_t *asked, struct errmsg *detail)
 {
@@ -223,9 +224,9 @@ static enum err step(struct mule_sync *sync, const char *identity, json_t *file,
 
 // --- all files
 
-// Clears the sync state if aMule or the channel has lost all its comments and ratings, as after a
-// reinstallation. The merge then copies them back from the other side, instead of treating the loss
-// as deletions and propagating those.
+// Clears the saved result of the last synchronization if aMule or the channel has lost all its
+// comments and ratings, as after a reinstallation. The merge then copies them back from the other
+// side, instead of treating the loss as deletions and propagating those.
 static void forget_lost(struct mule_sync *sync, json_t *owns)
 {
     const char *identity;
@@ -267,8 +268,8 @@ static enum err look_at_all(struct mule_sync *sync, json_t *owns, struct errmsg 
     return e;
 }
 
-// Verifies that aMule accepted a write. If so, saves the file's current comment and rating in the
-// sync state. Otherwise reports the write as refused.
+// Verifies that aMule accepted a written comment and rating. If so, saves the file's current values
+// as the base for the next merge. Otherwise reports the write as refused.
 static void check_taken(struct mule_sync *sync, const char *identity, const json_t *asked,
                         const json_t *now)
 {
@@ -348,7 +349,8 @@ enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail
     *news = true;
     e = run_all(sync, detail);
     // After an error or a write, sync->files may hold changes that have not been merged. Drop the
-    // cached channel list, so that the next run does not conclude that nothing has changed.
+    // cached channel list, so that the next synchronization does not conclude that nothing has
+    // changed.
     if (e != ERR_OK || json_array_size(sync->events) > 0) {
         json_decref(sync->server);
         sync->server = NULL;

@@ -24,21 +24,21 @@ struct mule_sync {
     json_t *server;  // the node's channel list at the last run, to detect changes
     json_t *files;   // aMule's files (mule_files.h)
     json_t *threads; // maps a key of `files` to the notes on that file, if it has any
-    // The changes made since the caller last cleared this array. Each has the members "file"
-    // (identity), "done" ("to_amule", "from_amule", "both_changed" or "refused"), "amule" and
-    // "note" (each side's comment and rating), and for a refusal "reason".
+    // The changes that synchronization has made since the caller last cleared this array. Each has
+    // the members "file" (identity), "done" ("to_amule", "from_amule", "both_changed" or
+    // "refused"), "amule" and "note" (each side's comment and rating), and for a refusal "reason".
     json_t *events;
 };
 
-// Fetches the author id, loads the sync state and connects to aMule. Release `sync` even on
-// failure.
+// Fetches the node's author id, loads the saved result of the last synchronization and connects to
+// aMule. Release `sync` even on failure.
 WARN_UNUSED enum err mule_sync_begin(struct mule_sync *sync, struct client *client,
                                      const char *channel, const struct mule_place *place,
                                      struct errmsg *detail);
 void mule_sync_release(struct mule_sync *sync);
 
-// Synchronizes once. Sets `news` to false if neither side has changed since the last run. Returns
-// ERR_RETRY if interrupted; changes that were already made are kept.
+// Synchronizes aMule and the channel once. Sets `news` to false if neither has changed since the
+// last run. Returns ERR_RETRY if interrupted; changes that were already made are kept.
 WARN_UNUSED enum err mule_sync_run(struct mule_sync *sync, bool *news, struct errmsg *detail);
 
 #endif

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "json/members.h"
 
-// How many enclosing folders are kept as tags. This is one more than an annotation's tag limit, so
-// that the import detects deeper nesting and warns about it. The recursion below needs no limit of
-// its own, because the JSON parser limits the nesting depth.
+// How many enclosing bookmark folders are kept as tags. This is one more than an annotation's tag
+// limit, so that the import detects deeper nesting and warns about it. The recursion below needs no
+// limit of its own, because the JSON parser limits the nesting depth.
 enum { FOLDER_TAGS_MAX = ANNOTATION_TAGS_MAX + 1 };
 
 struct reader {
@@ -44,7 +44,8 @@ static bool has_children(const json_t *object)
     return false;
 }
 
-// A bookmark is an object with a link and no children. Karakeep nests the link in "content".
+// A bookmark is an object with a link and no children. The bookmark manager Karakeep nests the link
+// in "content".
 static bool is_bookmark(json_t *json)
 {
     return (has_link(json) || has_link(json_object_get(json, "content"))) && !has_children(json);
@@ -59,7 +60,7 @@ static bool is_url(const json_t *json)
 
 // --- one bookmark
 
-// Reads a passage that was highlighted on the page, with the comment on it.
+// Reads a passage that was highlighted on the bookmarked page, with the comment on it.
 static void read_highlight(struct importer *importer, json_t *highlight)
 {
     static const char *const handled[] = {"quote", "text", "note", NULL};
@@ -72,7 +73,7 @@ static void read_highlight(struct importer *importer, json_t *highlight)
     importer_other_members(importer, highlight, handled, importer_skip_member);
 }
 
-// Firefox kept comments in "annos" until 2018.
+// Firefox kept a bookmark's comments in the member "annos" until 2018.
 static void read_firefox_annos(struct importer *importer, const json_t *annos)
 {
     for (size_t i = 0; i < json_array_size(annos); i++) {

@@ -87,7 +87,8 @@ static bool starts_entry(struct slice html, const struct markup_tag *tag)
     return is_entry;
 }
 
-// Returns the HTML from `from` up to the next entry, or up to the first tag listed in `ends`.
+// Returns the HTML from `from` up to the next bookmark or folder, or up to the first tag listed in
+// `ends`.
 static struct slice text_until(struct slice html, size_t from, const char *ends)
 {
     struct markup_tag tag;
@@ -136,7 +137,7 @@ static size_t read_link(struct reader *reader, const struct markup_tag *tag)
     markup_visit_attributes(reader->html, tag, add_attribute, reader);
     for (size_t i = 0; i < reader->folder_count; i++)
         importer_add_tag(importer, buf_slice(&reader->folders[i].name));
-    // Hand-written lists have the comment right after the link.
+    // Hand-written bookmark lists have a bookmark's comment right after the link.
     size_t title_end = tag->end + title.length;
     struct slice rest = text_until(reader->html, title_end, " a li /li /ul /ol /p h1 h2 h3 /body ");
     if (!text_begins(rest, "</a>") || charset_trim(rest).length > strlen("</a>"))
@@ -154,8 +155,8 @@ static size_t read_comment(struct reader *reader, const struct markup_tag *tag)
     return tag->end + comment.length;
 }
 
-// Reads a <DT>. A link or a heading should follow directly, so any other text is reported as an
-// entry without a link.
+// Reads a <DT> element, which starts a bookmark or folder. A link or a heading should follow
+// directly, so any other text is reported as an entry without a link.
 static size_t read_term(struct reader *reader, const struct markup_tag *tag)
 {
     struct slice text = text_until(reader->html, tag->end, " a h3 hr /dt ");
@@ -277,7 +278,8 @@ static void write_head(struct export_output *output)
                       (const char *)channel.bytes);
 }
 
-// The first line of the text becomes the title, and the rest becomes the comment.
+// The first line of an annotation's text becomes the bookmark's title, and the rest becomes its
+// comment.
 static void split(struct slice text, struct slice *title, struct slice *comment)
 {
     size_t end = 0;

@@ -14,7 +14,8 @@
 
 #include <stdio.h>
 
-// Value types. A string of 1 to 16 bytes encodes its length in the type.
+// The value types of a collection file's tags (fields). A string of 1 to 16 bytes encodes its
+// length in the type.
 enum {
     TYPE_HASH = 0x01,
     TYPE_STRING = 0x02,
@@ -102,7 +103,8 @@ static bool read_tag(struct cursor *in, struct tag *out)
     return !in->failed;
 }
 
-// Skips the collection's own tags. Returns the number of files, or 0 if the header is invalid.
+// Skips the tags (fields) that describe the whole eMule collection. Returns the number of files, or
+// 0 if the header is invalid.
 static uint64_t read_head(struct cursor *in)
 {
     struct tag tag;
@@ -219,7 +221,8 @@ static bool append_comment(struct buf *out, struct slice text)
     return text.length == 0;
 }
 
-// Appends one file entry. Returns false if the format cannot hold all of the annotation.
+// Appends one file entry to an eMule collection. Returns false if the format cannot hold all of the
+// annotation.
 static bool write_file(struct buf *out, const struct annotation *annotation,
                        const struct ed2k *file)
 {
@@ -271,8 +274,8 @@ static void write_note(struct export_output *output, const struct annotation *an
         members_put(output->held, name, annotation_to_jsonld(annotation, false));
 }
 
-// Writes the whole collection. The header cannot be written earlier, because it holds the file
-// count and a format version that depends on the file sizes.
+// Writes the whole eMule collection. The header cannot be written earlier, because it holds the
+// file count and a format version that depends on the file sizes.
 static void write_tail(struct export_output *output)
 {
     struct buf *out = &output->bytes;

@@ -186,7 +186,7 @@ static bool truncate_text(struct buf *text, size_t bytes_max)
     return true;
 }
 
-// Returns true if the comment starts with the whole title, up to the end of a word.
+// Returns true if a note's comment starts with the note's whole title, up to the end of a word.
 static bool repeats_title(struct slice comment, struct slice title)
 {
     if (comment.length < title.length || !slice_equal(title, slice_of(comment.bytes, title.length)))

@@ -17,7 +17,7 @@ struct draft {
 void draft_init(struct draft *draft, struct slice channel);
 void draft_release(struct draft *draft);
 
-// Returns why the note must not be published, such as "is marked private", or NULL.
+// Returns why an imported note must not be published, such as "is marked private", or NULL.
 const char *draft_privacy_of(const struct source_note *note);
 
 // Builds `draft->annotation` from `note`. The note's author is recorded as the original author

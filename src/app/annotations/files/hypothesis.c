@@ -55,7 +55,8 @@ static void read_item(struct importer *importer, json_t *item, size_t place)
     note->is_private = importer_json_has_content(group) &&
                        !slice_equal(slice_of_json(group), slice_of_text("__world__"));
     importer_append(&note->name, members_slice(item, "id"));
-    // "references" lists a reply's ancestors from the root of the thread, so the parent is last.
+    // In Hypothesis, "references" lists a reply's ancestors from the root of the thread, so the
+    // parent is last.
     importer_append(&note->parent,
                     slice_of_json(json_array_get(references, json_array_size(references) - 1)));
     read_quotes(importer, targets);

@@ -13,10 +13,10 @@
 
 enum {
     ENTRIES_PER_MEMORY_CHECK = 1024,
-    // Tells earlier imports from the user's edits. If a note changes in the file but keeps its
-    // timestamp, the import dates it 1 ms after the stored version. A stored version that is less
-    // than this much newer than the note is therefore assumed to come from an import, and may be
-    // replaced. A newer version is the user's edit, and is kept.
+    // Distinguishes earlier imports from the user's edits. If a note changes in the imported file
+    // but keeps its timestamp, the import dates it 1 ms after the stored version. A stored version
+    // that is less than this much newer than the note is therefore assumed to come from an import,
+    // and may be replaced. A newer version is the user's edit, and is kept.
     REIMPORT_WINDOW_MS = 1000,
     // Creation times that differ by less than this are equal, because spreadsheets drop seconds.
     TIME_TOLERANCE_MS = 60 * 1000,
@@ -24,7 +24,7 @@ enum {
 
 struct entry {
     struct annotation_id id;
-    // The version of the annotation that the channel already stores, if `is_stored` is set.
+    // The version of the annotation that the target channel already stores, if `is_stored` is set.
     bool is_stored;
     uint64_t stored_created_ms;
     uint64_t stored_modified_ms;
@@ -112,8 +112,8 @@ static struct entry *find_or_add_entry(struct import_plan *plan, const struct an
     return entry_at(plan, index);
 }
 
-// Every ENTRIES_PER_MEMORY_CHECK entries, checks that there is enough memory for the plan's arrays
-// to double and for its hash table to grow.
+// Every ENTRIES_PER_MEMORY_CHECK entries, checks that there is enough memory for the import plan's
+// arrays to double and for its hash table to grow.
 static enum err check_memory(const struct import_plan *plan, size_t count, struct errmsg *problem)
 {
     if (count % ENTRIES_PER_MEMORY_CHECK != 0)
@@ -145,8 +145,8 @@ static struct slice fragment_of(struct slice link)
                         : slice_of_text("");
 }
 
-// Returns a hash of the text and of the link's #fragment. Two rows with the same link and time are
-// duplicates of one bookmark only if this hash is equal too.
+// Returns a hash of the annotation's text and of its link's #fragment. Two imported rows with the
+// same link and time are duplicates of one bookmark only if this hash is equal too.
 static uint64_t likeness_of(const struct annotation *annotation)
 {
     const struct slice pieces[] = {annotation->text, fragment_of(annotation->link)};
@@ -182,8 +182,8 @@ static struct annotation_id hash_id(const struct import_plan *plan, const struct
     return id;
 }
 
-// Converts a note's id in the file to an annotation id. A Brusio URN is parsed, and another
-// program's id is hashed.
+// Converts a note's id in the imported file to an annotation id. A Brusio URN is parsed, and
+// another program's id is hashed.
 static struct annotation_id id_of_name(const struct import_plan *plan, struct slice name)
 {
     const size_t skipped = strlen(ANNOTATION_URN);
@@ -200,8 +200,8 @@ static struct annotation_id as_own(const struct import_plan *plan, struct annota
     return is_own ? id : annotation_id_adopted(plan->author, &id);
 }
 
-// Derives an id for a note that has none, by hashing its link, creation time and original author.
-// If the note has no time or another row has taken that id, the text is hashed too, and if
+// Derives an id for an imported note that has none, by hashing its link, creation time and original
+// author. If the note has no time or another row has taken that id, the text is hashed too, and if
 // necessary the link's #fragment. A candidate id that already belongs to a note with the same text
 // is preferred, so that reordering the rows does not change their ids.
 static struct annotation_id choose_id(const struct import_plan *plan,
@@ -251,8 +251,8 @@ static void merge(struct import_plan *plan, struct entry *entry, size_t place,
     warn(plan, place, text);
 }
 
-// Assigns the annotation's id and adds it to the plan. Returns false, and sets `reason`, if the
-// note must be skipped.
+// Assigns the annotation's id and adds the annotation to the import plan. Returns false, and sets
+// `reason`, if the note must be skipped.
 static bool add(struct import_plan *plan, const struct source_note *note,
                 struct annotation *annotation, struct errmsg *reason)
 {
@@ -293,13 +293,15 @@ static void report_all(const struct import_plan *plan, size_t place, const struc
         report(plan, plan->report.warnings, place, cursor_counted(&in));
 }
 
-// Converts a note to an annotation and adds it to the plan. Returns false if the note is skipped.
+// Converts a note to an annotation and adds it to the import plan. Returns false if the note is
+// skipped.
 static bool import_note(struct import_plan *plan, const struct source_note *note)
 {
     struct draft draft;
     struct errmsg reason = {""};
-    // Date a note without a time REIMPORT_WINDOW_MS in the past. Even an immediate edit by the user
-    // is then new enough not to be mistaken for an import and overwritten by the next one.
+    // If a note has no timestamp, date it REIMPORT_WINDOW_MS in the past. Even an immediate edit by
+    // the user is then new enough not to be mistaken for an import and overwritten by the next
+    // import.
     uint64_t undated_ms =
         plan->now_ms > REIMPORT_WINDOW_MS ? plan->now_ms - REIMPORT_WINDOW_MS : plan->now_ms;
     draft_init(&draft, plan->channel);
@@ -341,8 +343,9 @@ static uint64_t distance(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
-// Decides whether `annotation` should replace the version in the channel. If so, makes its
-// modification time later than the stored one, because the server accepts only newer versions.
+// Decides whether the imported `annotation` should replace its stored version in the channel. If
+// so, makes its modification time later than the stored one, because the server accepts only newer
+// versions.
 static void compare_with_stored(const struct import_plan *plan, const struct entry *entry,
                                 struct annotation *annotation)
 {
@@ -351,7 +354,8 @@ static void compare_with_stored(const struct import_plan *plan, const struct ent
     if (annotation_content_hash(annotation) == entry->stored_content &&
         distance(annotation->created_ms, entry->stored_created_ms) < TIME_TOLERANCE_MS)
         return;
-    // A Brusio export has exact timestamps, so any later version was written after the export.
+    // A Brusio export has exact timestamps, so any later version in the channel was written after
+    // the export.
     uint64_t window_ms = entry->is_brusio_export ? 1 : REIMPORT_WINDOW_MS;
     if (entry->stored_modified_ms >= annotation->modified_ms + window_ms ||
         entry->stored_modified_ms == ANNOTATION_TIME_MS_MAX) {
@@ -371,8 +375,9 @@ static struct entry *entry_in_order(const struct import_plan *plan, size_t posit
     return entry_at(plan, index);
 }
 
-// Resolves the entry's reply parent and compares the entry with the version in the channel. Call it
-// after the whole file is read, because a parent or a duplicate may come later in the file.
+// Resolves an imported annotation's reply parent, and compares the annotation with its stored
+// version in the channel. Call it after the whole file is read, because a parent or a duplicate may
+// come later in the file.
 static void finish_entry(const struct import_plan *plan, struct entry *entry)
 {
     struct annotation annotation;

@@ -1,7 +1,7 @@
 // Turns the notes of an imported file into annotations of the importing user.
 //
-// Every note becomes a valid annotation or is named in the report, with the reason. The report also
-// lists every change, such as a truncation, that was made to an imported note.
+// Every note becomes a valid annotation or is named in the import's report, with the reason. The
+// report also lists every change, such as a truncation, that was made to an imported note.
 //
 // Invariants
 //  1. The text consists of the title, the quotation (prefixed with "> ") and the comment, separated
@@ -24,7 +24,7 @@
 
 #define IMPORT_PLAN_ROWS_MAX 5000000
 
-// The arrays hold sentences such as "line 7 has no link".
+// What an import reports to the user. The arrays hold sentences such as "line 7 has no link".
 struct import_report {
     json_t *left_out;
     json_t *private_notes;
@@ -53,13 +53,13 @@ void import_plan_init(struct import_plan *plan, const uint8_t author[ANNOTATION_
                       struct slice channel, uint64_t now_ms);
 void import_plan_release(struct import_plan *plan);
 
-// Registers an annotation that the channel already has. Call it before import_plan_take.
+// Registers an annotation that the target channel already has. Call it before import_plan_take.
 WARN_UNUSED enum err import_plan_add_stored(struct import_plan *plan,
                                             const struct annotation *stored,
                                             struct errmsg *problem);
 
-// Reads all notes of the file into the plan. After an error, such as an ambiguous date, the caller
-// must not import any part of the plan.
+// Reads all notes of the imported file into `plan`. After an error, such as an ambiguous date, the
+// caller must not import any part of the plan.
 WARN_UNUSED enum err import_plan_take(struct import_plan *plan, const struct note_format *format,
                                       const struct source_file *file, struct errmsg *problem);
 

@@ -19,14 +19,15 @@
 
 #include <jansson.h>
 
-// Longer fields are truncated while reading. They are far too long for an annotation anyway.
+// Fields longer than this are truncated while reading. They are far too long for an annotation
+// anyway.
 #define IMPORTER_TEXT_BYTES_MAX ((size_t)1 << 20)
 
-// The prefixes of ids in Brusio's own exports.
+// The prefixes of annotation and author ids in Brusio's own exports.
 #define ANNOTATION_URN "urn:brusio:annotation:"
 #define AUTHOR_URN "urn:brusio:author:"
 
-// One bookmark or annotation, as the file has it. The texts are not validated.
+// One bookmark or annotation, as the imported file has it. The texts are not validated.
 struct source_note {
     size_t place;      // the line or item number, from 1
     const char *fault; // why the row cannot be read, such as "has too many cells"; or NULL
@@ -53,7 +54,7 @@ struct source_note {
 typedef enum err importer_take(void *context, const struct source_note *note,
                                struct errmsg *problem);
 
-// The best candidate so far for a field that a note has only once, such as its link.
+// The preferred input field so far for a part that a note has only once, such as its link.
 struct importer_choice {
     size_t rank; // preference of the field's name; the lowest rank wins
     struct buf name;
@@ -83,12 +84,12 @@ void importer_end(struct importer *importer);
 // Passes an unreadable row to the `take` callback. `fault` is the reason, a string literal.
 void importer_reject(struct importer *importer, size_t place, const char *fault);
 
-// Adds a warning to the current note. The report prefixes the text with the note's position, as in
-// "line 3 has an invalid rating".
+// Adds a warning to the current note. The import's report prefixes the text with the note's
+// position, as in "line 3 has an invalid rating".
 void importer_warn(struct importer *importer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-// Counts one value of the field `name` as not stored.
+// Counts, for the import's report, one value of the field `name` that was not imported.
 void importer_count_unused(struct importer *importer, struct slice name);
 
 // Appends as much of `text` as fits into `out`.
@@ -96,7 +97,7 @@ void importer_append(struct buf *out, struct slice text);
 // Like importer_append, but starts a new line first unless `out` or `text` is empty.
 void importer_append_line(struct buf *out, struct slice text);
 
-// Adds one tag without its surrounding whitespace. Ignores an empty tag.
+// Adds one tag to the current note, without the tag's surrounding whitespace. Ignores an empty tag.
 void importer_add_tag(struct importer *importer, struct slice tag);
 // Splits `list` at each `separator` and adds the parts as tags.
 void importer_split_tags(struct importer *importer, struct slice list, uint8_t separator);

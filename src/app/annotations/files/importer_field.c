@@ -10,8 +10,9 @@ enum { WORD_BYTES = 64, NUMBER_BYTES = 32 };
 
 _Static_assert(FIELD_MODIFIED + 1 == IMPORTER_CHOICES, "each single-valued role has a choice");
 
-// The field names for each role, as `normalize` writes them, with a space around each name. If a
-// note has several fields for a single-valued role, the name that is listed first wins.
+// The input field names for each role (part of a note), as `normalize` writes them, with a space
+// around each name. If a note has several fields for a single-valued role, the name that is listed
+// first wins.
 static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_LINK] = " url link uri href address adresse website webaddress pageurl ",
     [FIELD_TITLE] = " title page pagetitle websitetitle name titel titre ",
@@ -36,13 +37,14 @@ static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_PUBLISHED] = " published ispublished publish ",
 };
 
-// A name that is not listed above is a privacy flag if it contains one of these substrings.
+// A field name that is not in names_of is a privacy flag, which says who may read the note, if it
+// contains one of these substrings.
 static const char *const private_stems[] = {"priv",         "secret",    "hidden",
                                             "confidential", "geheim",    "vertrau",
                                             "unlisted",     "nonpublic", "notpublic"};
 static const char *const public_stems[] = {"public", "shared"};
-// Exceptions to public_stems. A name such as "publication" or "shared_url" says nothing about who
-// may read the note.
+// Exceptions to public_stems. A field name such as "publication" or "shared_url" says nothing about
+// who may read the note.
 static const char *const not_mark_stems[] = {"publicat", "date", "url"};
 
 static const char yes_words[] = " 1 true yes y t x on ja wahr oui vrai si s\xc3\xad verdadero vero "
@@ -233,7 +235,7 @@ static bool is_page_number(struct slice name, struct slice value)
 }
 
 // Stores a quotation, comment, tag list, folder or id in the current note. Returns false if the
-// value is not stored, as for another program's id or any other role.
+// value is not stored, as for another program's id or any other kind of field.
 static bool store(struct importer *importer, enum field_role role, struct slice value)
 {
     struct source_note *note = &importer->note;

@@ -10,21 +10,22 @@
 #include "app/annotations/files/importer.h"
 
 enum field_role {
-    // Single-valued roles. If several fields have the same role, the one whose name comes first in
-    // names_of (importer_field.c) wins.
+    // Roles (parts of a note) that hold one value. If several input fields have the same role, the
+    // one whose name comes first in names_of (importer_field.c) wins.
     FIELD_LINK,
     FIELD_TITLE,
     FIELD_AUTHOR,
     FIELD_RATING,
     FIELD_CREATED,
     FIELD_MODIFIED,
-    // Multi-valued roles. The values of all fields with these roles are stored.
+    // Roles (parts of a note) that hold several values. The values of all input fields with these
+    // roles are stored.
     FIELD_QUOTE,
     FIELD_TEXT,
     FIELD_TAGS,
     FIELD_FOLDER,
-    // Ids of the note and of its parent. Only Brusio URNs are stored, because other programs merely
-    // number their rows.
+    // Ids of the note and of the note that it replies to. Only Brusio URNs are stored, because
+    // other programs merely number their rows.
     FIELD_ID,
     FIELD_PARENT,
     // Privacy flags. Each comment says which values leave the note public.
@@ -44,9 +45,10 @@ bool field_is_private(struct slice name, struct slice value);
 // Returns true if a member of the JSON object makes it, and all notes inside it, private.
 bool importer_object_is_private(json_t *object);
 
-// Stores a field in the current note according to its name, or counts it as unused.
+// Stores a field in the current note according to its name, or counts it as not imported.
 void importer_add_field(struct importer *importer, struct slice name, struct slice value);
-// Counts a field as unused, unless it is empty. A privacy flag is applied to the note instead.
+// Counts a field as not imported, unless it is empty. A privacy flag, such as "shared", is applied
+// to the note instead.
 void importer_skip_field(struct importer *importer, struct slice name, struct slice value);
 
 // Like importer_add_field and importer_skip_field, for a JSON member of any type.
@@ -61,8 +63,8 @@ void importer_other_members(struct importer *importer, json_t *object, const cha
 // Returns false for null, "", [] and {}.
 bool importer_json_has_content(const json_t *value);
 
-// Copies the preferred candidate for each single-valued role (link, title and so on) into the note.
-// Only importer_end calls it.
+// For each part that a note has only once (link, title and so on), copies the preferred input field
+// into the current note. Only importer_end calls it.
 void importer_store_choices(struct importer *importer);
 
 #endif

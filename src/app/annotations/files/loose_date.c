@@ -67,7 +67,8 @@ static size_t skip_gap(struct slice text, size_t at, uint8_t *gap)
     return at;
 }
 
-// Returns the end of the part that starts at `at`, or `at` if there is none.
+// Returns the end of the date part (a number or a month name) that starts at `at`, or `at` if there
+// is none.
 static size_t read_part(struct slice text, size_t at, struct part *out)
 {
     struct slice word = word_at(text, at);
@@ -91,7 +92,8 @@ static size_t skip_weekday(struct slice text)
     return begins_with_one(word, weekdays) ? skip_gap(text, word.length, &gap) : 0;
 }
 
-// Returns the end of the third part, or 0 if there are fewer than three.
+// Reads a date's three parts. Returns the end of the third part, or 0 if there are fewer than
+// three.
 static size_t read_parts(struct slice text, struct part out[PARTS])
 {
     size_t at = skip_weekday(text);

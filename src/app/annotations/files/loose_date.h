@@ -1,9 +1,9 @@
 // Parses dates as people and spreadsheets write them: "31.01.2024", "1/31/24", "Jan 31, 2024",
 // "31-Jan-24".
 //
-// An ambiguous date such as 01/02/2024 is never guessed; the caller must know the order. In a date
-// with dots the day comes first by default. Month names may be in any major Western European
-// language.
+// An ambiguous date such as 01/02/2024 is never guessed; the caller must know the order of day and
+// month. In a date with dots the day comes first by default. Month names may be in any major
+// Western European language.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_LOOSE_DATE_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_LOOSE_DATE_H
 

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
-// A timestamp's unit is inferred from its size. It is milliseconds from THOUSANDTHS_FROM on, and
-// microseconds from MILLIONTHS_FROM on.
+// A timestamp's unit is inferred from its magnitude. It is milliseconds from THOUSANDTHS_FROM on,
+// and microseconds from MILLIONTHS_FROM on.
 #define THOUSANDTHS_FROM UINT64_C(100000000000)
 #define MILLIONTHS_FROM UINT64_C(100000000000000)
 // Chrome's Bookmarks file counts microseconds since 1601.
@@ -99,7 +99,7 @@ static bool read_days(uint64_t days, double part, uint64_t *time_ms)
     return true;
 }
 
-// Parses 20240131 and 20240131123000.
+// Parses timestamps without separators, such as 20240131 and 20240131123000.
 static bool read_packed(struct slice text, uint64_t *time_ms)
 {
     char spaced[sizeof "2024-01-31"];

@@ -25,8 +25,8 @@ static const char block_elements[] =
 static const char inline_elements[] =
     " a b i u s em strong span font code tt kbd small big sub sup "
     "strike del ins mark abbr cite q img ";
-// Gumbo is not given these tags, because they switch its parsing mode or do not affect the plain
-// text.
+// Gumbo, the HTML parser, is not given these tags, because they switch its parsing mode or do not
+// affect the plain text.
 static const char omitted_elements[] = " html head body meta table thead tbody tr td th center "
                                        "section article header footer figure figcaption ";
 
@@ -69,7 +69,7 @@ static size_t skip_value(struct slice html, size_t at)
     return skip_until(html, end, "/>") == end ? end : 0;
 }
 
-// Returns the end of the tag whose name ends at `at`, or 0 if the tag is not closed properly.
+// Returns the end of the HTML tag whose name ends at `at`, or 0 if the tag is not closed properly.
 static size_t skip_attributes(struct slice html, size_t at, bool *has_value)
 {
     if (html.length - at > TAG_BYTES_MAX)
@@ -91,8 +91,8 @@ static size_t skip_attributes(struct slice html, size_t at, bool *has_value)
     return 0;
 }
 
-// Returns the end of the comment or doctype at `at`, or 0 if there is none. Only a comment at the
-// start of a line may contain tags. Without this rule, a literal "<!--" in a user's note would
+// Returns the end of the HTML comment or doctype at `at`, or 0 if there is none. Only a comment at
+// the start of a line may contain tags. Without this rule, a literal "<!--" in a user's note would
 // comment out the bookmarks after it.
 static size_t skip_comment(struct slice html, size_t at)
 {
@@ -131,8 +131,8 @@ static const char *element_of(const struct markup_tag *tag)
     return tag->name + (tag->name[0] == '/');
 }
 
-// Parses the tag at offset `at`. Returns false if the `<` there is ordinary text, as in "Vec<T>" or
-// "a<b and c>d".
+// Parses the HTML tag at offset `at`. Returns false if the `<` there is ordinary text, as in
+// "Vec<T>" or "a<b and c>d".
 static bool read_tag(struct slice html, size_t at, struct markup_tag *out)
 {
     *out = (struct markup_tag){.begin = at, .end = skip_comment(html, at), .name = "!"};
@@ -170,7 +170,7 @@ bool markup_next_tag(struct slice html, size_t from, struct markup_tag *out)
 
 // --- preparing a fragment for Gumbo
 
-// Returns the length of the character reference that starts `text`, or 0. The semicolon is
+// Returns the length of the HTML character reference that starts `text`, or 0. The semicolon is
 // required, because URLs contain text such as "&copy_id=1". `*point` is 0 for a named reference.
 static size_t read_reference(struct slice text, uint32_t *point)
 {
@@ -200,7 +200,8 @@ static size_t append_reference(struct buf *out, struct slice text)
         buf_append_slice(out, slice_of_text("&amp;"));
         return 1;
     }
-    // Java and JavaScript programs write an emoji as two references to UTF-16 surrogates.
+    // Java and JavaScript programs write an emoji as two HTML character references to UTF-16
+    // surrogates.
     size_t more = read_reference(between(text, length, text.length), &low);
     if (more > 0 && high >> 10 == 0xd800 >> 10 && low >> 10 == 0xdc00 >> 10) {
         utf8_append(out, 0x10000 + ((high & 0x3ff) << 10) + (low & 0x3ff));
@@ -288,8 +289,8 @@ void markup_visit_attributes(struct slice html, const struct markup_tag *tag, ma
 {
     struct fragment fragment;
     struct slice attributes = between(html, tag->begin + 1 + strlen(tag->name), tag->end);
-    // Parse the attributes as those of a <span>, because Gumbo moves or drops some other elements,
-    // such as <meta>, when it builds the tree.
+    // Parse the attributes as those of a <span>, because the Gumbo parser moves or drops some other
+    // elements, such as <meta>, when it builds the tree.
     fragment_init(&fragment, "<body><span", attributes.length);
     append_repaired(&fragment.source, attributes, true);
     const GumboVector *nodes = fragment_parse(&fragment);

@@ -19,7 +19,7 @@ struct markup_tag {
     bool is_damaged; // the tag is not closed properly; `end` is just past its name
 };
 
-// Finds the first tag at or after `from`. Returns false if there is none.
+// Finds the first HTML tag at or after `from`. Returns false if there is none.
 bool markup_next_tag(struct slice html, size_t from, struct markup_tag *out);
 
 // Returns true if the tag's name is in `names`, a list with a space around each name.

@@ -10,8 +10,8 @@
 
 #include <stdlib.h>
 
-// The query that the error message suggests if the input is an SQLite database. Such a file is
-// usually Firefox's places.sqlite, and this query selects its bookmarks.
+// The SQL query that the import's error message suggests if the input file is an SQLite database.
+// Such a file is usually Firefox's places.sqlite, and this query selects its bookmarks.
 #define FIREFOX_QUERY                                                                              \
     "SELECT url, b.title, dateAdded FROM moz_bookmarks b JOIN moz_places p ON p.id = b.fk"
 
@@ -88,8 +88,8 @@ static enum err parse_json(struct source_file *file, struct errmsg *problem)
 static enum err decode_text(struct source_file *file, struct errmsg *problem)
 {
     bool is_utf8 = utf8_is_valid(file->bytes) && memchr(file->bytes.bytes, 0, 2) == NULL;
-    // Ignore the declared charset if the bytes are valid UTF-8, because a file that was saved again
-    // as UTF-8 often keeps its old declaration.
+    // Ignore the charset that the HTML declares if the bytes are valid UTF-8, because a file that
+    // was saved again as UTF-8 often keeps its old declaration.
     enum err e = is_utf8 ? ERR_OK : source_check_memory(2 * file->room.max, problem);
     if (e == ERR_OK && !is_utf8 && markup_declares_charset(file->bytes)) {
         e = markup_decode(file->bytes, &file->room, problem);

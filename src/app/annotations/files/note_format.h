@@ -61,7 +61,7 @@ extern const struct note_format format_link_list;
 extern const struct note_format format_collection;
 extern const struct note_format format_web_annotations;
 
-// Detects the file's format. Returns NULL if no supported format matches.
+// Detects the format of a file to import. Returns NULL if no supported format matches.
 const struct note_format *note_format_of(const struct source_file *file);
 
 #endif

@@ -30,7 +30,8 @@ static size_t count_role(const struct csv *csv, enum field_role role)
     return count;
 }
 
-// Accepts a row with a link column and at least `known_min[0]` known columns.
+// Accepts a row as the header if it names a link column and at least `known_min[0]` recognized
+// columns.
 static bool is_header(const struct csv *csv, size_t known_min[])
 {
     return count_role(csv, FIELD_LINK) > 0 &&
@@ -45,12 +46,13 @@ static bool has_column(const struct table *table, const char *name)
     return false;
 }
 
-// Returns false if there is no header. Otherwise the caller must call close_table.
+// Returns false if the table has no header row. Otherwise the caller must call close_table.
 static bool open_table(struct table *table, struct slice text)
 {
     struct csv *csv = &table->csv;
-    // First look for a header with two known columns, and only then for one with a single column.
-    // Otherwise a title row such as "Link" above the real header would be taken for the header.
+    // First look for a header with two recognized column names, and only then for one with a single
+    // column. Otherwise a title row such as "Link" above the real header would be taken for the
+    // header.
     if (!csv_begin(csv, text, is_header, (size_t[]){2}) &&
         !csv_begin(csv, text, is_header, (size_t[]){1}))
         return false;
@@ -114,8 +116,9 @@ static void read_cell(const struct table *table, size_t column, struct importer 
 static void read_row(const struct table *table, struct importer *importer)
 {
     const struct csv *csv = &table->csv;
-    // Extra cells mean that an unquoted separator has shifted the columns. Reject the row, because
-    // a misplaced privacy flag could cause a private note to be published.
+    // More cells than the header has columns mean that an unquoted separator has shifted the
+    // columns. Reject the row, because a misplaced "private" or "shared" cell could cause a private
+    // note to be published.
     if (!is_empty_from(csv, table->column_count)) {
         importer_reject(importer, csv->row_line,
                         "has more cells than the header; quote cells that contain the separator");
@@ -190,8 +193,8 @@ static bool is_plain_tag(struct slice tag)
     return !slice_equal(tag, slice_of_text("no_tag"));
 }
 
-// Appends the tags as one cell, "a, b". Uses a JSON array instead if an import would misread that
-// list, for example because a tag contains a comma.
+// Appends the annotation's tags as one cell, "a, b". Uses a JSON array instead if an import would
+// misread that list, for example because a tag contains a comma.
 static void append_tags(struct buf *out, const struct annotation *annotation)
 {
     struct buf cell;

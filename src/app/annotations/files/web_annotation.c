@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "json/members.h"
 
-// TARGETS_MAX bounds the output of one annotation, whose bodies are copied into a separate note for
-// each target.
+// TARGETS_MAX bounds the output of one annotation, whose bodies (its content) are copied into a
+// separate note for each target (annotated resource).
 enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
 struct reader {
@@ -38,7 +38,7 @@ static const char *const aliases[][ALIASES] = {{"type", "@type"},
                                                {"creator", "annotatedBy"},
                                                {"created", "annotatedAt"}};
 
-// Returns a property by its current name or by an earlier one.
+// Returns a Web Annotation property by its current name or by an earlier one.
 static json_t *member(const json_t *object, const char *name)
 {
     json_t *value = json_object_get(object, name);
@@ -89,7 +89,7 @@ static bool has_type(const json_t *object, const char *type)
     return has_word(member(object, "type"), type);
 }
 
-// Returns the resource itself if it is a string, and otherwise its id or name.
+// Returns a Web Annotation resource itself if it is a string, and otherwise its id or name.
 static struct slice id_of(const json_t *resource)
 {
     static const char *const names[] = {"id", "@id", "related", "name", "nickname", "nick"};
@@ -156,9 +156,9 @@ static void read_textual_body(struct importer *importer, const json_t *body, boo
     read_creator(importer, body);
 }
 
-// Reads a body that is a link to an external resource. If the body is a tag, uses its label if it
-// has one, and otherwise its URL. A URL that is too long for a tag goes into the text, because
-// truncating would break it.
+// Reads an annotation body that is a link to an external resource. If the body is a tag, uses its
+// label if it has one, and otherwise its URL. A URL that is too long for a tag goes into the text,
+// because truncating would break it.
 static void read_resource(struct importer *importer, const json_t *body, bool is_tag)
 {
     struct slice label = members_slice(body, "label");
@@ -166,7 +166,8 @@ static void read_resource(struct importer *importer, const json_t *body, bool is
     add_text_or_tag(importer, id, is_tag && id.length <= ANNOTATION_TAG_BYTES_MAX);
 }
 
-// Returns true if "tagging" is the body's only purpose. A body with several is imported as text.
+// Returns true if "tagging" is an annotation body's only purpose. A body with several purposes is
+// imported as text.
 static bool is_tagging(const json_t *purpose)
 {
     return has_word(purpose, "tagging") && json_array_size(purpose) < 2;
@@ -292,7 +293,8 @@ static void collect_pages(struct reader *reader, const json_t *json, unsigned de
     collect_pages(reader, json_object_get(json, "@graph"), depth + 1);
 }
 
-// Records the first URL of a page or an annotation that the file refers to but does not contain.
+// Records the first URL of a collection page or an annotation that the imported file refers to but
+// does not contain.
 static void note_elsewhere(struct reader *reader, const json_t *resource)
 {
     struct buf *elsewhere = &reader->importer->elsewhere;

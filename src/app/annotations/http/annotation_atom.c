@@ -64,8 +64,8 @@ static bool take_subject(struct exchange *exchange, struct subject *out)
     return given == 1;
 }
 
-// Adds the subject to `query` as a filter. If its value is invalid, sends an error response and
-// returns false.
+// Adds the feed's subject (a channel, link or author) to `query` as a filter. If its value is
+// invalid, sends an error response and returns false.
 static bool set_query(struct exchange *exchange, const struct subject *subject,
                       struct annotation_query *query)
 {
@@ -79,8 +79,8 @@ static bool set_query(struct exchange *exchange, const struct subject *subject,
 
 // --- URLs
 
-// Appends a text that identifies the feed: the cluster id and the subject. The feed's access key
-// and its Atom id are both derived from this text.
+// Appends a text that identifies the feed: the cluster id and the feed's subject, such as its
+// channel. The feed's access key and its Atom id are both derived from this text.
 static void append_named(struct buf *out, const struct cluster_map *map,
                          const struct subject *subject)
 {
@@ -153,8 +153,8 @@ static void append_title(struct buf *out, const struct exchange *exchange,
     json_decref(name);
 }
 
-// Appends the feed's Atom id, a hash of the cluster id and the subject. It is the same on every
-// node and never changes.
+// Appends the feed's Atom id, a hash of the cluster id and the feed's subject, such as its channel.
+// It is the same on every node and never changes.
 static void append_id(struct buf *out, const struct exchange *exchange,
                       const struct subject *subject)
 {
@@ -172,7 +172,7 @@ static void show(struct exchange *exchange, json_t *page)
     struct subject subject;
     struct buf parts[3];
     struct buf document;
-    // handle_atom has already validated the subject, so parsing it again succeeds.
+    // handle_atom has already validated the feed's subject, so parsing it again succeeds.
     if (take_subject(exchange, &subject)) {
         for (size_t i = 0; i < 3; i++)
             buf_init(&parts[i], ADDRESS_BYTES_MOST);
@@ -197,8 +197,8 @@ static void show(struct exchange *exchange, json_t *page)
     json_decref(page);
 }
 
-// Gives the request the permissions of the API token that the URL names in "for", if any. Returns
-// false if that token no longer exists.
+// Gives the request the permissions of the API token that the feed URL names in its "for"
+// parameter, if any. Returns false if that token no longer exists.
 static bool take_permit(struct exchange *exchange)
 {
     const struct cluster_map *map = host_map(exchange->front->host);

@@ -1,4 +1,4 @@
-// Interprets the entries of the core's change feed as changes to annotations.
+// Interprets the entries of the node's change feed as changes to annotations.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_CHANGE_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_CHANGE_H
 
@@ -13,8 +13,8 @@ struct annotation_change {
     struct annotation_id id;
 };
 
-// Decodes an entry of the change feed into `out`. Returns false if the change concerns neither an
-// annotation nor an author name.
+// Decodes an entry of the node's change feed into `out`. Returns false if the change concerns
+// neither an annotation nor an author name.
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 

@@ -1,5 +1,5 @@
 // The handlers of the annotation routes. As in front/http, a handler either sends the HTTP response
-// or sends a request to the host with a callback that continues the work.
+// or sends a request to the host (host/host.h) with a callback that continues the work.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_HANDLERS_H
 

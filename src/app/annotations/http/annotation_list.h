@@ -11,11 +11,12 @@
 
 #include <jansson.h>
 
-// Callback that sends the response for a finished page. It takes ownership of `page`.
+// Callback that sends the response for a finished page of annotations. It takes ownership of
+// `page`.
 typedef void annotation_list_show(struct exchange *exchange, json_t *page);
 
-// Prepares a listing and returns its query, which `exchange` owns. Set the query's filters, then
-// call annotation_list_begin.
+// Prepares a listing of annotations and returns its query, which `exchange` owns. Set the query's
+// filters, then call annotation_list_begin.
 struct annotation_query *annotation_list_new(struct exchange *exchange, annotation_list_show *show);
 void annotation_list_begin(struct exchange *exchange);
 

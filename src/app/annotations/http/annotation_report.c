@@ -16,7 +16,7 @@ struct report {
     struct front *front;     // the HTTP server, not owned; NULL after it has shut down
     struct annotation_id me; // holds the author id of this node's user
     uint64_t told;           // change feed position of the last change reported or being read
-    bool asks;               // a host request for that change is awaiting its reply
+    bool asks;               // a read of the changed annotation or name is awaiting its reply
     struct annotation_change change;
     struct annotation_query mutes; // used only for its list of muted authors
 };
@@ -66,8 +66,8 @@ static void ask(struct report *report, const struct request *request, host_reply
     host_request(report->front->host, request, respond, report);
 }
 
-// Call this when the host replies. Returns false, and frees the report, if the server has shut
-// down.
+// Call this when the read of a changed annotation or name returns. Returns false, and frees
+// `report`, if the HTTP server has shut down.
 static bool take_reply(struct report *report)
 {
     report->asks = false;

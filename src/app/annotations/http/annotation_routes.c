@@ -43,7 +43,7 @@ static const struct route routes[] = {
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_annotation_restore}},
     {.path = "/atom",
-     .open = true, // the key in the URL authorizes the request
+     .open = true, // the access key in the feed's URL authorizes the request
      .allow = "GET, HEAD",
      .handlers = {[METHOD_GET] = handle_atom, [METHOD_HEAD] = handle_atom}},
     {.path = "/v1/atom",

@@ -15,7 +15,7 @@
 
 enum {
     PAGE_BYTES_MAX = 1 << 20,
-    // A cursor is the last key of a page, followed by the name of its channel.
+    // A pagination cursor is the last key of a page, followed by the name of its channel.
     CURSOR_BYTES_MAX = ANNOTATION_KEY_BYTES + ANNOTATION_CHANNEL_BYTES_MAX,
 };
 
