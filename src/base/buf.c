@@ -33,8 +33,10 @@ static bool reserve(struct buf *buf, size_t length)
         return false;
     }
     size_t needed = buf->length + length;
-    if (needed <= buf->capacity)
+    if (needed <= buf->capacity && buf->bytes != NULL)
         return true;
+    if (buf->max == 0)
+        return false;
     size_t capacity = buf->capacity > 0 ? buf->capacity : CAPACITY_FIRST;
     while (capacity < needed)
         capacity = capacity > buf->max / 2 ? buf->max : capacity * 2;

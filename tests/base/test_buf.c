@@ -220,3 +220,13 @@ TEST(test_slice__orders_a_prefix_first)
     assert_true(slice_compare(slice_of(NULL, 0), slice_of_text("a")) < 0);
     assert_false(slice_equal(slice_of_text("a"), slice_of_text("b")));
 }
+
+TEST(test_buf__extends_an_empty_buffer_by_nothing)
+{
+    struct buf buf;
+    buf_init(&buf, 8);
+    assert_non_null(buf_extend(&buf, 0));
+    assert_int_equal(buf.length, 0);
+    assert_false(buf.overflown);
+    buf_release(&buf);
+}

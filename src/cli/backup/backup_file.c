@@ -132,7 +132,7 @@ enum err backup_file_read(struct backup_file *file, struct errmsg *detail)
     size_t length = cursor_u32_be(&in);
     buf_clear(&file->block);
     uint8_t *bytes = buf_extend(&file->block, length);
-    if (bytes != NULL || length == 0) {
+    if (bytes != NULL) {
         error = take(file, bytes, length, detail);
         if (error == ERR_OK)
             error = take(file, sum, sizeof sum, detail);
