@@ -7,8 +7,8 @@
 
 #define NONE UINT32_MAX
 
-// Once a cycle is found, a shorter one is sought by a breadth-first search from at most this many
-// of its nodes. The limit keeps the total time linear in the size of the graph.
+// Limits the breadth-first searches that try to shorten a cycle. Each search starts at one of the
+// cycle's nodes. The limit keeps the total time linear in the size of the graph.
 enum { SEARCHES_MAX = 16 };
 
 struct stored_edge {

@@ -1,5 +1,5 @@
-// Watches one peer of a simulated optimistic keyspace. It records the peer's writes and checks the
-// versions that reads at the peer return.
+// Watches one peer of a simulated optimistic (eventually consistent) keyspace. It records the
+// peer's writes and checks the versions that the peer's reads return.
 //
 // After each step, the peer's new operations are added to the oracle, the simulator's record of all
 // writes. If the peer's state has changed, a sample of its keys is checked (epidemic_sight.h). The

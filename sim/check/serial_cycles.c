@@ -101,8 +101,8 @@ static void choose_end_nodes(struct builder *builder)
     free(last_reader);
 }
 
-// Returns the transaction that appended the element at index `length` of the longest list that any
-// read of the key returned. If the list ends there, returns `end_node[key]`.
+// Returns the transaction that appended element `length` (counted from 0) of the key's longest
+// observed list. If the list ends before that element, returns `end_node[key]`.
 static uint32_t next_writer(const struct builder *builder, uint32_t key, uint32_t length)
 {
     const struct serial_operation *order = version_order(builder, key);

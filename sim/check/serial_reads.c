@@ -61,8 +61,8 @@ static bool was_appended(const struct serial_history *history, uint32_t key, uin
            history->operations[history->append_of[element]].key == key;
 }
 
-// Checks that every element of the longest list read from a key comes from one append that was not
-// aborted.
+// Checks the longest list that a read of the key returned. Each element must appear only once, and
+// must come from an append to that key that was not aborted.
 static bool check_elements(struct serial_analysis *analysis, const struct serial_operation *read)
 {
     const struct serial_history *history = analysis->history;

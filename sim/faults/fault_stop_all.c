@@ -29,9 +29,9 @@ static void mix_order(struct stop_all *stop)
 }
 
 // Returns whether the cluster can serve without the nodes in `away`. The remaining nodes must
-// include a quorum of voters. For each key, they must also include a node with the data that
-// clients have seen, and an in-sync replica. The first does not imply the second, because an
-// unacknowledged write may have removed that node from the in-sync set.
+// include a quorum of voters. Each key also needs an in-sync replica, and a node that holds the
+// data that clients have seen. These can be different nodes, because an unacknowledged write can
+// remove a node from the in-sync set.
 static bool may_stay_away(const struct faults *faults, uint32_t away)
 {
     const struct cluster_sim *cluster = faults->cluster;

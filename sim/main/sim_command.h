@@ -36,8 +36,8 @@ static inline int sim_command_status(enum sim_reading reading)
 // Prints a usage error and returns SIM_UNUSABLE.
 enum sim_reading sim_command_refuse(const struct sim_command *command, const char *why);
 
-// Parses a number such as "7", or a range such as "3..9" where `between` is "..". Neither end may
-// exceed `most`.
+// Parses a number such as "7" or a range such as "3..9". `between` is the range's separator, here
+// "..". Neither end may exceed `most`.
 bool sim_range_parse(const char *text, const char *between, uint64_t most, uint64_t *first,
                      uint64_t *last);
 

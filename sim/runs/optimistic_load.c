@@ -147,8 +147,8 @@ static bool is_over(const void *context)
 
 // --- setup and teardown
 
-// Chooses random settings for the optimistic keyspace under test. The intervals are short enough to
-// elapse within a run.
+// Chooses random settings for the optimistic (eventually consistent) keyspace under test. Its timer
+// intervals are usually short enough to elapse within a run.
 static void draw_keyspace(struct optimistic_load *load)
 {
     static const uint64_t sessions_ms[] = {500, 1000, 2000, 5000};

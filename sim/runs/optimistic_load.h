@@ -1,6 +1,6 @@
-// The workload for an optimistic keyspace in a simulated cluster. Clients put and delete a few keys
-// at members and at non-member peers, and carry bundles (files of exported operations) from one
-// node to another.
+// The workload for an optimistic (eventually consistent) keyspace in a simulated cluster. Clients
+// put and delete a few keys at members and at non-member peers. They also carry bundles (files of
+// exported operations) from one node to another.
 //
 // Operations and visible versions are checked as the run proceeds (epidemic_witness.h). At the end,
 // all nodes must have the same operations, and the keyspace's primary must have confirmed every
@@ -34,8 +34,8 @@ struct optimistic_load {
     uint64_t next_value;
 };
 
-// Selects random settings for the optimistic keyspace under test and for its simulated clients. The
-// caller creates the keyspace.
+// Chooses random settings for the simulated clients and for the optimistic (eventually consistent)
+// keyspace under test. The caller creates the keyspace.
 void optimistic_load_init(struct optimistic_load *load, struct cluster_sim *cluster, uint64_t seed);
 // Must be called after the simulated cluster is released, because releasing the cluster runs the
 // callbacks of pending requests, which use `load`.

@@ -76,9 +76,9 @@ static void add_empty_read(struct transaction_observation *observation, uint32_t
     observation->reads[observation->count++] = (struct transaction_list_read){.list = list};
 }
 
-// Interprets a read that found a temporary key (one that is written at most twice) absent. The key
-// has not been overwritten, because an overwritten key is never removed. It has not been created
-// either, unless it may have expired or been deleted since.
+// Interprets a "not found" reply for a temporary key, which is written at most twice. The reply
+// proves that no overwrite took effect, because an overwritten key is never removed. If the key has
+// no TTL and no delete was sent, the reply also proves that the key was never created.
 static void observe_absent_temporary(const struct transaction_key *key,
                                      struct transaction_observation *out)
 {

@@ -36,9 +36,9 @@ struct client {
     struct transaction_call call;
     uint64_t event; // timer for the next request; TIMELINE_NO_EVENT while awaiting a reply
     unsigned requests_left;
-    // Set if this client races with another client's transaction (see chase). It first appends to
-    // `chased_input`, which the transaction reads, and sets that field to NULL. It then reads
-    // `chased_output`, which the transaction writes.
+    // Set if this client races with another client's transaction (see chase). That transaction
+    // reads `chased_input` and writes `chased_output`. This client appends to `chased_input`, sets
+    // the field to NULL, and then reads `chased_output`.
     struct transaction_key *chased_input;
     struct transaction_key *chased_output;
     struct transaction_key *created; // a key that this client will overwrite or delete next
@@ -104,8 +104,8 @@ static struct transaction_key *new_key(struct transaction_load *load, bool is_te
     return &owned->key;
 }
 
-// Returns a random one of the list keys (keys that clients append to) now in use. With `is_new`,
-// that key is first replaced by a new key, which has no writes in flight.
+// Picks at random one of the keys that clients currently append to. With `is_new`, replaces that
+// key and returns its replacement, which has no writes in flight.
 static struct transaction_key *draw_list(struct transaction_load *load, bool is_new)
 {
     struct transaction_key **list = &load->lists[rng_below(&load->rng, ACTIVE_LISTS)];

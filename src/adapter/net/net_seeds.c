@@ -83,10 +83,10 @@ struct family {
     unsigned failed; // endpoints that have never answered and have had a failed connection attempt
 };
 
-// Returns true if the answers in one address family account for every node behind the host name. A
-// name often has an IPv4 and an IPv6 address for each node, as `localhost` does, while the nodes
-// listen on only one of the two. It is therefore enough that all addresses of `family` have
-// answered, unless `other` has more addresses, or an address that has neither answered nor failed.
+// Returns true if every node behind the host name has answered in `family` (IPv4 or IPv6). A name
+// such as `localhost` often has both kinds of address for each node, but the nodes listen on only
+// one kind. Answers from all addresses in `family` are therefore enough, on two conditions: `other`
+// must not have more addresses, and each of its addresses must have answered or failed.
 static bool covers_all_nodes(const struct family *family, const struct family *other)
 {
     return family->answered == family->count && family->count >= other->count &&

@@ -40,9 +40,9 @@ static bool is_special(char sign, bool follows_backslash, struct slice after)
            (after.length > 0 && (after.bytes[0] == '{' || after.bytes[0] == '('));
 }
 
-// If offset `at` holds a '$' or '%' that aMule might alter, appends the sign's fullwidth form. If
-// `escapes` is false, converts in the opposite direction. Returns the number of input bytes
-// consumed, or 0 if there is nothing to convert.
+// Converts the '$' or '%' at offset `at`, if aMule might alter the text there. With `escapes`,
+// appends the sign's fullwidth form. Without it, turns a fullwidth sign back into ASCII. Returns
+// the number of input bytes consumed, or 0 if there is nothing to convert.
 static size_t replace_sign(struct slice text, size_t at, bool escapes, struct buf *out)
 {
     bool follows_backslash = at > 0 && text.bytes[at - 1] == '\\';

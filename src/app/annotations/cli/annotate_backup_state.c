@@ -99,9 +99,9 @@ struct restorer {
     json_t *omissions;
 };
 
-// Restores one setting with an HTTP request, whose body is {"name": name} unless `name` is NULL. If
-// the destination is not a new cluster (cluster_settings.h) or the request fails, lists the setting
-// as not restored.
+// Restores one setting with an HTTP request. The body is {"name": name}, or absent if `name` is
+// NULL. Only a new cluster (cluster_settings.h) gets the request. If the request is skipped or
+// fails, the setting is listed as not restored.
 static void apply(const struct restorer *restorer, enum method method, const char *path,
                   const char *name, const char *what, const char *which)
 {

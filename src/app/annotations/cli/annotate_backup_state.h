@@ -1,6 +1,5 @@
-// The annotation state in a backup other than the annotations themselves: display names, and the
-// subscriptions and muted authors of the node that the client is connected to. Implements part of
-// signed_family.h.
+// Backs up and restores the state that accompanies annotations: the authors' display names, and the
+// connected node's subscriptions and muted authors. Implements part of signed_family.h.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_STATE_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_STATE_H
 

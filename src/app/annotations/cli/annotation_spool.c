@@ -15,7 +15,7 @@ struct sort_key {
     uint64_t time_ms;
     uint64_t offset; // byte offset of the annotation in the temporary file
     uint32_t length;
-    uint8_t rank; // rating + 1 when sorting by rating; otherwise, or if unrated, 0
+    uint8_t rank; // rating + 1; 0 if unrated or if the listing is not sorted by rating
     struct annotation_id id;
 };
 

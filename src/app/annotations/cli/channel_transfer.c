@@ -57,8 +57,8 @@ enum err channel_for_each(struct client *client, const char *channel, channel_vi
 
 // --- upload
 
-// Returns a new array with as many annotations, from index `first` on, as fit into one upload
-// request.
+// Returns a new array of annotations for one upload request. The array starts with annotation
+// `first` and holds as many as fit.
 static json_t *make_page(const struct channel_upload *upload, size_t first)
 {
     json_t *page = json_array();

@@ -57,7 +57,8 @@ static void use_hash(struct mule_place *place, struct slice digits)
         place->password_hash[i] = (char)text_lower(digits.bytes[i]);
 }
 
-// Writes the address at which a local client reaches a server that listens on `bound` and `port`.
+// Writes to `out` the address that a local client should connect to. The server listens on `bound`
+// and `port`. A wildcard address becomes the loopback address.
 static void write_address(const char *scheme, struct slice bound, uint64_t port,
                           char out[ENDPOINT_BYTES_MAX])
 {

@@ -154,8 +154,8 @@ static bool is_of_note(enum err e)
            e == ERR_EXISTS;
 }
 
-// Returns a new {"comment", "rating"} object. Each member is taken from the note (`said`) if the
-// flag of the same name is set, and otherwise from aMule (`file`).
+// Returns a new {"comment", "rating"} object. The flags `comment` and `rating` choose each member's
+// source: the note (`said`) if true, or aMule (`file`) if false.
 static json_t *wanted(const json_t *file, const json_t *said, bool comment, bool rating)
 {
     return json_pack("{sO,sO}", "comment", json_object_get(comment ? said : file, "comment"),

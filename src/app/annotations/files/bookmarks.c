@@ -76,9 +76,9 @@ static void detect_entry(void *is_entry, struct slice name, struct slice value)
                          field_is_private(name, value);
 }
 
-// Returns true if an <A> or <H3> tag starts a bookmark or folder although no <DT> precedes it. Such
-// a tag is malformed or has bookmark attributes such as ADD_DATE, unlike a link or heading inside a
-// comment.
+// Returns true if an <A> or <H3> tag starts a bookmark or folder without a preceding <DT>. A tag
+// qualifies if it is malformed or has a bookmark attribute such as ADD_DATE. Other links and
+// headings are part of a bookmark's comment.
 static bool starts_entry(struct slice html, const struct markup_tag *tag)
 {
     bool is_entry = tag->is_damaged;
