@@ -28,9 +28,9 @@ void csv_release(struct csv *csv)
     buf_release(&csv->room);
 }
 
-// Returns true if the cell starts like a spreadsheet formula, after any leading apostrophes.
-// csv_append escapes such a cell with one more apostrophe, so that the CSV reader, which removes
-// one, restores even '=x unchanged.
+// Returns true if the cell starts like a spreadsheet formula, ignoring leading apostrophes.
+// csv_append adds one apostrophe to such a cell, and the reader removes one. A cell that already
+// starts with an apostrophe, such as '=x, is therefore read back unchanged.
 static bool is_formula(struct slice cell)
 {
     size_t first = 0;

@@ -30,7 +30,8 @@ struct csv {
     size_t cell_count;
     struct slice cells[CSV_CELLS_MAX]; // the cells' contents, which point into `room`
     bool quoted[CSV_CELLS_MAX];
-    // a cell has text after its closing quote, such as `"Heroes" and others`, and was kept verbatim
+    // Set if a cell has text after its closing quote, as in `"Heroes" and others`. Such a cell is
+    // kept verbatim.
     bool has_stray_quote;
 
     // Why csv_next returned false: ERR_OK at the end of the input. `row_line` is the failing line.

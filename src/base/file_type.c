@@ -11,7 +11,7 @@ struct file_type {
     const char *contains; // optional: text that must also occur in the file's first bytes
     const char *name;
     const char *advice;
-    // The conversion advice ends with a command, to which the file's path is appended.
+    // Set if `advice` ends with a command that needs the file's path appended.
     bool takes_path;
 };
 
@@ -73,8 +73,8 @@ static void append_path(struct buf *out, const char *path)
     }
 }
 
-// Returns true if the text contains U+0000. Zero bytes are normal in UTF-16, so there both bytes of
-// a code unit must be zero.
+// Returns true if the text contains U+0000. Single zero bytes are normal in UTF-16, so in that
+// encoding only a pair of zero bytes in one code unit counts.
 static bool has_nul_character(struct slice start)
 {
     size_t mark_bytes = 0;

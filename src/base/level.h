@@ -28,8 +28,8 @@ enum level {
     LEVEL_TRANSACTIONS, // multi-key transactions; decimal increments
     LEVEL_ENTRANCES,    // nodes advertise their address for Redis Cluster clients
     LEVEL_DELETIONS,    // deletion of keyspaces
-    // for restoring backups: raising the epoch and the next keyspace ID, importing token hashes,
-    // and annotations whose original signature takes them over the old size limit
+    // Backup restore: the epoch and the next keyspace ID can be raised, and token hashes can be
+    // imported. An annotation may exceed the old size limit to keep its original signature.
     LEVEL_RESTORES,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,

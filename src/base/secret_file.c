@@ -4,8 +4,8 @@
 
 #include <ctype.h>
 
-// A line of at least this length without spaces is treated as a generated secret, even if it starts
-// like a comment or a section header.
+// A line counts as a generated secret if it is at least this long and has no spaces, even if it
+// starts like a comment or a section header.
 enum { GENERATED_BYTES_MIN = 24 };
 
 static bool starts_with(struct slice line, const char *text)
@@ -59,8 +59,8 @@ static bool is_header(struct slice line)
             (last == ':' || (line.bytes[0] == '[' && last == ']')));
 }
 
-// Returns a description, such as "a comment", of a file's first line if that line cannot be a
-// secret. Returns NULL if the line is acceptable.
+// Checks whether a file's first line can be a secret, and returns NULL if so. Otherwise returns
+// what the line looks like, such as "a comment".
 static const char *classify(struct slice line, struct slice text)
 {
     bool has_more_lines = line.length < text.length;

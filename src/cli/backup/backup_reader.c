@@ -82,9 +82,9 @@ static bool matches_summary(const struct contents *contents, const json_t *summa
     return good;
 }
 
-// Adds "channel" to `settings` if they describe a channel. Backup format 1 lacks that member, so a
-// channel is recognized by the name prefix and id of its parent keyspace, which is earlier in the
-// file.
+// Adds the member "channel" to `settings` if they describe a channel. Backup format 1 lacks that
+// member. A channel is recognized by its parent keyspace, which comes earlier in the file: the two
+// have the same id, and the channel is named "<parent>/<channel>".
 static void mark_channel(const struct contents *contents, json_t *settings)
 {
     const char *name = json_string_value(json_object_get(settings, "name"));

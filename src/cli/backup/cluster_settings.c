@@ -8,13 +8,12 @@
 #include <inttypes.h>
 
 enum {
-    // The source cluster may have kept issuing key versions after the backup. A restore raises the
-    // cluster map's epoch, with which every key version starts, to the backup's epoch plus this
-    // margin, so that new versions are greater than those. `brusio recover-voters` skips the same
-    // number of epochs.
+    // Every key version starts with the cluster map's epoch. A restore raises the epoch to the
+    // backup's epoch plus this margin. New versions then exceed any that the source cluster issued
+    // after the backup. `brusio recover-voters` skips the same number of epochs.
     EPOCH_MARGIN = 1 << 16,
-    // The cluster map epoch to set after restoring a backup in format 1, which records none. It is
-    // high enough even if the source cluster went through `brusio recover-voters` 15 times.
+    // A backup in format 1 records no cluster map epoch, so a restore uses this one. It is high
+    // enough even if the source cluster went through `brusio recover-voters` 15 times.
     EPOCH_AFTER_FORMAT_1 = 1 << 20,
     MAP_WAIT_MS = 5000,
     MAP_POLL_MS = 20,
@@ -164,8 +163,8 @@ static const char *restore_token(struct client *client, const json_t *token, boo
         return "all keyspaces that the token could access had been deleted";
     if (!is_new_cluster)
         return NOT_NEW ", and the token may have been revoked here";
-    // An epoch below EPOCH_MARGIN marks a cluster as new. A later restore would then bring this API
-    // token back, even if it had been revoked since.
+    // Skip the API token while the epoch is below EPOCH_MARGIN. A later restore would treat the
+    // cluster as new and add the token again, even if it had been revoked.
     if (epoch_at(client) < EPOCH_MARGIN)
         return "the cluster's epoch could not be raised, so a later restore could undo a "
                "revocation of the token";

@@ -187,7 +187,7 @@ struct walk {
     contents_visit *visit;
     void *context;
     const size_t *places; // the index in `contents` of each strong keyspace
-    size_t item;          // the index of the optimistic keyspace being read
+    size_t item;          // the index of the eventually consistent keyspace being read
     uint64_t behind;      // the number of slots in the keyspaces after the current one
     pthread_mutex_t mutex;
     struct worker_pool *pool;
@@ -233,8 +233,8 @@ static enum err walk_strong(struct walk *walk, struct session *session, struct e
     return error;
 }
 
-// Reads one key of an optimistic keyspace and visits the version that wins among conflicting
-// writes. Runs on a worker thread.
+// Reads one key of an optimistic (eventually consistent) keyspace. If writes conflict, visits only
+// the winning version. Runs on a worker thread.
 static enum err read_key(void *context, struct client *client, const struct worker_job *job,
                          struct errmsg *detail)
 {
@@ -292,8 +292,8 @@ static enum err read_keys(struct walk *walk, struct session *session, struct err
     return pool_error;
 }
 
-// Lists and reads the keys of an optimistic keyspace on a single node, because other nodes may not
-// have all the listed keys yet.
+// Lists and reads the keys of an eventually consistent keyspace. Both steps use the same node,
+// because other nodes may not have all the listed keys yet.
 static enum err read_at(struct walk *walk, const struct session *session,
                         const struct client *client, struct errmsg *detail)
 {

@@ -255,8 +255,8 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
     return is_complete;
 }
 
-// Writes nothing yet. Keeps the most recently modified annotation on each ed2k file in
-// `output->held`, for write_tail to write.
+// Collects annotations in `output->held`, which write_tail writes later. For each ed2k file, only
+// the most recently modified annotation is kept.
 static void write_note(struct export_output *output, const struct annotation *annotation)
 {
     struct link link;

@@ -14,9 +14,9 @@
 enum {
     ENTRIES_PER_MEMORY_CHECK = 1024,
     // Distinguishes earlier imports from the user's edits. If a note changes in the imported file
-    // but keeps its timestamp, the import dates it 1 ms after the stored version. A stored version
-    // that is less than this much newer than the note is therefore assumed to come from an import,
-    // and may be replaced. A newer version is the user's edit, and is kept.
+    // but keeps its timestamp, the import dates it 1 ms after the stored version. An import may
+    // therefore replace a stored version that is newer than the note by less than this window. Any
+    // later version counts as the user's edit and is kept.
     REIMPORT_WINDOW_MS = 1000,
     // Creation times that differ by less than this are equal, because spreadsheets drop seconds.
     TIME_TOLERANCE_MS = 60 * 1000,
@@ -112,8 +112,8 @@ static struct entry *find_or_add_entry(struct import_plan *plan, const struct an
     return entry_at(plan, index);
 }
 
-// Every ENTRIES_PER_MEMORY_CHECK entries, checks that there is enough memory for the import plan's
-// arrays to double and for its hash table to grow.
+// Checks that there is enough memory to double the import plan's arrays and grow its hash table.
+// The check runs once per ENTRIES_PER_MEMORY_CHECK entries.
 static enum err check_memory(const struct import_plan *plan, size_t count, struct errmsg *problem)
 {
     if (count % ENTRIES_PER_MEMORY_CHECK != 0)
@@ -200,10 +200,10 @@ static struct annotation_id as_own(const struct import_plan *plan, struct annota
     return is_own ? id : annotation_id_adopted(plan->author, &id);
 }
 
-// Derives an id for an imported note that has none, by hashing its link, creation time and original
-// author. If the note has no time or another row has taken that id, the text is hashed too, and if
-// necessary the link's #fragment. A candidate id that already belongs to a note with the same text
-// is preferred, so that reordering the rows does not change their ids.
+// Derives an id for an imported note that has none. The id is a hash of the link, creation time and
+// original author. If the note has no time or another row has that id, the hash also covers the
+// text and, if necessary, the link's #fragment. Among these candidate ids, prefers one that already
+// belongs to a note with the same text. Reordering the rows then does not change their ids.
 static struct annotation_id choose_id(const struct import_plan *plan,
                                       const struct source_note *note,
                                       const struct annotation *annotation, uint64_t likeness)
@@ -299,9 +299,8 @@ static bool import_note(struct import_plan *plan, const struct source_note *note
 {
     struct draft draft;
     struct errmsg reason = {""};
-    // If a note has no timestamp, date it REIMPORT_WINDOW_MS in the past. Even an immediate edit by
-    // the user is then new enough not to be mistaken for an import and overwritten by the next
-    // import.
+    // Date a note without a timestamp REIMPORT_WINDOW_MS in the past. Otherwise the next import
+    // could mistake an immediate edit by the user for an imported version, and overwrite the edit.
     uint64_t undated_ms =
         plan->now_ms > REIMPORT_WINDOW_MS ? plan->now_ms - REIMPORT_WINDOW_MS : plan->now_ms;
     draft_init(&draft, plan->channel);

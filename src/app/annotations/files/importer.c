@@ -128,8 +128,8 @@ void importer_append_line(struct buf *out, struct slice text)
 void importer_add_tag(struct importer *importer, struct slice tag)
 {
     tag = charset_trim(tag);
-    // Truncate a huge tag, but to more than an annotation's maximum tag length, so that draft.c
-    // still warns about it.
+    // Truncate a huge tag. The result still exceeds the length limit for tags, so draft.c will warn
+    // about it.
     tag.length = utf8_prefix(tag, 4 * (size_t)ANNOTATION_TAG_BYTES_MAX);
     if (tag.length > 0)
         buf_append_counted(&importer->note.tags, tag);

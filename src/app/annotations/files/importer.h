@@ -54,7 +54,8 @@ struct source_note {
 typedef enum err importer_take(void *context, const struct source_note *note,
                                struct errmsg *problem);
 
-// The preferred input field so far for a part that a note has only once, such as its link.
+// A note has only one link, one title and so on, but several input fields may supply each. This
+// struct holds the best candidate field so far.
 struct importer_choice {
     size_t rank; // preference of the field's name; the lowest rank wins
     struct buf name;

@@ -10,9 +10,9 @@ enum { WORD_BYTES = 64, NUMBER_BYTES = 32 };
 
 _Static_assert(FIELD_MODIFIED + 1 == IMPORTER_CHOICES, "each single-valued role has a choice");
 
-// The input field names for each role (part of a note), as `normalize` writes them, with a space
-// around each name. If a note has several fields for a single-valued role, the name that is listed
-// first wins.
+// Lists the input fields that can supply each part of a note. Each name is in the form that
+// `normalize` produces, with a space on both sides. If several fields supply a single-valued part,
+// such as the link, the first one listed wins.
 static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_LINK] = " url link uri href address adresse website webaddress pageurl ",
     [FIELD_TITLE] = " title page pagetitle websitetitle name titel titre ",
@@ -37,8 +37,8 @@ static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_PUBLISHED] = " published ispublished publish ",
 };
 
-// A field name that is not in names_of is a privacy flag, which says who may read the note, if it
-// contains one of these substrings.
+// These substrings identify privacy flags: fields that say who may read a note. They apply only to
+// field names that are not in names_of.
 static const char *const private_stems[] = {"priv",         "secret",    "hidden",
                                             "confidential", "geheim",    "vertrau",
                                             "unlisted",     "nonpublic", "notpublic"};
@@ -54,7 +54,8 @@ static const char public_words[] = " public everyone world \xc3\xb6"
                                    "ffentlich ";
 static const char private_words[] = " private privat confidential ";
 
-// Writes `text` in lower case without spaces and punctuation, between two spaces.
+// Copies `text` to `out` in lower case, dropping whitespace and punctuation. Adds one space at each
+// end.
 static void normalize(struct slice text, char out[WORD_BYTES])
 {
     size_t length = 0;
@@ -234,8 +235,8 @@ static bool is_page_number(struct slice name, struct slice value)
     return true;
 }
 
-// Stores a quotation, comment, tag list, folder or id in the current note. Returns false if the
-// value is not stored, as for another program's id or any other kind of field.
+// Stores a quotation, comment, tag list, folder or id in the current note. Returns false if it
+// ignores the value, such as another program's id or a field of any other kind.
 static bool store(struct importer *importer, enum field_role role, struct slice value)
 {
     struct source_note *note = &importer->note;

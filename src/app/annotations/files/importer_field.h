@@ -10,16 +10,15 @@
 #include "app/annotations/files/importer.h"
 
 enum field_role {
-    // Roles (parts of a note) that hold one value. If several input fields have the same role, the
-    // one whose name comes first in names_of (importer_field.c) wins.
+    // These parts of a note hold one value. If several input fields supply the same part, the field
+    // listed first in names_of (importer_field.c) wins.
     FIELD_LINK,
     FIELD_TITLE,
     FIELD_AUTHOR,
     FIELD_RATING,
     FIELD_CREATED,
     FIELD_MODIFIED,
-    // Roles (parts of a note) that hold several values. The values of all input fields with these
-    // roles are stored.
+    // These parts of a note collect the values of all matching input fields.
     FIELD_QUOTE,
     FIELD_TEXT,
     FIELD_TAGS,
@@ -63,8 +62,8 @@ void importer_other_members(struct importer *importer, json_t *object, const cha
 // Returns false for null, "", [] and {}.
 bool importer_json_has_content(const json_t *value);
 
-// For each part that a note has only once (link, title and so on), copies the preferred input field
-// into the current note. Only importer_end calls it.
+// Copies the best input field into each single-valued part of the current note, such as its link or
+// title. Only importer_end calls this function.
 void importer_store_choices(struct importer *importer);
 
 #endif

@@ -57,8 +57,8 @@ static bool looks_like_row(struct slice line)
     return memchr(line.bytes, '\t', line.length) != NULL;
 }
 
-// Returns true if at least half of the file's first entries are links. Rows of a table without a
-// known header do not count, because an ignored column might say that the row is private.
+// Returns true if at least half of the file's first entries are links. A line that looks like a
+// table row does not count as a link, because one of its other columns might mark it as private.
 static bool recognizes(const struct source_file *file)
 {
     struct slice line;

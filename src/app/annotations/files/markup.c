@@ -25,8 +25,8 @@ static const char block_elements[] =
 static const char inline_elements[] =
     " a b i u s em strong span font code tt kbd small big sub sup "
     "strike del ins mark abbr cite q img ";
-// Gumbo, the HTML parser, is not given these tags, because they switch its parsing mode or do not
-// affect the plain text.
+// These tags are removed before Gumbo parses the HTML. They either switch Gumbo's parsing mode or
+// do not affect the plain text.
 static const char omitted_elements[] = " html head body meta table thead tbody tr td th center "
                                        "section article header footer figure figcaption ";
 
@@ -258,8 +258,8 @@ struct fragment {
     GumboOutput *output;
 };
 
-// Initializes `fragment->source` with the prefix `start` and enough capacity for `html_bytes` of
-// input after escaping. The caller then appends the escaped input.
+// Initializes `fragment->source` with the prefix `start`. Leaves room for the caller to escape and
+// append `html_bytes` bytes of input.
 static void fragment_init(struct fragment *fragment, const char *start, size_t html_bytes)
 {
     buf_init(&fragment->source, strlen(start) + ESCAPE_GROWTH_MAX * html_bytes);

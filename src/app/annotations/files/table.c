@@ -30,8 +30,8 @@ static size_t count_role(const struct csv *csv, enum field_role role)
     return count;
 }
 
-// Accepts a row as the header if it names a link column and at least `known_min[0]` recognized
-// columns.
+// Returns true if the current row is the header. A header has at least `known_min[0]` recognized
+// column names, including one for the link.
 static bool is_header(const struct csv *csv, size_t known_min[])
 {
     return count_role(csv, FIELD_LINK) > 0 &&
@@ -50,9 +50,8 @@ static bool has_column(const struct table *table, const char *name)
 static bool open_table(struct table *table, struct slice text)
 {
     struct csv *csv = &table->csv;
-    // First look for a header with two recognized column names, and only then for one with a single
-    // column. Otherwise a title row such as "Link" above the real header would be taken for the
-    // header.
+    // Prefer a header with at least two recognized column names, and fall back to a header with
+    // one. Otherwise a title row such as "Link" could be mistaken for the real header below it.
     if (!csv_begin(csv, text, is_header, (size_t[]){2}) &&
         !csv_begin(csv, text, is_header, (size_t[]){1}))
         return false;
@@ -116,9 +115,8 @@ static void read_cell(const struct table *table, size_t column, struct importer 
 static void read_row(const struct table *table, struct importer *importer)
 {
     const struct csv *csv = &table->csv;
-    // More cells than the header has columns mean that an unquoted separator has shifted the
-    // columns. Reject the row, because a misplaced "private" or "shared" cell could cause a private
-    // note to be published.
+    // If a row has more cells than the header, an unquoted separator has shifted its columns.
+    // Reject the row, because a misplaced "private" or "shared" cell could publish a private note.
     if (!is_empty_from(csv, table->column_count)) {
         importer_reject(importer, csv->row_line,
                         "has more cells than the header; quote cells that contain the separator");

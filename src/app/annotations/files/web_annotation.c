@@ -12,8 +12,8 @@
 #include "base/text.h"
 #include "json/members.h"
 
-// TARGETS_MAX bounds the output of one annotation, whose bodies (its content) are copied into a
-// separate note for each target (annotated resource).
+// An annotation's content is copied into one note per target, that is, per annotated resource.
+// TARGETS_MAX limits the number of copies.
 enum { DEPTH_MAX = 8, TARGETS_MAX = 64, ALIASES = 4 };
 
 struct reader {
@@ -49,8 +49,8 @@ static json_t *member(const json_t *object, const char *name)
     return value;
 }
 
-// Counts the properties of `object` that are not in `handled` as unused. Privacy flags among them
-// are applied to the current note.
+// Counts each property of `object` as not imported, unless `handled` lists it. Privacy flags, such
+// as "shared", are applied to the current note instead.
 static void skip_others(struct importer *importer, json_t *object, const char *const *handled)
 {
     static const char *const structural[] = {"@context", "id", "@id", "type", "@type"};
@@ -89,7 +89,8 @@ static bool has_type(const json_t *object, const char *type)
     return has_word(member(object, "type"), type);
 }
 
-// Returns a Web Annotation resource itself if it is a string, and otherwise its id or name.
+// Returns the id or name of a Web Annotation resource. If `resource` is a string, returns that
+// string.
 static struct slice id_of(const json_t *resource)
 {
     static const char *const names[] = {"id", "@id", "related", "name", "nickname", "nick"};
@@ -156,9 +157,9 @@ static void read_textual_body(struct importer *importer, const json_t *body, boo
     read_creator(importer, body);
 }
 
-// Reads an annotation body that is a link to an external resource. If the body is a tag, uses its
-// label if it has one, and otherwise its URL. A URL that is too long for a tag goes into the text,
-// because truncating would break it.
+// Reads an annotation body that links to an external resource. For a tag, uses the body's label, or
+// its URL if there is no label. A URL that is too long for a tag goes into the note's text, because
+// truncation would break the URL.
 static void read_resource(struct importer *importer, const json_t *body, bool is_tag)
 {
     struct slice label = members_slice(body, "label");
@@ -293,8 +294,8 @@ static void collect_pages(struct reader *reader, const json_t *json, unsigned de
     collect_pages(reader, json_object_get(json, "@graph"), depth + 1);
 }
 
-// Records the first URL of a collection page or an annotation that the imported file refers to but
-// does not contain.
+// The imported file may refer to collection pages or annotations that it does not contain. Records
+// the URL of the first one.
 static void note_elsewhere(struct reader *reader, const json_t *resource)
 {
     struct buf *elsewhere = &reader->importer->elsewhere;

@@ -197,8 +197,8 @@ static void show(struct exchange *exchange, json_t *page)
     json_decref(page);
 }
 
-// Gives the request the permissions of the API token that the feed URL names in its "for"
-// parameter, if any. Returns false if that token no longer exists.
+// A feed URL may name an API token in its "for" parameter. If so, gives the request that token's
+// permissions. Returns false if the token no longer exists.
 static bool take_permit(struct exchange *exchange)
 {
     const struct cluster_map *map = host_map(exchange->front->host);

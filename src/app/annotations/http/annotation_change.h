@@ -5,7 +5,7 @@
 #include "app/annotations/http/annotation_target.h"
 #include "core/gossip/feed.h"
 
-// A changed annotation, or a changed display name of an author if `is_name` is set.
+// A change to an annotation or, if `is_name` is set, to an author's display name.
 struct annotation_change {
     bool is_name;
     uint32_t family;
