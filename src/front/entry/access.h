@@ -39,9 +39,9 @@ bool access_is_root(const struct access *access);
 // Returns false if `map` shows that the named token was revoked. Call it for every new cluster map.
 bool access_is_valid(struct access *access, const struct cluster_map *map);
 
-// Applies the token's scope to a request. Returns the request itself, or a copy in `copy` (a key
-// listing is narrowed to the key prefix that the token allows), or NULL if the request is outside
-// the scope.
+// Applies the token's scope to a request. Returns NULL if the request is outside the scope.
+// Otherwise returns `request`, or `copy` after storing a narrowed request in it. Narrowing limits a
+// key listing to the token's key prefix.
 const struct request *access_narrow(const struct access *access, const struct request *request,
                                     struct request *copy);
 

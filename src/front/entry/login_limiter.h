@@ -28,9 +28,8 @@ uint64_t login_limiter_wait_us(const struct login_limiter *login_limiter,
                                const struct sockaddr *address, uint64_t now_us);
 void login_limiter_add(struct login_limiter *login_limiter, const struct sockaddr *address,
                        uint64_t now_us);
-// Like login_limiter_add, but does not count a failed login that is a repeat of the same wrong
-// token. A misconfigured program that keeps retrying therefore does not lock out other clients at
-// its address.
+// Like login_limiter_add, but ignores a repeat of the last wrong token. A misconfigured program
+// that keeps retrying therefore does not lock out other clients at its address.
 void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
                                 struct slice given, uint64_t now_us);
 

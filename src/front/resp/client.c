@@ -58,8 +58,8 @@ struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
 void client_outdate(struct client *client)
 {
     int unread = 0;
-    // FIONREAD counts encrypted bytes, so with TLS the end of the input that arrived before the
-    // process pause ended cannot be determined. Disconnect the client instead.
+    // With TLS, FIONREAD counts encrypted bytes. It cannot tell how much plaintext arrived before
+    // the process resumed from its pause, so disconnect the client instead.
     if (client->resp->pipes != NULL) {
         client->stale = SIZE_MAX / 2;
         client_disconnect(client);
@@ -267,7 +267,8 @@ void client_fail(struct client *client, enum err error)
         writer_error(out, "OOM command not allowed: a replica is out of space");
         break;
     case ERR_UNKNOWN:
-        // Avoid TRYAGAIN and similar error prefixes, on which clients retry automatically.
+        // Do not use TRYAGAIN or a similar prefix here: clients would retry the command
+        // automatically.
         writer_error(
             out, "ERR outcome unknown: the command may or may not have taken effect; read the key "
                  "before you retry");

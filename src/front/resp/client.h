@@ -11,8 +11,8 @@
 //     disconnected client are dropped.
 //  4. A client that can make progress is in the run queue.
 //  5. Push messages are written between replies, never inside one.
-//  6. A write is never submitted to the host if it began to arrive before the end of a process
-//     pause that outlasted the node's lease (rule 37). Such input is called stale.
+//  6. When the process resumes from a pause longer than the node's lease, all input received so far
+//     is stale. A write that starts in stale input is never submitted to the host (rule 37).
 #ifndef BRUSIO_FRONT_RESP_CLIENT_H
 #define BRUSIO_FRONT_RESP_CLIENT_H
 
@@ -64,7 +64,7 @@ struct client {
 
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
-    size_t stale; // bytes after `taken` that arrived before a process pause ended (invariant 6)
+    size_t stale; // bytes after `taken` received before the process resumed (invariant 6)
     struct command_reader reader;
     struct writer out;
     size_t sent;     // bytes of `out` that have been sent

@@ -96,7 +96,7 @@ static void info_cluster(struct buf *out, const struct client *client)
     buf_append_format(out, "cluster_enabled:%d\r\n", client->finds_nodes);
 }
 
-// A sample of the keys with a TTL that this node stores for one keyspace.
+// Statistics over a sample of one keyspace's expiring keys on this node.
 struct lives {
     uint64_t now_ms;
     uint64_t most;
@@ -123,7 +123,7 @@ static void append_count(struct buf *out, const struct resp *resp, uint32_t data
     struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
-    // Optimistic keyspaces have no expiry index.
+    // Optimistic (eventually consistent) keyspaces have no expiry index.
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
         expiries_scan(strong->data, database, add_life, &lives) == ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64, lives.count);

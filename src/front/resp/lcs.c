@@ -21,8 +21,7 @@ struct lcs {
     uint32_t *lengths;
 };
 
-// A range of bytes, from `first` to `last` inclusive, that is equal in both values that LCS
-// compares.
+// A run of bytes that occurs in both values. `first` and `last` are its inclusive offsets in each.
 struct match {
     uint32_t first[2];
     uint32_t last[2];

@@ -32,7 +32,7 @@ struct throughput {
 struct resp_port {
     int listener; // -1 if the port is disabled
     uint16_t port;
-    unsigned stale_backlog; // unaccepted connections from before the last process pause ended
+    unsigned stale_backlog; // connections left in the accept queue after a process pause
 };
 
 enum port_kind {
@@ -95,7 +95,7 @@ void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 void resp_update_throughput(struct resp *resp);
 
 // Checks whether the process was paused for longer than the node's lease. If so, marks all client
-// input received so far as stale, so that the writes in that input are rejected: their clients may
+// input received so far as stale. Writes in stale input are rejected, because their clients may
 // have timed out and written elsewhere (rule 37). Call it before submitting a write.
 void resp_look_for_pause(struct resp *resp);
 

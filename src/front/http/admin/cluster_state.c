@@ -76,8 +76,8 @@ static void append_limit(struct buf *out, const struct tolerance *tolerance)
         buf_append_format(out, ": writes need %u copies", tolerance->needed);
 }
 
-// Appends a note that names the voters in a failure drill (a failure that an operator simulates).
-// They still vote, so the reported failure tolerance can be higher than if they had really crashed.
+// Appends a note that lists the voters that are in a drill, which is a simulated failure. These
+// voters still vote, so the reported failure tolerance can be higher than after a real crash.
 static void append_drilled_voters(struct buf *out, const struct cluster_map *map)
 {
     node_set drilled = map->voters & cluster_map_in_state(map, NODE_FAILED);
@@ -185,7 +185,8 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
     return object;
 }
 
-// Every member stores an optimistic keyspace and can serve it without the others.
+// Returns the health of an optimistic (eventually consistent) keyspace. Every member stores a copy
+// and can serve it alone.
 static json_t *optimistic_json(const struct cluster_map *map,
                                const struct optimistic_keyspace *keyspace)
 {
@@ -317,8 +318,8 @@ json_t *cluster_state_to_json(const struct front *front)
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();
-    // An edge replica, which is not a member itself, contacts only a few members, so silence from
-    // the other members is not a fault.
+    // An edge replica is not a cluster member and contacts only a few members. Silence from the
+    // other members is therefore not a fault.
     if (view.status.roams)
         view.status.unheard = 0;
     json_t *nodes = json_array();

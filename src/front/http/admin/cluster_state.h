@@ -1,8 +1,8 @@
 // Builds the cluster's health summary for operators.
 //
 // The summary gives a state and a reason for each node, and the failure tolerance of each keyspace.
-// A sentence about the whole cluster reports the strong keyspace that tolerates the fewest
-// failures.
+// It also rates the whole cluster in one sentence, based on the strong keyspace that tolerates the
+// fewest failures.
 #ifndef BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_STATE_H
 #define BRUSIO_FRONT_HTTP_ADMIN_CLUSTER_STATE_H
 

@@ -88,7 +88,8 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
     }
 }
 
-// Adds the gossip metrics, summed over all optimistic keyspaces and channels on this node.
+// Adds the gossip metrics. They are summed over this node's channels and optimistic (eventually
+// consistent) keyspaces.
 static void add_gossip(struct buf *out, const struct gossip *gossip)
 {
     uint64_t hot = 0;

@@ -6,9 +6,9 @@
 
 #include <jansson.h>
 
-// Returns the replication factor to use when a keyspace changes to the `consistent` placement
-// strategy and the request specifies no factor. This is REPLICATION_FACTOR_DEFAULT, or the current
-// number of replicas if that is higher.
+// Returns the default replication factor for a keyspace that switches to the `consistent` placement
+// strategy. This is REPLICATION_FACTOR_DEFAULT or the current number of replicas, whichever is
+// higher.
 uint8_t replica_counts_factor_default(const struct cluster_map *map,
                                       const struct keyspace *keyspace);
 

@@ -84,8 +84,8 @@ static bool is_wanted(const struct watch *watch, const struct commit *commit)
            (!watch->is_listing || is_before_cursor(watch, commit->key));
 }
 
-// Returns whether this page of the key listing already shows the commit's key at the commit's
-// version or a newer one. The commit then needs no event.
+// Returns whether the commit needs no event, because this page of the key listing already has its
+// key at the same or a newer version.
 static bool is_listed(struct slice page, const struct commit *commit)
 {
     struct cursor in = cursor_of(page);

@@ -24,9 +24,8 @@ static void refuse_unauthenticated(struct exchange *exchange, bool has_token)
     exchange->answer.authenticate = true;
 }
 
-// Authenticates by bearer token or session cookie. Sets an error response and returns false if both
-// are missing or invalid, or if a write with a cookie does not come from this server's own web
-// page.
+// Authenticates by bearer token or session cookie. Sets an error response and returns false if
+// neither is valid. A write that uses a cookie must also come from this server's own web page.
 static bool authenticate(struct exchange *exchange)
 {
     struct front *front = exchange->front;

@@ -50,8 +50,8 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     buf_release(&message);
 }
 
-// Returns the expiry time that precedes the first '.' in a session cookie's value, or 0 if it is
-// malformed.
+// Parses the expiry time in a session cookie: the digits before the first '.'. Returns 0 if they
+// are malformed.
 static uint64_t end_of(struct slice value)
 {
     uint64_t end_s = 0;

@@ -5,8 +5,7 @@
 
 #include <stdlib.h>
 
-// The maximum number of attempts at a conditional write while concurrent writes keep changing the
-// key.
+// A conditional write is retried if another write changes the key first. This limits the attempts.
 enum { TRIES_MAX = 16 };
 
 // The combined contents of all If-Match lines, or of all If-None-Match lines.
@@ -120,9 +119,9 @@ static void on_written(struct exchange *exchange, const struct reply *reply)
         checked_write->respond(exchange, &(struct reply){.error = ERR_RETRY});
 }
 
-// Rejects a write whose preconditions failed. A write with an idempotency key may be a retry of one
-// that already succeeded, and must then get the original reply. To find out, submit it with a
-// version that never matches: the result is either the stored reply or ERR_MISMATCH.
+// Rejects a write whose preconditions failed. A write with an idempotency key may be a retry of a
+// successful write, and must then get the original reply. Such a write is submitted with a version
+// that never matches, which returns either the stored reply or ERR_MISMATCH.
 static void refuse(struct exchange *exchange, struct stamp present)
 {
     const struct checked_write *checked_write = exchange->work;

@@ -16,10 +16,10 @@ struct event_run event_run_of(const struct host *host);
 // Appends the "id:" line of an event.
 void event_id_append(struct buf *out, const struct event_run *run, uint64_t number);
 
-// Parses the id of the last event that a client received, and sets `told` to its number. `last` is
-// the number of the newest event, and is used if `text` is empty. If the id is malformed, above
-// `last` or from another run, the client may have missed events: sets `told` to `last` and returns
-// false.
+// Parses `text`, the id of the last event that a client received, and sets `told` to its number.
+// Returns false if the client may have missed events: the id is malformed, comes from another
+// process, or is above `last`, the newest event's number. In that case, or if `text` is empty, sets
+// `told` to `last`.
 bool event_id_read(struct slice text, const struct event_run *run, uint64_t last, uint64_t *told);
 
 // Applies event_id_read to the request's Last-Event-ID header.

@@ -17,7 +17,7 @@
 
 #define FORWARDED_PREFIX_BYTES_MAX 128u
 
-// The client according to the X-Forwarded-For lines so far. Start with only `proxies` set.
+// Tracks the client's address while the X-Forwarded-For lines are read. Initialize only `proxies`.
 struct forwarded_for {
     const struct trusted_proxies *proxies; // the trusted proxies; not owned
     bool has_client;

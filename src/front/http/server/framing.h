@@ -8,8 +8,8 @@
 
 #include "front/http/server/exchange.h"
 
-// Sets an error response and returns false if the request body's length is ambiguous or the
-// transfer coding is unsupported. It also sets `has_length` and `has_conditions`, to save later
+// Sets an error response and returns false if the body's length is ambiguous or the transfer coding
+// is unsupported. Also sets the exchange's `has_length` and `has_conditions`, which avoids later
 // header lookups.
 bool framing_check(struct exchange *exchange);
 

@@ -13,7 +13,7 @@ const LOOPBACK = /^(127\.|localhost:|\[::1\])/;
  */
 function joinCommand(listen, member) {
     const [, host, port] = /^(.*):(\d+)$/.exec(listen) ?? [null, listen, PEER_PORT];
-    // Shift the HTTP port from its default as far as the peer port, so that two nodes on one host get different ports.
+    // Offset both ports from their defaults by the same amount, so that two nodes on one host get different HTTP ports.
     const shifted = Number(port) - PEER_PORT + HTTP_PORT;
     const httpPort = shifted > 0 ? shifted : HTTP_PORT;
     return `brusiod --data brusio-data --http ${host}:${httpPort} --listen ${host}:${port} \\

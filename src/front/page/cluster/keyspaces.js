@@ -32,8 +32,8 @@ function DrillNotice({ keyspace, nodes }) {
 function KeyspaceCard({ keyspace, nodes, onEdit }) {
     const { name, mode, served, may_fail: failures, reason } = keyspace;
     const severity = failures === 0 ? "caution" : "good";
-    // `reason` is "N of M copies in sync; <failure tolerance>". The card already shows the tolerance, so the second
-    // part is dropped, unless the tolerance is 0 and that part explains why.
+    // `reason` is "N of M copies in sync; <failure tolerance>". Drop the second part, because the card already shows
+    // the tolerance. If the tolerance is 0, keep that part, because it explains the cause.
     const details = failures === 0 ? reason : reason.split(";")[0];
     return html`<li class="card">
         <h3>${name} <span class="state quiet">${mode}</span></h3>

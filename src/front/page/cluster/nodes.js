@@ -1,5 +1,4 @@
-// The node cards, which show each node's state and have buttons to start a drill (a simulated failure), recover the
-// node or remove it.
+// The node cards. Each shows a node's state, with buttons to simulate a failure, recover the node or remove it.
 import { request } from "../base/api.js";
 import { html, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";

@@ -39,7 +39,7 @@ function useKeyspaces() {
     const [result, setResult] = useState(/** @type {{keyspaces?: Keyspace[], error?: Error}} */ ({}));
     useEffect(() => {
         if (!value || !self) return;
-        // A node without a node id is not a cluster member, and serves only optimistic keyspaces.
+        // A node without an id is not a cluster member. It serves only optimistic (eventually consistent) keyspaces.
         const served = value.keyspaces.filter((keyspace) => self.node_id !== null || keyspace.mode === "optimistic");
         editableKeyspaces(served).then(
             (keyspaces) => setResult({ keyspaces }),

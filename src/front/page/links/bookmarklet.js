@@ -1,4 +1,4 @@
-// A bookmarklet that opens the annotations on the page that the user is reading.
+// A bookmarklet that opens Brusio's annotations about the web page that the user is reading.
 import { html } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { urlOf } from "../base/url.js";

@@ -43,7 +43,7 @@ export function Notes({ filter, empty }) {
         withQuery("/v1/annotations", { ...filter, limit: PAGE_SIZE }),
         "annotations",
     );
-    // A reload returns to the first page. Once more pages are loaded, a change therefore shows a reload button instead.
+    // Reloading returns to the first page. If the user has loaded more pages, a change only shows a reload button.
     const [isStale, setStale] = useState(false);
     const refresh = () => {
         setStale(false);

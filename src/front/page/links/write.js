@@ -126,7 +126,7 @@ export function EditForm({ note, onSaved, onClose }) {
         const text = fieldOf(data, "text");
         const tags = tagsOf(data);
         if (text !== note.text) json.text = text || null;
-        // The field displays a rating of 0 as "None", which must not count as a change.
+        // The field shows a rating of 0 as "None". Treat the two as equal, so that an untouched field is not a change.
         if (ratingOf(data) !== (note.rating || null)) json.rating = ratingOf(data);
         if (tags.join() !== note.tags.join()) json.tags = tags;
         if (Object.keys(json).length > 0) {
