@@ -163,7 +163,7 @@ struct page {
     // The snapshot page is being read a second time. It must then end at `end`, as it did before,
     // regardless of the size limits.
     bool is_again;
-    struct former *former; // the next copy-on-write record version to merge into the store scan
+    struct former *former; // the next saved old record version to merge into the store scan
     unsigned visits;
     bool full;
     bool damaged;

@@ -1,6 +1,6 @@
-// Read-modify-write operations, called edits in the source. The primary computes a put's new value
-// from the key's current value and the put's operand, atomically with assigning the write's
-// version.
+// Read-modify-write operations, called edits in the source. The primary computes the new value from
+// the key's current value and the request's operand. It assigns the write's version in the same
+// atomic step.
 #ifndef BRUSIO_MODEL_EDIT_H
 #define BRUSIO_MODEL_EDIT_H
 
@@ -27,9 +27,9 @@ enum edit {
 WARN_UNUSED enum err edit_make(enum edit edit, uint32_t at, struct slice former, struct slice other,
                                struct buf *out);
 
-// Returns the text of the reply to a read-modify-write operation (edit) whose result is `value`:
-// the sum for an addition, and otherwise the length of `value` in decimal. The result points into
-// `value` or `text`.
+// Returns the reply text for a read-modify-write operation that produced `value`. An addition
+// replies with the sum. Other operations reply with the length of `value`, in decimal. The result
+// points into `value` or `text`.
 struct slice edit_told(enum edit edit, struct slice value, char text[INTEGER_TEXT_BYTES_MAX]);
 
 #endif

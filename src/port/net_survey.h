@@ -1,5 +1,5 @@
-// A survey reports which nodes answer at the IP addresses of a host name that was given as a seed
-// address (--join; see PEER_SEED in port/net.h).
+// The host name of a seed address (--join; see PEER_SEED in port/net.h) may resolve to several IP
+// addresses. A survey reports which nodes answer at those addresses.
 #ifndef BRUSIO_PORT_NET_SURVEY_H
 #define BRUSIO_PORT_NET_SURVEY_H
 

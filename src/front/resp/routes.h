@@ -11,12 +11,12 @@
 
 #include "front/resp/commands.h"
 
-// The data that determines which node serves each slot of a client's selected keyspace. It points
-// into the cluster map, and is valid until control returns to the event loop.
+// The inputs for routing the slots of a client's selected keyspace to nodes. The struct points into
+// the cluster map, and is valid until control returns to the event loop.
 struct routes {
     const struct host *host;
     const struct cluster_map *map;       // never NULL
-    const struct map_keyspace *keyspace; // NULL for an optimistic keyspace, which is served locally
+    const struct map_keyspace *keyspace; // NULL if eventually consistent; this node then serves it
     node_id self;
     node_set open;   // live members that have a Redis Cluster port
     node_set owners; // nodes that own at least one slot

@@ -72,9 +72,9 @@ static size_t bytes_of(const struct topic *topic)
     return sizeof *topic + topic->name_length + sizeof(struct subscription);
 }
 
-// Makes the node's host (host.h) buffer published messages and key changes, and skips those already
-// buffered, so that a new subscriber gets no old events. If the node has not started yet,
-// topics_run calls this again later.
+// Starts buffering published messages and key changes in the node's host (host.h). Skips the events
+// that are already buffered, so that a new subscriber gets no old ones. If the node has not started
+// yet, topics_run calls this function again later.
 static void follow(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
@@ -187,9 +187,9 @@ static void deliver(const struct topic *topic, struct slice channel, struct slic
     buf_release(&words[1].bytes);
 }
 
-// Delivers a message to the channel and to matching patterns. Unless `is_general` is set, a
-// matching pattern receives the message only if it starts with "__key", which explicitly requests
-// keyspace notifications.
+// Delivers a message to the subscribers of the channel and of matching patterns. If `is_general` is
+// false, only patterns that start with "__key" can match. That prefix explicitly requests keyspace
+// notifications.
 static void deliver_all(const struct topics *topics, struct slice channel, struct slice text,
                         bool is_general)
 {

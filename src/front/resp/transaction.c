@@ -148,8 +148,8 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 {
     struct transaction *transaction = client->transaction;
     struct reply reply = {.error = ERR_NOT_FOUND};
-    // PUBLISH is not part of the atomic request that EXEC submits. It goes directly to the node's
-    // host in EXEC's second pass, which writes the replies, and the host replies to it immediately.
+    // PUBLISH is not part of the atomic request that EXEC submits. EXEC sends it to the node's host
+    // later, while writing the commands' replies. The host answers it immediately.
     if (transaction == NULL || transaction->phase == QUEUEING || request->kind == REQUEST_POST)
         return false;
     if (transaction->phase == GATHERING)
@@ -162,9 +162,9 @@ bool transaction_takes(struct client *client, unsigned place, const struct reque
 
 // --- EXEC
 
-// Runs the queued command that `reader` has parsed, including the steps it schedules with
-// client_then. EXEC's first pass, which only collects the commands' requests, skips commands
-// without keys.
+// Runs the queued command in `reader`, and any steps that it schedules with client_then.
+// `is_gathering` is true in EXEC's first pass, which only collects the commands' requests. That
+// pass skips commands without keys.
 static void carry_out(struct client *client, const struct command_reader *reader, bool is_gathering)
 {
     const struct command_reader own = client->reader;

@@ -40,9 +40,9 @@ bool transaction_joins(struct client *client);
 // Frees the client's transaction, if any, and unwatches all keys.
 void transaction_end(struct client *client);
 
-// Intercepts a request that a command handler makes while EXEC runs it (once to collect its
-// requests, once to write its reply): calls `respond` and returns true. Returns false if the caller
-// must submit the request to the host.
+// Intercepts the requests of command handlers during EXEC. EXEC runs each handler twice: first to
+// collect its requests, then to write its reply. Returns true after answering the request through
+// `respond`. Returns false if the caller must submit the request to the host.
 bool transaction_takes(struct client *client, unsigned place, const struct request *request,
                        client_respond *respond);
 

@@ -23,8 +23,8 @@ struct walk {
     uint32_t limit;
     uint64_t count;
     struct writer found;
-    // The slot of the most recently listed key; the next two fields hold `count` and the length of
-    // `found` from before that slot.
+    // The slot of the most recently listed key. `count_before` and `length_before` save `count` and
+    // the length of `found` as they were when that slot began.
     uint16_t last_slot;
     uint64_t count_before;
     size_t length_before;
@@ -134,7 +134,8 @@ static void begin(struct client *client, const struct walk *first)
     writer_init(&walk->found);
     client->work = walk;
     client->end_work = end_walk;
-    // A prefix longer than the key size limit matches no key, and neither does the empty pattern.
+    // If the pattern's literal prefix exceeds the key size limit, no key can match. Substitute the
+    // empty pattern, which also matches no key.
     if (glob_prefix(walk->pattern).length > KEY_BYTES_MAX)
         walk->pattern = slice_of_text("");
     ask_page(client);

@@ -49,9 +49,9 @@ static uint64_t count(const struct request_stats *now, const struct request_stat
     return sum;
 }
 
-// Counts successful requests. If there were none and the node is not serving, returns NAN (no
-// sample). A node that is not serving can still have a count, from requests to optimistic
-// keyspaces.
+// Counts successful requests. Returns NAN (no sample) if there were none and the node is not
+// serving. Requests to optimistic (eventually consistent) keyspaces can succeed even while the node
+// is not serving.
 static double count_succeeded(const struct time_series_state *state,
                               const struct request_stats *before, const enum request_kind *kinds,
                               size_t kind_count)

@@ -23,9 +23,9 @@ static void find(struct slice key, struct slice value, struct space_labels *out)
         return;
     for (size_t i = 0; i < annotation.keys.count; i++)
         out->items[out->count++] = link_key_head(&annotation.keys.items[i]);
-    // An annotation that was restored from a backup was signed again, so index it by its original
-    // signer too. The current author needs no index entry, because the annotation's key starts with
-    // the author.
+    // Restoring an annotation from a backup signs it again, so also index it by its original
+    // signer. The current signer needs no index entry, because the annotation's key starts with
+    // that signer.
     if (annotation.proof.length > 0 && annotation_proof_read(annotation.proof, &proof) == ERR_OK)
         out->items[out->count++] =
             annotation_author_head(slice_of(proof.id.author, sizeof proof.id.author));

@@ -38,9 +38,9 @@ static const char *put_jump(int64_t jump_ms, char text[LINE_BYTES])
     return text;
 }
 
-// Compares the system clock with the other nodes' clocks. Returns a message to log if a skew has
-// begun or ended, or if the clock has jumped with no other node to compare it with. Otherwise
-// returns NULL. The result may point into `text`.
+// Compares the system clock with the other nodes' clocks, and returns a message to log or NULL. The
+// message reports the start or end of a skew. If there is no other node to compare with, it reports
+// a clock jump. The result may point into `text`.
 static const char *judge(struct clock_watch *watch, const struct clocks *clocks, uint64_t now_us,
                          char text[LINE_BYTES])
 {

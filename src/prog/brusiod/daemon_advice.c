@@ -5,9 +5,9 @@
 
 #include <stdio.h>
 
-// A nearly full store often alternates between refusing and accepting writes. To avoid flooding the
-// log, the return to accepting writes is logged no sooner than this after the "store is full"
-// warning.
+// The minimum delay between the "store is full" warning and the message that writes are accepted
+// again. A nearly full store often alternates between the two states, and would otherwise flood the
+// log.
 enum { FULL_MS = 10 * 1000 };
 
 enum { ALONE_MS = 5 * 1000, ADDRESSES_BYTES_MAX = 1024 };

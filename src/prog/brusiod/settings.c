@@ -275,9 +275,9 @@ static bool is_comment(const char *text)
     return text[0] == '#' || text[0] == ';' || starts_with(text, "// ");
 }
 
-// Returns a pointer to the first comment marker or character of `stops` in unquoted text, or to the
-// end of the text. A marker such as '#' starts a comment only at the start or after a blank, so
-// that a path may contain one.
+// Returns the end of unquoted text: the first character that is in `stops`, starts a comment or
+// terminates the string. A marker such as '#' starts a comment only at the start of `text` or after
+// a blank, so that a path may contain one.
 static char *find_end(char *text, const char *stops)
 {
     bool follows_blank = true;
@@ -303,9 +303,9 @@ static const struct quotes *opening_quote(const char *text)
     return NULL;
 }
 
-// Cuts the next value out of `*text` and advances `*text` past it. An unquoted value extends to a
-// comment or the end of the line, or in a list to the next separator. Returns NULL if a quote is
-// not closed.
+// Cuts the next value out of `*text` and advances `*text` past it. An unquoted value ends at a
+// comment or at the end of the line. In a list, a comma or blank also ends it. Returns NULL if a
+// quote is not closed.
 static char *cut_value(char **text, bool is_list)
 {
     const struct quotes *quotes = opening_quote(*text);

@@ -152,9 +152,9 @@ bool hot_store_is_full(const struct hot_store *store)
                store_budget_free(&store->budget) / HOT_FILL_SHARE;
 }
 
-// Returns true if `batch` would push a non-empty memtable past its hard size limit. WAL replay uses
-// a lower limit, the size at which backpressure on writes begins. Otherwise replay could leave the
-// memtable so full that the first clients after a restart would have to wait.
+// Returns true if `batch` would push a non-empty memtable past its hard size limit. During WAL
+// replay, the limit is lower: it is the threshold for write backpressure. Otherwise replay could
+// fill the memtable and make the first clients after a restart wait.
 static bool outgrows(const struct hot_store *store, const struct store_batch *batch)
 {
     size_t bytes = store->shards.bytes;

@@ -28,7 +28,7 @@ static enum err replay(struct hot_store *store, struct log_end *out)
     return error;
 }
 
-// Returns true if the WAL lacks records that a crash or a power loss cannot explain.
+// Returns true if WAL records are missing and neither a crash nor a power loss explains the loss.
 static bool is_damaged(const struct log_mark *former, const struct log_end *end)
 {
     // A gap is a missing WAL record that has later records after it. With DURABILITY_COMMIT,
@@ -38,9 +38,9 @@ static bool is_damaged(const struct log_mark *former, const struct log_end *end)
            (end->gap && former->same_boot && former->durability == DURABILITY_INTERVAL);
 }
 
-// Flags the store as suspect, that is, possibly missing acknowledged writes, if the machine
-// rebooted while a WAL with DURABILITY_INTERVAL was open. The reboot is detected from the boot ID
-// in LOG_MARK_FILE, so the flag must be persisted before that file is replaced.
+// Flags the store as suspect if the machine rebooted while a WAL with DURABILITY_INTERVAL was open.
+// A suspect store may have lost acknowledged writes. The flag must be persisted before
+// LOG_MARK_FILE is replaced, because only the old boot ID in that file reveals the reboot.
 static enum err note_suspicion(struct hot_store *store)
 {
     const struct log_mark *former = &store->log.former;

@@ -79,8 +79,9 @@ static bool is_in_copy(const struct store_change *change, const void *value)
     return last != 0 && (here > last ? here - last : last - here) < PAGE_BYTES_LEAST;
 }
 
-// Sets `*out` to the number of chunks of the key's current value, or to 0 if the value is missing
-// or not chunked. Also adds the pages that replacing the value will free to `change->pages`.
+// Sets `*out` to the chunk count of the key's current value, or to 0 if the value is missing or not
+// chunked. Replacing that value will free LMDB pages, so this function also adds their number to
+// `change->pages`.
 static int count_former(struct store_change *change, const struct store_op *op, uint32_t *out)
 {
     MDB_cursor *cursor = NULL;

@@ -24,9 +24,9 @@ enum err store_disk_measure(int fd, struct store_budget *budget)
     return ERR_OK;
 }
 
-// Returns how many bytes to preallocate: three quarters of the disk reserve (the space that new
-// user writes cannot use). If another program fills the disk, the store's free space is then
-// already below the full reserve, so the store refuses new user writes immediately.
+// Returns how many bytes to preallocate: three quarters of the disk reserve. The store refuses new
+// user writes once its free space is below the reserve. Preallocating less than the whole reserve
+// makes that happen as soon as another program fills the disk.
 static uint64_t ahead_of(const struct store_budget *budget)
 {
     return budget->disk_reserve_bytes / 4 * 3;

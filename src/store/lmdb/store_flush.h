@@ -26,9 +26,9 @@
 // branch pages add at most a seventh to this number.
 #define STORE_FLUSH_PAGES_MAX 120u
 
-// In a nearly full store, a transaction is limited to freeing 1/STORE_FLUSH_FREE_SHARE of the
-// store's remaining free pages, or STORE_FLUSH_PAGES_LEAST if that is more. Each freed page is
-// replaced by a copy, and LMDB can reuse the original only two transactions later.
+// Limits the pages that one transaction frees in a nearly full store. The limit is
+// 1/STORE_FLUSH_FREE_SHARE of the store's free pages, but at least STORE_FLUSH_PAGES_LEAST. LMDB
+// replaces each freed page with a copy, and can reuse the original only two transactions later.
 #define STORE_FLUSH_FREE_SHARE 8u
 #define STORE_FLUSH_PAGES_LEAST 16u
 

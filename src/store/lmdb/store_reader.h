@@ -14,8 +14,8 @@
 struct store_reader {
     // the LMDB environment; borrowed
     struct store_env *env;
-    // optional; returns true if the caller has a newer version of the key, so that a scan can
-    // tolerate a corrupt stored value (see store_lmdb.h)
+    // Optional. Returns true if the caller has a newer version of the key. A scan then ignores
+    // corruption in the stored value (see store_lmdb.h).
     bool (*covers)(void *context, enum store_table table, struct slice key);
     void *context;
     MDB_txn *txn;

@@ -5,8 +5,8 @@
 
 #include <endian.h>
 
-// A B+tree node has SLOTS slots. It is at least half full, unless it was created by an insertion
-// after the last slot of a full node, or has had entries removed.
+// A B+tree node has SLOTS slots and is normally at least half full. Removals can leave it emptier.
+// An insertion after the last slot of a full node also creates a nearly empty sibling.
 enum { SLOTS = 24, HEIGHT_MAX = 16 };
 
 // An entry, with the first 16 bytes of its key as two big-endian integers. Most comparisons need

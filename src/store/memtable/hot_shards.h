@@ -73,17 +73,17 @@ void hot_shards_take(struct hot_shards *shards, uint64_t last, size_t usual_byte
 // few changed keys on each.
 bool hot_shards_should_split(const struct hot_shards *shards, size_t usual_bytes);
 
-// Serializes, for the WAL checkpoint, each shard's start key and the WAL sequence number up to
-// which the shard is flushed. Clears `out` if the result does not fit.
+// Serializes the shards for the WAL checkpoint. Each entry holds a shard's start key and its last
+// flushed WAL sequence number. Clears `out` if the result does not fit.
 void hot_shards_append(const struct hot_shards *shards, struct buf *out);
 
-// Recreates the shards, all empty, from the output of hot_shards_append. `stored` is the WAL
-// sequence number up to which all shards are flushed. If the input is empty or invalid, or gives a
-// shard a lower number, the result is a single shard.
+// Recreates empty shards from the output of hot_shards_append. All shards are flushed up to WAL
+// sequence number `stored`. Falls back to a single shard if the input is empty or invalid, or if a
+// shard's sequence number in it is below `stored`.
 void hot_shards_resume(struct hot_shards *shards, struct slice bytes, uint64_t stored);
 
-// Returns the WAL sequence number up to which LMDB has all changes once the pending flush
-// completes.
+// Returns a WAL sequence number. Once the pending flush completes, LMDB has all changes up to that
+// number.
 uint64_t hot_shards_stored(const struct hot_shards *shards);
 
 // Returns the number of shards that may have unflushed changes up to sequence number `last`.
