@@ -2,9 +2,9 @@
 //
 // Guarantees
 //  1. Strong keyspaces are read as one consistent snapshot (cut.h).
-//  2. An optimistic keyspace has no such snapshot. It is read from one node after the cluster's
-//     members have converged (convergence.h). Of conflicting versions, only the one that readers
-//     see is read.
+//  2. An optimistic (eventually consistent) keyspace has no such snapshot. It is read from one node
+//     after the cluster's members have converged (convergence.h). If a key has conflicting
+//     versions, only the version that clients see is read.
 //  3. Each key is visited once, and by one thread at a time.
 //
 // A keyspace that contains channels (a "family") is read channel by channel. The keys of a signed
@@ -19,7 +19,8 @@
 
 enum { CONTENTS_MAX = 65536, CONTENT_DIGEST_BYTES = 33 };
 
-// The name of a JSON setting that is true for a signed keyspace whose keys are skipped.
+// The name of a boolean in a keyspace's JSON settings. It is true if the keyspace is signed and its
+// keys are skipped.
 #define CONTENT_OMITTED "omitted"
 
 // One keyspace or channel.

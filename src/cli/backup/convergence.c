@@ -55,7 +55,8 @@ void convergence_add_channels(struct convergence *convergence, const char *famil
     }
 }
 
-// A member that has not heard of the keyspace or channel yet counts as holding an empty copy.
+// Adds one member's digest of the keyspace to `poll`. If the member does not know the keyspace or
+// channel yet, its copy counts as empty.
 static void poll_member(struct convergence *convergence, size_t member, const char *keyspace,
                         struct poll *poll)
 {

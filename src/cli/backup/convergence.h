@@ -1,4 +1,5 @@
-// Waits until the cluster's members hold the same data of an optimistic keyspace.
+// Waits until all cluster members have equal copies of an optimistic (eventually consistent)
+// keyspace.
 //
 // A backup waits so that it includes recent writes at any member. A restore waits so that the
 // restored keys can be read at every member.

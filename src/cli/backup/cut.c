@@ -206,8 +206,8 @@ static enum err try_all(struct cut *cut, struct errmsg *detail)
 
 // --- the whole snapshot
 
-// Starts a snapshot only on the node that the client is connected to, which is enough if that node
-// stores every hash slot.
+// Starts a snapshot on the client's current node only. One node is enough if it stores every hash
+// slot.
 static enum err try_one(struct cut *cut, struct errmsg *detail)
 {
     const struct client *asked = &cut->session->client;

@@ -115,7 +115,8 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
 
 static enum err write_entry(struct dump *dump, struct snapshot_entry *entry, struct errmsg *detail)
 {
-    // Redis clients can set a later expiry than a text file can express.
+    // Cap the expiry time. Redis clients can set times that are too far ahead for the export
+    // formats.
     if (entry->expiry_ms > UTC_TIME_MS_MAX)
         entry->expiry_ms = UTC_TIME_MS_MAX;
     buf_clear(&dump->text);
@@ -162,9 +163,9 @@ static enum err export_keys(void *context, struct client *client, const struct w
     return error;
 }
 
-// An optimistic keyspace is exported from one node, so this waits for recent writes at other
-// members to reach that node. Returns false if some may be missing. For a strong keyspace, the
-// space_stability request fails and there is nothing to wait for.
+// Waits for recent writes to reach every cluster member, because an optimistic (eventually
+// consistent) keyspace is exported from one node. Returns false if some writes may be missing. A
+// strong keyspace needs no wait; its space_stability request fails.
 static bool await_convergence(struct session *session)
 {
     struct convergence convergence;

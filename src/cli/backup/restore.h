@@ -16,7 +16,8 @@ struct restore {
     uint64_t rejected;     // signed items that the cluster did not accept
 };
 
-// Whether the settings of the whole cluster are to be restored, as opposed to single keyspaces.
+// Returns true if the restore covers the whole cluster, including its settings. Returns false if it
+// covers only selected keyspaces.
 static inline bool restore_is_whole(const struct restore *restore)
 {
     return !options_have(&restore->session->options, OPTION_KEYSPACE) &&

@@ -23,12 +23,12 @@ struct writer {
     struct progress progress;
     pthread_mutex_t mutex; // guards restore->keys
     json_t *signed_batch;  // owned; signed items waiting to be written
-    size_t signed_channel; // the backup's index of the channel that `signed_batch` is for
-    // The number of signed items, such as annotations, that were skipped because they originate in
-    // the destination cluster, where only their authors can write them again.
+    size_t signed_channel; // the channel of `signed_batch`, as an index into the backup's contents
+    // Counts the skipped signed items (such as annotations) that originate in the destination
+    // cluster. Only their authors can write them there again.
     uint64_t signed_local;
-    // For --replace: the hashes of all restored keys. `pruned` is the index of the keyspace whose
-    // other keys are being deleted.
+    // --replace deletes the keys that are not in the backup. `key_hashes` holds the hashes of all
+    // restored keys, and `pruned` is the index of the keyspace being cleaned up.
     struct hash128 *key_hashes;
     size_t key_count;
     size_t key_capacity;
@@ -42,7 +42,7 @@ static void count_keys(struct writer *writer, uint64_t keys)
     pthread_mutex_unlock(&writer->mutex);
 }
 
-// Runs `work` in the worker pool on every job that `submit` submits.
+// Starts a worker pool, calls `submit` to queue the jobs, and waits until `work` has run on each.
 static enum err run_pool(struct writer *writer, worker_task *work,
                          enum err (*submit)(struct writer *, struct errmsg *),
                          struct errmsg *detail)

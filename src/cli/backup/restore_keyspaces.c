@@ -305,10 +305,10 @@ static enum err skip_ids(struct plan *plan, uint64_t *next, uint64_t id, struct 
     return cluster_settings_is_refusal(error) ? ERR_OK : error;
 }
 
-// The cluster assigns keyspace ids in increasing order, so the keyspaces that can keep their ids
-// from the backup are created first, sorted by id. The remaining keyspaces get ids that the source
-// cluster never used. Otherwise a Redis client that still selects an old database number could
-// reach the wrong keyspace.
+// Creates the keyspaces. The cluster assigns ids in increasing order, so keyspaces that can keep
+// their ids from the backup go first, sorted by id. The others get ids that the source cluster
+// never used. A Redis client selects a keyspace by id, so a reused id could send it to the wrong
+// one.
 static enum err apply_all(struct plan *plan, struct errmsg *detail)
 {
     const struct restore *restore = plan->restore;

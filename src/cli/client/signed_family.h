@@ -13,9 +13,9 @@
 typedef enum err signed_visit(void *context, const struct sha256 *id, const json_t *item,
                               struct errmsg *detail);
 
-// The result of writing a batch of signed items, such as annotations. An item that is neither
-// `stored` nor `rejected` was skipped because it originates in the destination cluster, where only
-// its author can write it again.
+// The result of writing a batch of signed items, such as annotations. Neither field counts the
+// items that were skipped because they originate in the destination cluster. Only their authors can
+// write them there again.
 struct signed_counts {
     uint64_t stored;   // written now, or already present
     uint64_t rejected; // the server did not accept their proof of authorship

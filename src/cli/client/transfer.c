@@ -86,7 +86,7 @@ static void add_header(struct curl_slist **headers, const char *name, const char
 static struct curl_slist *make_headers(const struct target *target, const struct request *request)
 {
     struct curl_slist *headers = NULL;
-    // Without an empty Expect header, libcurl waits for "100 Continue" before a large body.
+    // An empty Expect header stops libcurl from waiting for "100 Continue" before a large body.
     add_header(&headers, "Expect:", "");
     if (target->token[0] != '\0')
         add_header(&headers, "Authorization: Bearer ", target->token);

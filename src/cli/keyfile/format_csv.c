@@ -2,8 +2,8 @@
 //
 // The header names the columns and determines the separator. Brusio writes the columns key, value,
 // encoding and expires. If the key or the value is not text, both are written in Base64 and the
-// encoding column is "base64". A table with those four columns is treated as a Brusio export. Only
-// in an export is a leading apostrophe removed as a spreadsheet formula guard (base/csv.h).
+// encoding column is "base64". A table with those four columns is treated as a Brusio export. The
+// reader removes spreadsheet formula guards (leading apostrophes, base/csv.h) only from exports.
 #include "cli/keyfile/key_format.h"
 
 #include "base/base64.h"
@@ -126,15 +126,17 @@ static bool has_escape(struct slice cell)
     return false;
 }
 
-// Removes the apostrophe that an export puts before a cell that looks like a spreadsheet formula.
-// An export also quotes such cells, but a spreadsheet that saves the file again drops the quotes.
-// The apostrophe of an unquoted cell is therefore ambiguous and may cause a warning.
+// Removes a cell's formula guard: the leading apostrophe that an export adds so that spreadsheets
+// do not evaluate the cell. An export also quotes such cells, but a spreadsheet drops the quotes
+// when it saves the file. In an unquoted cell, the apostrophe is therefore ambiguous and may cause
+// a warning.
 static struct slice remove_guard(const struct table *table, struct slice cell, bool quoted)
 {
     struct slice unguarded = csv_without_guard(cell);
     if (unguarded.length == cell.length || (table->is_export && quoted))
         return unguarded;
-    bool is_enclosed = cell.bytes[cell.length - 1] == '\''; // as in '-Xmx2g'
+    // A cell such as '-Xmx2g' ends with an apostrophe too. Treat the pair as data, not as a guard.
+    bool is_enclosed = cell.bytes[cell.length - 1] == '\'';
     bool removes = table->is_export && !is_enclosed;
     if (table->is_export || !is_enclosed)
         key_reader_warn(table->reader,

@@ -159,7 +159,8 @@ static bool take_word(struct cursor *in, struct buf *out)
     return !in->failed && at_space(in);
 }
 
-// Returns the next line with its line ending, or more than LINE_BYTES_MAX bytes of it.
+// Returns the next line, including its line ending. A very long line may be cut short, but the
+// result is then still longer than LINE_BYTES_MAX.
 static struct slice peek_line(struct input *input)
 {
     for (size_t searched = 0;;) {

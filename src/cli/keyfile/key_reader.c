@@ -9,9 +9,9 @@
 
 enum { SHOWN_BYTES_MAX = 60 };
 
-// A number in an "expires" field is Unix time in milliseconds if it is at least UNIX_MS_MIN, or
-// else in seconds if it is at least UNIX_SECONDS_MIN (the year 2001). Smaller numbers are rejected,
-// because they could be durations or spreadsheet dates.
+// The size of a number in an "expires" field determines its unit. From UNIX_SECONDS_MIN (the year
+// 2001) it is Unix time in seconds, and from UNIX_MS_MIN in milliseconds. Smaller numbers are
+// rejected, because they could be durations or spreadsheet dates.
 #define UNIX_SECONDS_MIN UINT64_C(1000000000)
 #define UNIX_MS_MIN UINT64_C(1000000000000)
 
@@ -85,8 +85,8 @@ static bool has_content(const struct key_field *field)
 
 // --- key and value
 
-// Takes the row's field with the role `plain`, such as the unencoded key. Takes the `base64` field
-// instead if the plain one is missing, or if only the `base64` field is non-empty.
+// A row can give its key or value as plain text or as Base64. Takes the `plain` field, unless it is
+// missing, or is empty while the `base64` field is not. In those cases, takes the `base64` field.
 static const struct key_field *take_either(struct row *row, enum key_role plain,
                                            enum key_role base64)
 {
@@ -224,8 +224,7 @@ static enum err parse_expiry(struct key_reader *reader, const struct key_field *
     if (parse_unix_time(field->role, text, expiry_ms))
         return ERR_OK;
     if (utc_time_parse_rfc3339(text, expiry_ms) == ERR_OK) {
-        // Turn an expiry at Unix time 0 into 1 ms, because 0 in an entry means that the key never
-        // expires.
+        // An `expiry_ms` of 0 means that the key never expires, so store Unix time 0 as 1 ms.
         *expiry_ms += *expiry_ms == 0;
         return ERR_OK;
     }

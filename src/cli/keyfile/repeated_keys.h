@@ -1,4 +1,4 @@
-// Finds the rows of a file that a later row with the same key replaces.
+// Finds repeated keys in a file to import. The last row with a key replaces the earlier ones.
 //
 // An import writes keys concurrently, so it cannot rely on the order of its writes. It records all
 // keys in a first pass over the file, and writes only the last row of each key in the second.

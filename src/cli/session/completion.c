@@ -49,9 +49,9 @@ bool completion_print_script(const char *shell)
     return false;
 }
 
-// Forms a completion candidate from the prefix `before` and the first `length` bytes of `word`, and
-// prints it if it starts with `begun`, the text typed so far. The first line of `about` is the
-// candidate's description.
+// Prints one completion candidate if it starts with `begun`, the text typed so far. The candidate
+// is `before` followed by the first `length` bytes of `word`. Its description is the first line of
+// `about`.
 static void offer(const char *begun, const char *before, const char *word, size_t length,
                   const char *about)
 {

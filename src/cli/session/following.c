@@ -22,7 +22,8 @@ static void take(void *context, struct slice piece)
     event_stream_take(&following->events, piece);
 }
 
-// ERR_OK means that the node has closed the event stream.
+// Returns whether reconnecting may help after `e`. ERR_OK counts too: it means that the node closed
+// the event stream.
 static bool is_transient(enum err e)
 {
     return e == ERR_OK || e == ERR_NETWORK || e == ERR_TIMEOUT || e == ERR_UNAVAILABLE ||

@@ -65,8 +65,8 @@ enum err advice_set(struct errmsg *detail, enum err e, const char *directory, co
     buf_init(&text, ADVICE_BYTES_MAX);
     buf_append_format(&text, "%s:\n", what);
     advice_add(&text, absolute != NULL ? absolute : directory, "%s", command);
-    // A suggested command that is truncated could name the wrong directory, so use a placeholder if
-    // it does not fit.
+    // If the message is too long, print the placeholder DIR. A truncated path could name the wrong
+    // directory.
     if (text.length < ERRMSG_BYTES_MAX)
         errmsg_set(detail, e, "%.*s", (int)text.length, (const char *)text.bytes);
     else

@@ -16,7 +16,7 @@
 
 enum {
     POLL_MS = 20,
-    WAIT_MS_MAX = 1000, // limits each poll(), whose timeout stops while the machine is suspended
+    WAIT_MS_MAX = 1000, // the longest poll(); poll's timer stops while the machine is suspended
     GRACE_MS = 10000,   // between SIGTERM and SIGKILL, unless the deadline comes first
     DETACH_MS = 200,    // time for a daemon to call setsid() after its parent has exited
     REPEAT_MS = 1000,   // signals this close together count as one: timeout(1) sends two
@@ -26,8 +26,8 @@ enum {
 
 #define NEVER UINT64_MAX
 
-// The parent process sends the job's supervisor process either a new struct job_deadline, or this
-// single byte to stop the job. The supervisor sends back one struct job_result and exits.
+// The one-byte message that tells the supervisor process to stop the job. The parent's only other
+// message is a new struct job_deadline. The supervisor sends back one struct job_result and exits.
 static const char stop_request = 0;
 
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)

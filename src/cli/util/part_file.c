@@ -57,9 +57,9 @@ static enum err choose_names(struct part_file *file, struct errmsg *detail)
                                        directory_length(file->target), file->target, random);
 }
 
-// Prefers an unnamed file (O_TMPFILE), which the kernel removes even if the process is killed.
-// Falls back to a named file if the file system lacks O_TMPFILE, as NFS does, or if /proc is
-// missing, because linking an unnamed file requires /proc.
+// Opens an unnamed file (O_TMPFILE), which the kernel removes even if the process is killed. This
+// needs /proc to link the file later, and file system support (NFS has none). If either is
+// missing, opens a named file.
 static int open_temporary(struct part_file *file, mode_t mode)
 {
     int descriptor = access("/proc/self/fd", X_OK) == 0
@@ -123,7 +123,8 @@ static bool finish_temporary(struct part_file *file)
     return file->is_linked;
 }
 
-// A directory that is not readable, or whose file system cannot sync it, is not an error.
+// Syncs the directory of the target file. Succeeds without syncing if the directory is not readable
+// or the file system cannot sync directories.
 static enum err sync_directory(const struct part_file *file, struct errmsg *detail)
 {
     int directory = open_directory_of(file->target, O_RDONLY | O_DIRECTORY, 0);

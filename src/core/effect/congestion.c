@@ -24,8 +24,8 @@ void congestion_on_ack(struct congestion *congestion, uint64_t now_us, uint64_t 
         congestion->least_us = delay_us;
         congestion->least_since_us = now_us;
     } else if (now_us >= congestion->least_since_us + LEAST_AGE_MAX_US) {
-        // The next ACK measures the minimum again, while the small window drains the network's
-        // queue.
+        // The minimum round-trip time is out of date. Shrink the window to drain the network's
+        // queue, and let the next ACK measure a new minimum.
         congestion->least_us = 0;
         congestion->window = CONGESTION_WINDOW_MIN;
         return;

@@ -4,8 +4,8 @@
 // fragment is retransmitted from the acknowledged position, and no message is delivered twice.
 //
 // Invariants
-//  1. The stream positions satisfy taken (acknowledged) <= sent <= reached <= end (queued). sent -
-//     taken is at most the congestion window plus one fragment.
+//  1. The stream positions satisfy taken (acknowledged) <= sent <= reached <= end (queued). The
+//     bytes in flight, sent - taken, never exceed the congestion window plus one fragment.
 //  2. The queue holds every message that is not fully acknowledged, starting with the one that
 //     contains `taken`. `next` is the message that contains `sent`, or the list head.
 //  3. The queue holds at most PARCEL_QUEUE_BYTES_MAX, or a single message. Further messages are
@@ -38,7 +38,8 @@ struct parcel_queue {
     uint64_t end;
     uint64_t moved_us; // time of the last acknowledged progress, or the start of the stream
     uint64_t again_us; // retransmission deadline
-    // Stream position at which the last resend began; a gap there triggers no second resend.
+    // The stream position where the last resend began. If the peer reports a gap at this position
+    // again, the report is ignored.
     uint64_t again_from;
     uint64_t timed_to; // the stream position whose round trip is being measured; 0 if none
     uint64_t timed_us;
@@ -62,7 +63,8 @@ void parcel_queue_on_taken(struct parcel_queue *queue, struct effects *effects,
 
 void parcel_queue_tick(struct parcel_queue *queue, struct effects *effects);
 
-// Return whether the send queue holds a message with at most this sequence number, or of this kind.
+// These search the send queue. The first looks for a message numbered `sequence` or lower, and the
+// second for a message of type `kind`.
 bool parcel_queue_has(const struct parcel_queue *queue, uint64_t sequence);
 bool parcel_queue_has_kind(const struct parcel_queue *queue, enum message_kind kind);
 

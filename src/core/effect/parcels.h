@@ -47,13 +47,13 @@ void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);
 
-// Returns whether a fragmented message to the peer with at most this sequence number is still in
-// transit.
+// Returns whether a fragmented message numbered `sequence` or lower is still in transit to the
+// peer.
 bool parcels_has(const struct parcels *parcels, uint64_t peer, uint64_t sequence);
 bool parcels_has_kind(const struct parcels *parcels, uint64_t peer, enum message_kind kind);
 
-// Return the time of the last progress in sending to, and receiving from, the peer. They return 0
-// if there has been no recent transfer.
+// These return the last time that a large transfer to (sent) or from (heard) the peer advanced.
+// Both return 0 if there has been no recent transfer.
 uint64_t parcels_sent_us(const struct parcels *parcels, uint64_t peer);
 uint64_t parcels_heard_us(const struct parcels *parcels, uint64_t peer);
 
