@@ -1,4 +1,5 @@
-// Handlers for client requests on the local replica of an optimistic keyspace.
+// Handlers for client requests on the local replica of an optimistic (eventually consistent)
+// keyspace.
 #ifndef BRUSIO_CORE_GOSSIP_ANSWERS_H
 #define BRUSIO_CORE_GOSSIP_ANSWERS_H
 

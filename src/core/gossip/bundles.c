@@ -15,8 +15,8 @@ struct carried {
     uint64_t handle;
     bool imports;
     struct bundle_export export;
-    // The value of world.restored, which counts the lost operation headers that repairs have
-    // restored, when the export began (rule R19).
+    // The value of world.restored when the export began. That counter increases when a repair
+    // restores a lost operation header (rule R19).
     uint64_t restored;
     struct bundle_import import;
     struct buf bytes; // export: the bytes written so far; import: the whole bundle
@@ -91,8 +91,8 @@ static void go_on_exporting(struct gossip *gossip, struct effects *effects, stru
 // --- import
 
 // Processes the bundle's stability record (the primary's list of confirmed operations), even if the
-// version vector at the end of the bundle was rejected. Then retries adopting the garbage
-// collection horizon, which may have been waiting for the imported operations.
+// version vector at the end of the bundle was rejected. Then tries again to advance the garbage
+// collection horizon, because the import may have supplied operations that were missing.
 static void take_stability(struct gossip *gossip, struct effects *effects, struct replica *replica,
                            const struct bundle_import *import)
 {

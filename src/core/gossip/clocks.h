@@ -23,7 +23,7 @@
 #define CLOCKS_APART_MS 30000
 // A peer's clock reading is discarded after this time.
 #define CLOCKS_HEARD_US_MAX (UINT64_C(24) * 3600 * 1000 * 1000)
-// A peer's clock reading with a longer round trip than this is too imprecise to use.
+// Maximum round-trip time of a peer's clock reading. A slower reading is too imprecise to use.
 #define CLOCKS_ANSWER_US_MAX (UINT64_C(5) * 1000 * 1000)
 
 struct clock_told {
@@ -54,8 +54,9 @@ void clocks_tell(struct clocks *clocks, uint64_t now_us, uint64_t utc_ms);
 void clocks_hear(struct clocks *clocks, uint64_t now_us, uint64_t peer, uint64_t asked_us,
                  uint64_t utc_ms, uint64_t steady_ms);
 
-// Return the uncorrected local time, and how long the local clock has run without a jump. These and
-// the following functions return 0 before the first clocks_tell.
+// clocks_own_ms returns the uncorrected local time. clocks_steady_ms returns how long the local
+// clock has run without a jump. These and the following functions return 0 before the first
+// clocks_tell.
 uint64_t clocks_own_ms(const struct clocks *clocks, uint64_t now_us);
 uint64_t clocks_steady_ms(const struct clocks *clocks, uint64_t now_us);
 // Returns the UTC time used for reads: the local clock, or the median of all known clocks if a
@@ -68,7 +69,7 @@ uint64_t clocks_begin_ms(const struct clocks *clocks, uint64_t now_us);
 // or 0 if no clock has run for `steady_ms` without a jump.
 uint64_t clocks_passed_ms(const struct clocks *clocks, uint64_t now_us, uint64_t steady_ms);
 
-// The comparison of the local clock with other peers' clocks, for warnings and status output.
+// How the local clock compares with other peers' clocks. Used for warnings and status output.
 struct clocks_view {
     int64_t ahead_ms; // offset from the majority of clocks, negative if behind; 0 if they agree
     unsigned others;  // the number of other peers' clocks

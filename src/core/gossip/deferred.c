@@ -29,8 +29,8 @@ static void add(struct gossip *gossip, struct effects *effects, const struct def
     list_append(&gossip->replies, &entry->link);
     gossip->reply_count++;
     gossip->reply_bytes += entry->value != NULL ? entry->reply.value.length : 0;
-    // If the request wrote nothing, the store will report no completed write that releases this
-    // reply, so check the queue of deferred replies now.
+    // Send the reply now if all writes are already durable. If the request wrote nothing, no store
+    // completion will arrive to trigger the reply.
     deferred_on_durable(gossip, effects, gossip->overlay.durable);
 }
 

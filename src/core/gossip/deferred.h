@@ -1,10 +1,11 @@
-// A queue of client replies and rumors that are held until the writes that they report are durable.
+// A queue of client replies and rumors (announcements of new writes to peers). Each entry waits
+// until the writes that it reports are durable.
 #ifndef BRUSIO_CORE_GOSSIP_DEFERRED_H
 #define BRUSIO_CORE_GOSSIP_DEFERRED_H
 
 #include "core/gossip/replica.h"
 
-// Returns whether too many writes or replies are pending to accept another write.
+// Returns whether a new write must be refused because too many writes or replies are pending.
 bool deferred_is_busy(const struct gossip *gossip);
 
 // Starts spreading the local operation `news` to other peers once all writes so far are durable.

@@ -269,8 +269,8 @@ static void tick_replicas(struct gossip *gossip, struct effects *effects)
 void gossip_tick(struct gossip *gossip, struct effects *effects)
 {
     pace_begin_step(gossip, effects);
-    // Running anti-entropy sessions get the rate limit's byte budget before new work does, so they
-    // finish even at a low rate limit.
+    // Advance the open anti-entropy sessions first. They then use the bandwidth budget before new
+    // work does, and finish even at a low rate limit.
     sessions_pump(gossip, effects);
     hello_tick(gossip, effects);
     bundles_tick(gossip, effects);

@@ -1,5 +1,6 @@
-// Optimistic replication on one peer: its replicas, peer list, rumors, anti-entropy sessions and
-// stability records (the primary's announcements of the operations that it has confirmed).
+// Optimistic (eventually consistent) replication on one peer. This module manages the replicas, the
+// peer list, rumors, anti-entropy sessions and stability records. A stability record lists the
+// operations that the keyspace's primary has confirmed.
 //
 // Guarantees
 //  1. A write is acknowledged as soon as it is durable locally. It never waits for another peer.
@@ -42,7 +43,7 @@ WARN_UNUSED enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t ke
                                  uint64_t now_us);
 // Stops replicating and removes the local data in batches (rule R17), then calls on_left. Returns
 // ERR_NOT_FOUND for an unknown replica. Returns ERR_RETRY until a cluster member is known to have
-// all local writes, which requires this process to complete an anti-entropy session with a member
+// all local writes. For that, this process must complete an anti-entropy session with a member
 // after the last write. A copy on a non-member peer is not enough, because that peer could
 // unsubscribe too.
 WARN_UNUSED enum err gossip_leave(struct gossip *gossip, uint64_t id);
@@ -54,9 +55,9 @@ void gossip_leave_on(struct gossip *gossip, uint64_t id);
 void gossip_drop(struct gossip *gossip, uint64_t id);
 
 // Supplies the machine's UTC time, which this module then advances with the monotonic clock.
-// Nothing expires before the first call. The time determines which versions reads hide and,
-// together with other peers' clocks, when the keyspace's primary deletes them (rule R16). It does
-// not affect which operations are applied, stored or sent.
+// Nothing expires before the first call. Reads use the time to hide expired versions. The
+// keyspace's primary uses it, together with other peers' clocks, to decide when to delete them
+// (rule R16). The time does not affect which operations are applied, stored or sent.
 void gossip_tell_utc(struct gossip *gossip, uint64_t now_us, uint64_t utc_ms);
 
 // Limits outgoing traffic to `bytes_per_s`. 0 means no limit.
@@ -69,8 +70,8 @@ void gossip_tick(struct gossip *gossip, struct effects *effects);
 // the node was removed from the cluster and its disk may be discarded. The node then refuses new
 // writes and sessions, and waits without a timeout until a member has all of its data.
 void gossip_part(struct gossip *gossip, struct effects *effects, bool for_good);
-// Returns whether the message kind belongs to optimistic replication. gossip_on_message ignores all
-// other kinds.
+// Returns whether the message kind belongs to optimistic (eventually consistent) replication.
+// gossip_on_message ignores all other kinds.
 bool gossip_takes(enum message_kind kind);
 void gossip_on_message(struct gossip *gossip, struct effects *effects, uint64_t peer,
                        const struct message *message);
@@ -78,7 +79,7 @@ void gossip_on_durable(struct gossip *gossip, struct effects *effects, uint64_t 
 
 // Handles a read, put, delete, list, scan, export, import or exchange on a replica. The reply is
 // added to `effects`, immediately or once its data is durable. If a key has more than
-// VERSIONS_LIVE_MAX concurrent versions, a read returns only that many, those with the highest
+// VERSIONS_LIVE_MAX concurrent versions, a read returns only the VERSIONS_LIVE_MAX with the highest
 // version numbers.
 //
 // In addition to the errors of request_check and space.h, the reply can be ERR_NOT_FOUND (no such

@@ -46,9 +46,9 @@ static struct peer *find_near(const struct gossip *gossip, uint64_t space)
     return best;
 }
 
-// Makes a node that was removed from the cluster refuse new data, once its bundle imports and
-// exports have finished. Open anti-entropy sessions are dropped, so that no peer concludes that its
-// writes are safe on this node.
+// Stops accepting new data if this node was removed from the cluster and has no bundle import or
+// export running. Open anti-entropy sessions are dropped, so that no peer concludes that its writes
+// are safe on this node.
 static void close_down(struct gossip *gossip)
 {
     if (gossip->is_closed || !gossip->parts_for_good || gossip->carried_count > 0)

@@ -1,8 +1,9 @@
 // Hands over data before shutdown.
 //
-// Before a normal stop, this peer sends a reachable peer the local writes that no other peer is
-// known to have. It waits only briefly, and not at all if no peer is reachable. Before a permanent
-// removal, this peer sends all of its data to a cluster member and waits without a timeout.
+// Before a normal stop, this node looks for local writes that may exist nowhere else, and sends
+// them to a reachable peer. It waits only briefly, and not at all if no peer is reachable. Before a
+// permanent removal, this node sends all of its data to a cluster member and waits without a
+// timeout.
 #ifndef BRUSIO_CORE_GOSSIP_HANDOVER_H
 #define BRUSIO_CORE_GOSSIP_HANDOVER_H
 

@@ -90,8 +90,8 @@ static void on_told(void *context, uint64_t store_id, struct slice address)
 {
     struct gossip *gossip = context;
     const struct peer *known = peers_find(&gossip->peers, store_id);
-    // An address reported by a third peer is ignored for cluster members and for peers that this
-    // peer hears from directly.
+    // This address is second-hand: it comes from another node's peer list. Ignore it if `store_id`
+    // is a cluster member or is in direct contact with this node.
     if (known == NULL || (!known->is_member && !peer_is_heard(known, gossip->now_us)))
         hello_meet(gossip, gossip->effects, store_id, address, false);
 }
@@ -166,8 +166,8 @@ void hello_tell_anew(struct gossip *gossip)
     gossip->next_hello_us = gossip->now_us;
 }
 
-// Sends hello messages to some reachable peers that have not been sent this peer's current replica
-// list. Returns true if more such peers remain.
+// Sends this node's current replica list, in a hello message, to a few reachable peers that lack
+// it. Returns true if more such peers remain.
 static bool tell_some(struct gossip *gossip, struct effects *effects)
 {
     unsigned told = 0;
@@ -182,9 +182,8 @@ static bool tell_some(struct gossip *gossip, struct effects *effects)
     return false;
 }
 
-// Sends this node's changed replica list to peers that lack it, or else a hello message to a random
-// peer. The random choice favors peers that have been discovered but have not exchanged a hello
-// yet.
+// Sends this node's changed replica list to peers that lack it. Once none is left, sends a hello
+// message to a random peer, preferably one that has not exchanged a hello with this node yet.
 void hello_tick(struct gossip *gossip, struct effects *effects)
 {
     if (gossip->now_us < gossip->next_hello_us)

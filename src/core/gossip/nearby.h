@@ -1,5 +1,6 @@
-// An in-memory list of the channels that other peers have advertised and this peer did not
-// replicate at the time. It only suggests channels to users; replication does not depend on it.
+// An in-memory list of channels that other peers advertise. A channel is added only if this node
+// does not replicate it at that moment. The list only suggests channels to users; replication does
+// not depend on it.
 #ifndef BRUSIO_CORE_GOSSIP_NEARBY_H
 #define BRUSIO_CORE_GOSSIP_NEARBY_H
 

@@ -22,8 +22,8 @@ void publishing_on_durable(struct gossip *gossip, struct effects *effects, struc
 void publishing_on_record(struct gossip *gossip, struct effects *effects, struct replica *replica,
                           const struct message_stability *message);
 
-// Sends `peer` the local stability record (the primary's list of confirmed operations) if it is
-// newer than record `number`, which `peer` reported having.
+// Sends `peer` the local stability record (the primary's list of confirmed operations) if `peer`
+// has an older one. `number` is the record number that `peer` reported.
 void publishing_help(struct gossip *gossip, struct effects *effects, struct replica *replica,
                      uint64_t peer, struct stamp number);
 

@@ -110,8 +110,8 @@ void replica_remember_known(struct replica *replica, uint64_t peer, const struct
         friend->peer = peer;
     }
     // The merge fails if the peer's cached version vector would exceed its size limit. That is
-    // harmless: later incremental exports (bundles) for the peer then include operations that the
-    // peer already has.
+    // harmless: later incremental exports (bundles) merely repeat operations that the peer already
+    // has.
     enum err error = knowledge_merge(&friend->known, known);
     (void)error;
 }

@@ -1,5 +1,5 @@
-// Decides what an audit (full repair) does with a version that is live, that is, current, on the
-// other peer but not on this one (rule R13):
+// An audit (full repair) may find a version that is current ("live") on the other peer but not on
+// this one. This module decides what to do with that version (rule R13):
 //
 // - If this peer has never seen the version's operation ID (dot), nothing is needed. The normal
 //   exchange delivers the operation.
@@ -17,8 +17,8 @@
 // on the other peer.
 struct session_judgement {
     struct session *session;
-    // When it listed its versions, the other peer had every operation in this peer's garbage
-    // collection horizon.
+    // True if the other peer already had every operation in the local garbage collection horizon
+    // when it listed its versions.
     bool others_horizon_known;
     struct buf drop;
     struct buf want;

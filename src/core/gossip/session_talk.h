@@ -22,14 +22,14 @@ void session_conclude(struct session *session, struct effects *effects,
 
 void session_audit_release(struct session *session);
 
-// Returns whether the garbage collection horizon has changed since session_horizon_hash returned
-// `since`.
+// Returns whether the garbage collection horizon has changed. `since` is an earlier result of
+// session_horizon_hash.
 bool session_horizon_moved(const struct session *session, struct hash128 since);
 
 struct hash128 session_horizon_hash(const struct session *session);
 
-// Returns whether the version vector that the other peer sent includes every operation in this
-// peer's current garbage collection horizon.
+// Returns whether the other peer has every operation in the current local garbage collection
+// horizon, according to the version vector that it sent.
 bool session_horizon_is_known(const struct session *session);
 
 // --- items, which identify versions in the lists and verdicts of an audit (full repair)

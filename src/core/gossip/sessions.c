@@ -137,8 +137,8 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
     return replica != NULL && sessions_open(gossip, effects, replica, to, audit) == ERR_OK;
 }
 
-// Returns whether this session has copied all local data to a cluster member. The copy is
-// sufficient only after this node, which is being removed, has stopped accepting new data.
+// Returns whether this session has copied all local data to a cluster member. This matters when
+// this node is being removed. The copy counts only once the node has stopped accepting new data.
 static bool is_handed_over(const struct gossip *gossip, const struct session *session)
 {
     const struct peer *peer = peers_find(&gossip->peers, session->peer);

@@ -1,4 +1,5 @@
-// The in-memory state of optimistic replication on one peer. gossip.h states the guarantees.
+// The in-memory state of optimistic (eventually consistent) replication on one peer. gossip.h
+// states the guarantees.
 #ifndef BRUSIO_CORE_GOSSIP_STATE_H
 #define BRUSIO_CORE_GOSSIP_STATE_H
 

@@ -26,8 +26,8 @@ static uint64_t count_awaited(const struct cluster_map *map)
     return shares_awaited_by(&shares, cluster_map_live(map));
 }
 
-// Edits the cluster map as if all pending data moves had finished. A slot keeps its current
-// replicas if all of them, or all of its desired replicas, are down.
+// Edits the cluster map as if all pending data moves had finished. A slot stays unchanged if all of
+// its in-sync replicas are down, or if all of its desired replicas are down.
 static void complete_moves(struct cluster_map *map)
 {
     node_set live = cluster_map_live(map);
@@ -51,8 +51,8 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
     else
         wants_add_admit(wants, &admit);
     if (change != NULL && change->kind == CHANGE_STRATEGY)
-        // The keyspace's primary would next ask to give each slot of the keyspace its own primary
-        // (rule 43).
+        // Also predict the follow-up change, in which each slot of the keyspace gets its own
+        // primary. The keyspace's current primary would request that change next (rule 43).
         wants_add_part(wants, change->keyspace);
     CHECK(next_map_compute(map, wants, &out->map));
     free(wants);

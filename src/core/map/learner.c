@@ -21,8 +21,8 @@ bool agreement_is_named(const struct agreement *agreement)
     return self != NULL && self->incarnation == agreement->identity.incarnation;
 }
 
-// Returns whether this node's persistent Paxos state (the voter store) is known to hold every vote
-// that the node has cast on the next cluster map (rule 33).
+// Returns true if this node cannot have forgotten a Paxos vote on the next cluster map: its on-disk
+// Paxos state is known to be complete (rule 33).
 static bool remembers(const struct agreement *agreement)
 {
     return !agreement->doubts && agreement->map.epoch > agreement->forgot_epoch;

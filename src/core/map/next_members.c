@@ -198,8 +198,8 @@ static bool holds_slots(const struct cluster_map *map, node_id id)
 }
 
 // Removes the leaving nodes that hold no slots. A node that is a voter in the previous cluster map,
-// `base`, is removed only by a later cluster map (rule 4). The new voters decide that later map,
-// which proves that they have stored the map that made them voters.
+// `base`, is removed only by a later cluster map (rule 4). The new voters decide that later map.
+// Their decision proves that they have stored the change of voters.
 void next_members_remove_drained(struct cluster_map *map, const struct cluster_map *base,
                                  node_set spared, struct progress *progress)
 {

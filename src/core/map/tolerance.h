@@ -13,8 +13,8 @@ struct tolerance {
     unsigned needed; // the number of in-sync replicas that a write requires (min_in_sync)
     unsigned votes;  // voters that are not down
     unsigned voters;
-    // If all in-sync replicas of some slot are down, the replicas of the first such slot; otherwise
-    // 0.
+    // The in-sync replicas of the first slot whose in-sync replicas are all down. 0 if there is no
+    // such slot.
     node_set awaited;
 };
 
@@ -25,8 +25,8 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
 // Whether a quorum of voters and enough replicas are available.
 bool tolerance_is_served(const struct tolerance *tolerance);
 
-// These return how many node failures the keyspace tolerates, considering only its replicas, only
-// the voters, or both.
+// These three functions return how many node failures the keyspace tolerates. The first considers
+// only its replicas, the second only the voters, and the third both.
 unsigned tolerance_by_copies(const struct tolerance *tolerance);
 unsigned tolerance_by_votes(const struct tolerance *tolerance);
 unsigned tolerance_nodes(const struct tolerance *tolerance);

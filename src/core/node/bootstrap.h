@@ -4,10 +4,10 @@
 // never creates a second cluster while its command line lists the other nodes. If all nodes use the
 // same command line, one creates the cluster and the others join it.
 //
-// The node waits until every `--join` address except its own is answered by a node that belongs to
-// no cluster. Of the nodes that were started with `--init`, the one with the lowest store id
-// (persistent node ID) then creates the cluster. If an address is a host name, every node that the
-// name resolves to must answer.
+// The node contacts every `--join` address except its own. It waits until each one answers that it
+// belongs to no cluster. The `--init` node with the lowest store id (persistent node ID) then
+// creates the cluster. If an address is a host name, every node that the name resolves to must
+// answer.
 #ifndef BRUSIO_CORE_NODE_BOOTSTRAP_H
 #define BRUSIO_CORE_NODE_BOOTSTRAP_H
 

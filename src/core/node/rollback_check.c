@@ -38,8 +38,8 @@ static node_set awaited(const struct rollback_check *check, const struct agreeme
            ~(cluster_map_in_state(map, NODE_DOWN) | check->told);
 }
 
-// Returns the newest cluster map epoch in which this node may have cast a vote that it has
-// forgotten, or 0 if no forgotten vote can matter.
+// A node that starts from an old copy of its directory may have forgotten Paxos votes. Returns the
+// newest cluster map epoch of such a vote, or 0 if no forgotten vote can matter.
 static uint64_t forgot_epoch(const struct rollback_check *check, const struct agreement *agreement)
 {
     bool all_told = (others_of(agreement, agreement->map.voters) & ~check->told) == 0;
@@ -72,10 +72,10 @@ static void look_for_end(struct rollback_check *check, struct agreement *agreeme
 }
 
 // Handles a cluster map that lists this node with a higher incarnation (restart count) than this
-// process has. That other process was admitted and then killed, and this one started from an older
-// copy of the directory. This process therefore repeats the rollback check under a still higher
-// incarnation. It does not if the map lists another address, because the other process may still be
-// running there.
+// process has. This happens if an earlier process was admitted and killed, and this process started
+// from an older copy of the directory. This process then repeats the rollback check under a still
+// higher incarnation. It does nothing if the map lists another address, because the earlier process
+// may still be running there.
 static void outdo_former(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects)
 {

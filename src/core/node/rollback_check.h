@@ -1,9 +1,9 @@
 // The rollback check. Before a restarted member asks to be admitted, it asks the other members for
-// the newest durable write and cluster map that it ever reported to them (its watermark,
-// watermark.h).
+// its own watermark (watermark.h). The watermark is the newest write and cluster map that the
+// member ever reported as durable.
 //
-// Its directory may be an older copy, such as a virtual machine snapshot or a backup. Such a copy
-// is consistent, but has forgotten writes that it acknowledged and votes that it cast.
+// The member's directory may be an older copy, such as a virtual machine snapshot or a backup. Such
+// a copy is consistent, but has forgotten writes that it acknowledged and votes that it cast.
 //
 // If any reply shows that data is missing, the process reports that it may lack recent writes, as
 // after a power failure. It also abstains from voting in every epoch in which it may have voted
@@ -47,14 +47,14 @@ struct rollback_check {
 void rollback_check_init(struct rollback_check *check, const struct node_config *config,
                          struct agreement *agreement, const struct watermark *own);
 
-// Advances the rollback check. It sends no query of its own, because members answer every JOIN
-// message with the last durable position (watermark) that its sender reported to them. `has_moved`
-// is true if the cluster map lists this node at another address.
+// Advances the rollback check. The JOIN message serves as the query: each member answers it with
+// the sender's last reported durable position (watermark). `has_moved` is true if the cluster map
+// lists this node at another address.
 void rollback_check_tick(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects, bool has_moved);
 
-// Sends member `from` the highest durable position (watermark) that it has ever reported to this
-// node. This is the reply to a JOIN, or to a PING that reports a lower position.
+// Sends member `from` its own watermark: the highest durable position that `from` has ever reported
+// to this node. This is the reply to a JOIN, or to a PING that reports a lower position.
 void rollback_check_answer(const struct watermarks *watermarks, struct effects *effects,
                            const struct map_node *from);
 

@@ -35,8 +35,8 @@ void watermarks_on_durable(const struct watermarks *watermarks, struct effects *
 
 // --- other members' watermarks
 
-// Returns the epoch of the newest cluster map that the sender must have had on disk when it sent
-// the message, or 0 if the message does not show one.
+// Returns the newest cluster map epoch that the message proves to be on the sender's disk, or 0 if
+// it proves none.
 static uint64_t epoch_told(const struct message *message)
 {
     if (message->kind == MESSAGE_PING)

@@ -24,8 +24,8 @@
 #include "model/cluster_map.h"
 
 struct watermark {
-    // The member's last incarnation (process) that was admitted to the cluster map and wrote data,
-    // and its last durable write sequence number.
+    // `incarnation` identifies the member's last process that was admitted to the cluster and wrote
+    // data. `token` is the sequence number of that process's last durable write.
     uint64_t incarnation;
     uint64_t token;
     uint64_t epoch; // epoch of the newest cluster map that is durable on the node's disk
@@ -41,8 +41,8 @@ struct watermarks {
     uint64_t named_token; // write batches after this sequence number carry `incarnation`
 };
 
-// Returns whether this node's durable position `own` is behind `heard`, the position that a member
-// remembers for it, which means that data was lost.
+// Returns whether this node has lost data, that is, whether `own` is behind `heard`. `own` is this
+// node's durable position, and `heard` is the position that another member remembers for it.
 bool watermark_lacks_data(const struct watermark *own, const struct watermark *heard);
 
 // Loads the watermarks (each member's last durable position) from the data store. Missing or
@@ -59,13 +59,13 @@ void watermarks_on_map(struct watermarks *watermarks, const struct effects *effe
 void watermarks_on_durable(const struct watermarks *watermarks, struct effects *effects,
                            uint64_t token);
 
-// Records the sender's durable position (watermark) that is carried in a message from `from`. The
-// sender must be the member's current process, as listed in the cluster map.
+// Records the durable position (watermark) that member `from` reports in a message. The sender must
+// be the member's current process, as listed in the cluster map.
 void watermarks_hear(struct watermarks *watermarks, const struct map_node *from,
                      const struct message *message);
 
-// Returns whether an earlier message from the same process reported a later durable write than
-// `message` does.
+// Returns whether the sender's durable position has gone backwards: `message` reports an older
+// write than the same process reported before.
 bool watermarks_is_beyond(const struct watermarks *watermarks, const struct map_node *from,
                           const struct message *message);
 

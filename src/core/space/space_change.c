@@ -133,8 +133,8 @@ static void count(struct space *space, enum version_state state, bool more)
         (*counter)--;
 }
 
-// If the version has become current (live) or has stopped being current, updates the slot's digest.
-// Also counts a newly current version for a running audit (full repair). Returns true if the digest
+// Updates the slot's digest if the version has become current (live) or is no longer current. Also
+// counts a newly current version for a running audit (full repair). Returns true if the digest
 // changed.
 static bool note_live(struct space *space, uint16_t slot, const struct version *version)
 {
@@ -203,9 +203,9 @@ static void store_entries(struct space *space, struct effects *effects, uint16_t
                     buf_slice(&space->scratch));
 }
 
-// Returns whether stable reads, which see only operations that the primary has confirmed, need this
-// version (rule R15). They do if the version is confirmed and no confirmed version supersedes it.
-// Its header is then kept even if it is otherwise redundant.
+// Returns whether stable reads need this version (rule R15). Stable reads see only operations that
+// the primary has confirmed. They need the version if it is confirmed and no confirmed version
+// supersedes it. Its header is then kept even if it is otherwise redundant.
 static bool is_needed_stable(const struct space *space, const struct version *version)
 {
     struct dot dot = version->header.dot;
@@ -255,7 +255,7 @@ void space_hand_store(struct space *space, struct effects *effects, struct slice
 
 // --- local writes (rule R6), under this process's own origin, or writer ID (rule R1)
 
-// Limit of the stored operations that one call of space_reissue examines.
+// Maximum number of stored operations to examine per call of space_reissue.
 #define LOST_VISITS_MAX 4096u
 
 // - origins (writer IDs)
@@ -286,7 +286,8 @@ static bool lose_origin(struct space *space, struct dot named)
         named.sequence < space->next)
         return false;
     if (space->next > 1) {
-        // Drop the oldest abandoned origin; a full repair covers its writes.
+        // If the list of abandoned writer IDs is full, drop the oldest. A full repair covers its
+        // writes.
         if (space->lost_count == SPACE_LOST_MAX) {
             space->lost_count--;
             memmove(space->lost, space->lost + 1, space->lost_count * sizeof space->lost[0]);
@@ -423,10 +424,10 @@ static void leave_origin(struct space *space)
     space->next = 0;
 }
 
-// Computes the causal context with which the write supersedes all current versions. If the versions
-// do not fit in one context, first issues deletes that supersede the lowest of those versions.
-// These deletes use a new origin (writer ID). Under the old origin, superseding a delete would
-// implicitly supersede all of that origin's earlier writes to the key too.
+// Computes the write's causal context, which must supersede all current versions of the key. If
+// they do not fit in one context, this function first deletes the lowest versions. The deletes use
+// a new origin (writer ID), because superseding a delete also supersedes its origin's earlier
+// writes to the key.
 static enum err replace_versions(struct space *space, struct effects *effects,
                                  const struct space_write *write, struct context *context,
                                  uint32_t *out_count)
@@ -721,9 +722,9 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     return result.learned ? SPACE_NEWS : SPACE_STORED;
 }
 
-// Abandons this process's origin (writer ID) if the operation refers to a sequence number of that
-// origin that this process has not issued. Such a number shows that a clone writes under the same
-// origin (rule R1).
+// Detects a clone that writes under this process's origin (writer ID), and then abandons the origin
+// (rule R1). The evidence is an operation that refers to this origin with a sequence number that
+// this process never issued.
 static void hear_operation(struct space *space, const struct operation *operation)
 {
     uint64_t covered = context_get(&operation->context, space->origin);
@@ -796,8 +797,8 @@ void space_drop(struct space *space, struct effects *effects, struct dot dot, ui
 // tombstone that deletes only the expired versions thus needs an origin that wrote none of the
 // unexpired ones.
 
-// Returns whether a tombstone that supersedes the operation `dot` would also supersede an unexpired
-// version, namely one that the same writer wrote no later than `dot`.
+// Returns whether a tombstone for the operation `dot` would also delete an unexpired version. A
+// tombstone for `dot` also covers all earlier versions by the same writer.
 static bool names_the_living(const struct versions *versions, struct dot dot, uint64_t until_ms)
 {
     for (uint32_t i = 0; i < versions->count; i++) {
@@ -817,10 +818,10 @@ static bool is_to_go(const struct versions *versions, const struct version *vers
            !names_the_living(versions, version->header.dot, until_ms);
 }
 
-// Builds the causal context of a tombstone for the expired versions. It adds their operation IDs
-// first, and then the entries of their own contexts, so that their headers need not be kept.
-// Entries that do not fit are left to a later tombstone. Returns ERR_NOT_FOUND if no version can be
-// deleted.
+// Builds the causal context of a tombstone for the expired versions. Adds the operation IDs of
+// those versions first. Then adds the entries of their contexts, so that their headers need not be
+// kept. Entries that do not fit are left to a later tombstone. Returns ERR_NOT_FOUND if no version
+// can be deleted.
 static enum err cover_expired(const struct versions *versions, uint64_t until_ms,
                               struct context *out)
 {

@@ -5,7 +5,7 @@
 
 #include "core/space/space.h"
 
-// Limit of the writes that one call of space_reissue reissues.
+// Maximum number of writes per call of space_reissue.
 #define SPACE_REISSUED_MAX 64u
 
 // Loads the headers of the key's versions into space->versions. The headers point into `key`, which
@@ -19,8 +19,9 @@ WARN_UNUSED enum err space_hand_load_tidy(struct space *space, struct slice key)
 void space_hand_store(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);
 
-// Writes again, as new operations, some of the writes whose origin (writer ID) was abandoned
-// because a clone also uses it (rule R1). Returns true if no such writes remain.
+// Repeats a batch of this process's writes under a new origin (writer ID). These writes used an
+// origin that was abandoned because a clone also uses it (rule R1). Returns true if no such writes
+// remain.
 bool space_reissue(struct space *space, struct effects *effects);
 
 #endif

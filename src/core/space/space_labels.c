@@ -62,8 +62,8 @@ static void labels_seal(struct label_list *list)
     list->count = kept;
 }
 
-// For each label (index term) that is in `list` but not in `others`, inserts the key's index row if
-// `is_there` is true, and removes it otherwise. Both lists must be sorted.
+// Inserts the key's index rows if `is_there` is true, and removes them otherwise. Handles only the
+// labels (index terms) that are in `list` but not in `others`. Both lists must be sorted.
 static void put_difference(struct space *space, struct effects *effects,
                            const struct label_list *list, const struct label_list *others,
                            struct slice key, bool is_there)

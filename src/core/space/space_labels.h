@@ -7,7 +7,7 @@
 
 // Loads the progress of the secondary index build. Returns ERR_IO or ERR_CORRUPT for store errors.
 WARN_UNUSED enum err space_labels_load(struct space *space);
-// Updates the secondary index for the changes to the key that space_hand_load loaded. It must run
+// Updates the secondary index after a change to the loaded key (space_hand_load). It must run
 // before the versions are stored.
 void space_hand_label(struct space *space, struct effects *effects, struct slice key,
                       const struct operation *arrived);

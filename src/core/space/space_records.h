@@ -18,8 +18,8 @@ void space_put_origins(struct space *space, struct effects *effects, enum record
 // Adds the operation ID `dot` to the replica's version vector. Returns ERR_TOO_LARGE and changes
 // nothing if a limit is exceeded.
 WARN_UNUSED enum err space_learn(struct space *space, struct effects *effects, struct dot dot);
-// Add and remove a stray: the ID of an operation whose header is stored here although the complete
-// operation has not arrived.
+// These two functions add and remove a stray. A stray is the ID of an operation of which only the
+// header has arrived, without the value.
 WARN_UNUSED enum err space_add_stray(struct space *space, struct effects *effects, struct dot dot);
 void space_remove_stray(struct space *space, struct effects *effects, struct dot dot);
 

@@ -26,8 +26,8 @@ static bool note_any(void *context, struct slice name, struct slice value)
     return false;
 }
 
-// Handles a missing record of the index build's progress. An empty keyspace needs no rebuild,
-// because new writes are indexed.
+// Handles a store that has no progress record for the index build. An empty keyspace needs no
+// rebuild, because new writes are indexed.
 static enum err load_missing(struct space *space)
 {
     struct space_key first;

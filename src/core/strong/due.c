@@ -11,7 +11,8 @@ enum {
     ENDS_PER_TICK = 1024,
     // delay before the next scan of the expiry index if this scan found expired keys
     AGAIN_MS = 20,
-    // Index entries of other primaries' slots are checked once they are this overdue.
+    // A node that is not the slot's primary checks an expiry index entry only this long after the
+    // expiry time.
     LEFT_MS = 5000,
     LOOK_MS_MAX = 1000, // maximum scan interval, because a scan does not see queued writes
 };

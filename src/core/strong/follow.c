@@ -31,8 +31,8 @@ void follow_on_commit(struct strong *strong, const struct flight *flight)
                             .key = flight_key(flight),
                             .stamp = record->stamp,
                             .former = flight->former};
-    // If the record has the same version as the one it replaced, a new primary has resent a record
-    // that had already committed here. Watchers have seen that commit.
+    // Skip a record that has the same version as the one it replaced. Such a record had already
+    // committed here and was resent by a new primary, so watchers have seen it.
     if (stamp_compare(record->stamp, flight->former) != 0)
         commits_add(&strong->commits, &commit);
 }

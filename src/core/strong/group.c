@@ -209,8 +209,9 @@ static enum err find_earlier_try(const struct group *group)
     return found;
 }
 
-// Rebuilds the reply to one read or write of a transaction that an earlier attempt has already
-// applied. Returns false if the reply cannot be derived from the key's current record.
+// Rebuilds the reply to one read or write of a retried transaction. An earlier attempt has already
+// applied the transaction. Returns false if the reply cannot be derived from the key's current
+// record.
 static bool tell_part_again(struct group *group, const struct group_part *part)
 {
     struct member *member = member_of(group, part->request.key);
@@ -244,8 +245,8 @@ static enum err tell_again(struct group *group)
 // --- executing the reads and writes
 
 // Returns whether a key that is absent now has been absent ever since the client watched it (rule
-// 47). `look->expected` is the tombstone watermark (the version of the slot's last delete) that the
-// client's read returned. If it is zero, the condition requires only that the key is absent now.
+// 47). `look->expected` is the version of the slot's last delete (the tombstone watermark) at the
+// time of the client's read. If it is zero, the condition requires only that the key is absent now.
 static bool stayed_absent(const struct group *group, const struct request *look,
                           const struct order *order)
 {
@@ -267,8 +268,8 @@ static bool holds(struct group *group, const struct request *look)
            stamp_compare(order->stamp, look->expected) == 0;
 }
 
-// Assigns the one version that all writes of the transaction share, and deletes those of its keys
-// that have expired.
+// Assigns one shared version to all writes of the transaction. Also deletes the transaction's
+// expired keys.
 static void begin_order(struct group *group)
 {
     struct strong *strong = group->strong;

@@ -5,7 +5,7 @@
 
 #include "core/strong/strong_parts.h"
 
-// The newest version of a key. Each request that the primary applies to the key updates it.
+// The newest version of a key. The primary updates this struct as it applies each request.
 struct order {
     uint16_t slot; // the key's slot
     bool present;
@@ -39,8 +39,8 @@ void order_release(struct order *order);
 // Returns whether this request's operation ID wrote the key's newest version. Such a request is a
 // retry and must not be applied again.
 bool order_is_repeated(const struct request *request, const struct order *order);
-// Returns whether an earlier attempt of this write may have been applied, but later changes to the
-// key make it impossible to tell.
+// Returns whether the outcome of an earlier attempt of this write is unknowable. The attempt may
+// have been applied, but later changes to the key hide the evidence.
 bool order_is_past_knowing(const struct strong *strong, const struct request *request,
                            const struct order *order);
 

@@ -27,8 +27,8 @@ static void ask_peers(struct strong *strong, struct effects *effects)
     node_set wanted = strong->settle_wanted;
     struct message message = {.kind = MESSAGE_TAKEOVER_WANT};
     agreement_send_all(strong->agreement, effects, wanted, &message);
-    // For each in-flight write that this node holds as a non-primary replica, ask the slot's
-    // primary whether the write has committed.
+    // Ask the other primaries whether the in-flight writes that they sent to this node have
+    // committed.
     for (struct flight *flight = flights_next(&strong->flights, NULL);
          flight != NULL && !effects_over_budget(effects);
          flight = flights_next(&strong->flights, flight))

@@ -39,9 +39,9 @@ void stuck_look(struct strong *strong, const struct effects *effects, uint64_t n
     note_stuck(strong, stuck, now_us);
 }
 
-// Returns the start of the timeout for the replica's ACK of this write. The timeout restarts while
-// the record is being transferred. For up to ACKS_BEFORE_MAX_US, it also restarts whenever the
-// replica acknowledges an earlier record.
+// Returns when the ACK timeout started for this write and replica. The timeout restarts while the
+// record is being transferred. For up to ACKS_BEFORE_MAX_US, it also restarts whenever the replica
+// acknowledges an earlier record.
 static uint64_t owed_since_us(const struct strong *strong, const struct effects *effects,
                               const struct flight *flight, node_id id)
 {

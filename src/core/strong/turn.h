@@ -1,9 +1,9 @@
 // Key reservations on a primary, which keep transactions from starving.
 //
 // A transaction ("group") can start only when none of its keys has an in-flight write. Under a
-// steady stream of writes to two of its keys, that may never happen. A transaction that a later
-// write has overtaken therefore reserves its keys ("takes the turn"). Requests for those keys that
-// arrived after the transaction then wait until it has started.
+// steady stream of writes to two of its keys, that may never happen. A waiting transaction
+// therefore reserves its keys ("takes the turn") once a later write overtakes it. Requests for
+// those keys that arrived after the transaction then wait until it has started.
 //
 // Guarantee: a transaction that waits for busy keys is delayed only by requests that arrived before
 // it, and by the few that had already started when it reserved its keys.
