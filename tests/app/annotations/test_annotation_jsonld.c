@@ -207,6 +207,6 @@ TEST(test_annotation_jsonld__bounds_bodies)
     assert_non_null(strstr(problem.text, "tags"));
     json_edit_set(json, "body/+", "{'type':'TextualBody','value':'v','purpose':'tagging'}");
     assert_int_equal(annotation_from_jsonld(json, &annotation, &problem), ERR_TOO_LARGE);
-    assert_non_null(strstr(problem.text, "bodies"));
+    assert_non_null(strstr(problem.text, "too many entries"));
     json_decref(json);
 }

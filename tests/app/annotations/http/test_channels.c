@@ -158,7 +158,7 @@ TEST_WITH(test_channels__refuse_another_keyspace_of_the_name, annotation_testbed
         annotation_testbed_refuse(t, targets[i], NULL, 409, "exists",
                                   "not a family of signed channels");
     annotation_testbed_refuse(t, "POST /v1/channels", "{\"name\":\"a\"}", 409, "exists",
-                              "namespace");
+                              "annotations need that name");
 }
 
 // --- lists
