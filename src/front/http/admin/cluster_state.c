@@ -298,7 +298,7 @@ static const char *overall_state(const struct view *view, const struct tolerance
     return healthy ? "healthy" : "degraded";
 }
 
-// Returns the progress of the slot copies that are under way between nodes, or JSON null if there
+// Returns the progress of the slot copies that are running between nodes, or JSON null if there
 // are none.
 static json_t *progress_json(const struct event_log *event_log)
 {
