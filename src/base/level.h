@@ -31,6 +31,7 @@ enum level {
     // Backup restore: the epoch and the next keyspace ID can be raised, and token hashes can be
     // imported. An annotation may exceed the old size limit to keep its original signature.
     LEVEL_RESTORES,
+    LEVEL_PEOPLE, // the reserved keyspaces for people and moderation; deletion of channels
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif

@@ -59,6 +59,12 @@ bool keyspace_name_is_valid(struct slice name)
     return true;
 }
 
+bool keyspace_name_is_reserved(struct slice name)
+{
+    return slice_equal(name, slice_of_text(KEYSPACE_REGISTRY)) ||
+           slice_equal(name, slice_of_text(KEYSPACE_CONTROL));
+}
+
 void keyspace_encode(struct buf *out, const struct keyspace *keyspace)
 {
     buf_append_varint(out, keyspace->id);
@@ -80,9 +86,10 @@ void keyspace_decode(struct cursor *in, struct keyspace *out)
     strategy &= (uint8_t) ~(ONE_PRIMARY_BIT | TOGETHER_BIT);
     out->replication_factor = cursor_u8(in);
     out->min_in_sync = cursor_u8(in);
-    if (in->failed || !keyspace_name_is_valid(name) || strategy >= STRATEGY_COUNT ||
-        out->replication_factor < 1 || out->replication_factor > NODES_MAX ||
-        out->min_in_sync < 1 || out->min_in_sync > NODES_MAX) {
+    bool is_named = keyspace_name_is_valid(name) || keyspace_name_is_reserved(name);
+    if (in->failed || !is_named || strategy >= STRATEGY_COUNT || out->replication_factor < 1 ||
+        out->replication_factor > NODES_MAX || out->min_in_sync < 1 ||
+        out->min_in_sync > NODES_MAX) {
         in->failed = true;
         return;
     }

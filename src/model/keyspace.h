@@ -6,6 +6,10 @@
 
 #define KEYSPACE_NAME_BYTES_MAX 64
 #define KEYSPACE_DEFAULT "default"
+#define KEYSPACE_ANNOTATIONS "annotations"
+// Reserved keyspaces. Clients can neither see nor address them.
+#define KEYSPACE_REGISTRY "_registry" // registry/registry.h
+#define KEYSPACE_CONTROL "_control"   // core/gossip/control.h
 
 // Copies of each key under `consistent` when nobody names a number. More nodes may be wanted than
 // there are: then every node holds a copy until others come.
@@ -46,6 +50,15 @@ WARN_UNUSED enum err primaries_parse(struct slice name, enum primaries *out);
 // 1 to KEYSPACE_NAME_BYTES_MAX bytes of a-z, 0-9, '-', '_', '.', '/', beginning and ending with a
 // letter or digit.
 bool keyspace_name_is_valid(struct slice name);
+
+// Returns whether `name` is KEYSPACE_REGISTRY or KEYSPACE_CONTROL. keyspace_name_is_valid rejects
+// both, so no user's keyspace has either name.
+bool keyspace_name_is_reserved(struct slice name);
+
+static inline bool keyspace_is_reserved(const char *name)
+{
+    return keyspace_name_is_reserved(slice_of_text(name));
+}
 
 void keyspace_encode(struct buf *out, const struct keyspace *keyspace);
 // Validates every field; a bad one fails the cursor.

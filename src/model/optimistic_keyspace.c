@@ -1,6 +1,6 @@
 #include "model/optimistic_keyspace.h"
 
-enum { FLAG_FAMILY = 1, FLAG_SIGNED = 2 };
+enum { FLAG_FAMILY = 1, FLAG_SIGNED = 2, FLAG_OWNER = 4 };
 
 struct optimistic_keyspace optimistic_keyspace_default(void)
 {
@@ -18,13 +18,21 @@ static bool pace_is_valid(uint64_t ms)
     return ms >= OPTIMISTIC_MS_MIN && ms <= OPTIMISTIC_MS_MAX;
 }
 
+static bool name_is_valid(const struct optimistic_keyspace *optimistic)
+{
+    if (!optimistic->has_owner)
+        return keyspace_name_is_valid(slice_of_text(optimistic->name));
+    return strcmp(optimistic->name, KEYSPACE_CONTROL) == 0 && optimistic->is_family &&
+           optimistic->is_signed;
+}
+
 bool optimistic_keyspace_is_valid(const struct optimistic_keyspace *optimistic)
 {
-    return keyspace_name_is_valid(slice_of_text(optimistic->name)) &&
-           optimistic->primary <= NODES_MAX && optimistic->rumor_k >= 1 &&
-           optimistic->rumor_k <= OPTIMISTIC_RUMOR_K_MAX && pace_is_valid(optimistic->rumor_ms) &&
-           pace_is_valid(optimistic->anti_entropy_ms) && pace_is_valid(optimistic->audit_ms) &&
-           pace_is_valid(optimistic->retention_ms) && pace_is_valid(optimistic->stability_ms);
+    return name_is_valid(optimistic) && optimistic->primary <= NODES_MAX &&
+           optimistic->rumor_k >= 1 && optimistic->rumor_k <= OPTIMISTIC_RUMOR_K_MAX &&
+           pace_is_valid(optimistic->rumor_ms) && pace_is_valid(optimistic->anti_entropy_ms) &&
+           pace_is_valid(optimistic->audit_ms) && pace_is_valid(optimistic->retention_ms) &&
+           pace_is_valid(optimistic->stability_ms);
 }
 
 void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspace *optimistic)
@@ -32,7 +40,8 @@ void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspac
     buf_append_varint(out, optimistic->id);
     buf_append_counted(out, slice_of_text(optimistic->name));
     buf_append_u8(out, (uint8_t)((optimistic->is_family ? FLAG_FAMILY : 0) |
-                                 (optimistic->is_signed ? FLAG_SIGNED : 0)));
+                                 (optimistic->is_signed ? FLAG_SIGNED : 0) |
+                                 (optimistic->has_owner ? FLAG_OWNER : 0)));
     buf_append_u64_be(out, optimistic->secret);
     buf_append_u8(out, optimistic->primary);
     buf_append_varint(out, optimistic->primary_epoch);
@@ -42,6 +51,8 @@ void optimistic_keyspace_encode(struct buf *out, const struct optimistic_keyspac
     buf_append_varint(out, optimistic->audit_ms);
     buf_append_varint(out, optimistic->retention_ms);
     buf_append_varint(out, optimistic->stability_ms);
+    if (optimistic->has_owner)
+        buf_append(out, optimistic->owner.bytes, SIGNING_KEY_BYTES);
 }
 
 void optimistic_keyspace_decode(struct cursor *in, struct optimistic_keyspace *out)
@@ -58,9 +69,14 @@ void optimistic_keyspace_decode(struct cursor *in, struct optimistic_keyspace *o
     out->audit_ms = cursor_varint(in);
     out->retention_ms = cursor_varint(in);
     out->stability_ms = cursor_varint(in);
-    in->failed |= !keyspace_name_is_valid(name) || (flags & ~(FLAG_FAMILY | FLAG_SIGNED)) != 0;
+    out->has_owner = (flags & FLAG_OWNER) != 0;
+    struct slice owner = cursor_bytes(in, out->has_owner ? SIGNING_KEY_BYTES : 0);
+    in->failed |= !keyspace_name_is_valid(name) && !keyspace_name_is_reserved(name);
+    in->failed |= (flags & ~(FLAG_FAMILY | FLAG_SIGNED | FLAG_OWNER)) != 0;
     if (in->failed)
         return;
+    if (out->has_owner)
+        memcpy(out->owner.bytes, owner.bytes, SIGNING_KEY_BYTES);
     memcpy(out->name, name.bytes, name.length);
     out->is_family = (flags & FLAG_FAMILY) != 0;
     out->is_signed = (flags & FLAG_SIGNED) != 0;

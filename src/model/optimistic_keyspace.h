@@ -5,6 +5,7 @@
 #ifndef BRUSIO_MODEL_OPTIMISTIC_KEYSPACE_H
 #define BRUSIO_MODEL_OPTIMISTIC_KEYSPACE_H
 
+#include "base/signing.h"
 #include "model/keyspace.h"
 #include "model/node_set.h"
 
@@ -27,6 +28,9 @@ struct optimistic_keyspace {
     uint64_t audit_ms;
     uint64_t retention_ms;
     uint64_t stability_ms;
+    // Set only for KEYSPACE_CONTROL, which accepts operations from the author `owner` alone.
+    bool has_owner;
+    struct signing_key owner;
 };
 
 // With the paces that a keyspace has when nobody chose others; without id, name and secret.

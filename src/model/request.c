@@ -79,9 +79,10 @@ static enum err check_change(const struct change *change)
         (unsigned)change->strategy >= STRATEGY_COUNT || change->replication_factor > NODES_MAX ||
         change->min_in_sync > NODES_MAX)
         return ERR_INVALID;
+    bool is_named = keyspace_name_is_valid(slice_of_text(change->name)) ||
+                    strcmp(change->name, KEYSPACE_REGISTRY) == 0;
     if (change->kind == CHANGE_KEYSPACE_CREATE &&
-        (!keyspace_name_is_valid(slice_of_text(change->name)) || change->replication_factor < 1 ||
-         change->min_in_sync < 1))
+        (!is_named || change->replication_factor < 1 || change->min_in_sync < 1))
         return ERR_INVALID;
     if (change->kind == CHANGE_MIN_IN_SYNC && change->min_in_sync < 1)
         return ERR_INVALID;
@@ -168,6 +169,8 @@ enum level request_level(const struct request *request)
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
     if (request->kind == REQUEST_GROUP || request->edit == EDIT_ADD_DECIMAL)
         return LEVEL_TRANSACTIONS;
+    if (request->kind == REQUEST_CHANGE && keyspace_is_reserved(request->change.name))
+        return LEVEL_PEOPLE;
     if (request->kind == REQUEST_CHANGE && request->change.sets_primaries)
         return LEVEL_GROUPS;
     if (request->kind == REQUEST_CHANGE && is_of_permit(&request->change))

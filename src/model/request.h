@@ -157,6 +157,8 @@ struct request {
     bool only_stable;     // of a read: what the primary has found to be stable, and nothing else
     uint64_t since;       // of an export or exchange: the store id of a peer, 0 for none
     uint64_t now_ms;      // the time when it was asked, UTC; 0: not said. An export says it
+    // The key that signs a write in a signed keyspace; borrowed. NULL selects the node's own key.
+    const struct signing_secret *author;
 };
 
 // What an import did.

@@ -104,6 +104,8 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
                    uint64_t handle, const struct request *request)
 {
     bool dead = request->kind == REQUEST_DELETE;
+    const struct signing_secret *author =
+        request->author != NULL ? request->author : gossip->author;
     struct space_written written = {0};
     struct space_write write = {.key = request->key,
                                 .value = request->value,
@@ -111,7 +113,7 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
                                 .expiry_ms = expiry_of(gossip, request),
                                 .condition = request->condition,
                                 .expected = request->expected,
-                                .author = replica->space.setting.is_signed ? gossip->author : NULL};
+                                .author = replica->space.setting.is_signed ? author : NULL};
     enum err error = space_write(&replica->space, effects, &write, &written);
     struct reply reply = {.error = error, .existed = written.existed, .stamp = written.stamp};
     if (error != ERR_OK) {

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/gossip/answers.h"
 #include "core/gossip/bundles.h"
+#include "core/gossip/control_record.h"
 #include "core/gossip/hello.h"
 #include "core/gossip/deferred.h"
 #include "core/gossip/pace.h"
@@ -26,6 +27,8 @@ static void on_change(void *context, struct space *space, struct slice key)
 {
     struct gossip *gossip = context;
     feed_add(&gossip->feed, space->id, key);
+    gossip->has_new_deletions |=
+        space->setting.has_owner && control_key_kind(key) == CONTROL_DELETION;
 }
 
 static void set_clocks(struct gossip *gossip, struct replica *replica)
@@ -76,6 +79,8 @@ enum err gossip_join(struct gossip *gossip, uint64_t id, uint32_t keyspace, stru
     rumor_init(&replica->rumor, &rumor, rng_u64(&gossip->rng));
     replica->setting = *setting;
     replica->keyspace = keyspace;
+    if (setting->space.has_owner)
+        gossip->control_family = keyspace;
     if (channel.length > 0)
         memcpy(replica->channel, channel.bytes, channel.length);
     buf_init(&replica->crowded, REPLICA_CROWDED_BYTES_MAX);
@@ -171,6 +176,7 @@ void gossip_init(struct gossip *gossip, const struct gossip_config *config,
     overlay_init(&gossip->overlay, store);
     list_init(&gossip->replicas);
     table_init(&gossip->replicas_by_id);
+    table_init(&gossip->replicas_by_name);
     list_init(&gossip->sessions);
     list_init(&gossip->replies);
     list_init(&gossip->carried);
@@ -189,6 +195,7 @@ void gossip_release(struct gossip *gossip)
     while (!list_empty(&gossip->replicas))
         free_replica(gossip, LIST_ITEM(gossip->replicas.next, struct replica, link));
     table_release(&gossip->replicas_by_id);
+    table_release(&gossip->replicas_by_name);
     deferred_release(gossip);
     peers_release(&gossip->peers);
     recent_release(&gossip->feed);

@@ -12,6 +12,9 @@
 // NEARBY_BYTES_MAX.
 void nearby_note(struct gossip *gossip, uint32_t keyspace, struct slice channel);
 
+// Removes a channel from the list.
+void nearby_forget(struct gossip *gossip, uint32_t keyspace, struct slice channel);
+
 // Reads the next channel from a cursor over gossip->nearby. Returns false at the end. `channel`
 // points into the list.
 bool nearby_next(struct cursor *in, uint32_t *keyspace, struct slice *channel);

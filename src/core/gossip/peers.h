@@ -21,7 +21,7 @@
 #include "model/cluster_map.h"
 
 #define PEERS_MAX 10000u
-#define PEER_SPACES_MAX 1024u
+#define PEER_SPACES_MAX 2176u
 // Of other peers in one hello.
 #define PEERS_TOLD_MAX 16u
 #define PEERS_TOLD_BYTES_MAX (PEERS_TOLD_MAX * (8u + 2u + ADDRESS_BYTES_MAX))

@@ -22,10 +22,57 @@ struct replica *replica_find(const struct gossip *gossip, uint64_t id)
     return replica != NULL && !replica->leaving ? replica : NULL;
 }
 
+struct name {
+    uint32_t keyspace;
+    struct slice channel;
+};
+
+static uint64_t hash_of_name(const struct gossip *gossip, uint32_t keyspace, struct slice channel)
+{
+    return hash64(channel, hash_of(gossip, keyspace));
+}
+
+static bool has_name(const struct table_node *node, const void *wanted)
+{
+    const struct replica *replica = LIST_ITEM(node, const struct replica, name_node);
+    const struct name *name = wanted;
+    return replica->keyspace == name->keyspace &&
+           slice_equal(slice_of_text(replica->channel), name->channel);
+}
+
+struct replica *replica_find_any_named(const struct gossip *gossip, uint32_t keyspace,
+                                       struct slice channel)
+{
+    const struct name name = {keyspace, channel};
+    struct table_node *node = table_find(&gossip->replicas_by_name,
+                                         hash_of_name(gossip, keyspace, channel), has_name, &name);
+    return node != NULL ? LIST_ITEM(node, struct replica, name_node) : NULL;
+}
+
+struct replica *replica_find_named(const struct gossip *gossip, uint32_t keyspace,
+                                   struct slice channel)
+{
+    struct replica *replica = replica_find_any_named(gossip, keyspace, channel);
+    return replica != NULL && !replica->leaving ? replica : NULL;
+}
+
+bool replica_channels_are_full(const struct gossip *gossip)
+{
+    uint32_t count = 0;
+    for (const struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        const struct replica *replica = LIST_ITEM(at, const struct replica, link);
+        count +=
+            replica->channel[0] != '\0' && !replica->setting.space.has_owner && !replica->leaving;
+    }
+    return count >= GOSSIP_CHANNELS_MAX;
+}
+
 void replica_add(struct gossip *gossip, struct replica *replica)
 {
     list_append(&gossip->replicas, &replica->link);
     table_add(&gossip->replicas_by_id, &replica->node, hash_of(gossip, replica->space.id));
+    table_add(&gossip->replicas_by_name, &replica->name_node,
+              hash_of_name(gossip, replica->keyspace, slice_of_text(replica->channel)));
     gossip->replica_count++;
 }
 
@@ -33,6 +80,7 @@ void replica_remove(struct gossip *gossip, struct replica *replica)
 {
     list_remove(&replica->link);
     table_remove(&gossip->replicas_by_id, &replica->node);
+    table_remove(&gossip->replicas_by_name, &replica->name_node);
     gossip->replica_count--;
 }
 

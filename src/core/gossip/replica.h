@@ -66,6 +66,7 @@ struct replica_gift {
 struct replica {
     struct list link;
     struct table_node node; // by id
+    struct table_node name_node;
     struct space space;
     struct rumor rumor;
     struct replica_setting setting;
@@ -109,6 +110,15 @@ struct replica {
 struct replica *replica_find(const struct gossip *gossip, uint64_t id);
 // The same, also while it is being left.
 struct replica *replica_find_any(const struct gossip *gossip, uint64_t id);
+// Finds a replica by keyspace and channel name. A channel's id cannot be derived from its name
+// alone, because the id changes when the channel is deleted and created again (control.h).
+struct replica *replica_find_named(const struct gossip *gossip, uint32_t keyspace,
+                                   struct slice channel);
+// Like replica_find_named, but also finds a replica that is being removed.
+struct replica *replica_find_any_named(const struct gossip *gossip, uint32_t keyspace,
+                                       struct slice channel);
+// Returns whether this peer has GOSSIP_CHANNELS_MAX channels and can create no further one.
+bool replica_channels_are_full(const struct gossip *gossip);
 // Its place among all.
 void replica_add(struct gossip *gossip, struct replica *replica);
 void replica_remove(struct gossip *gossip, struct replica *replica);

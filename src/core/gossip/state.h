@@ -9,7 +9,10 @@
 #include "core/gossip/session.h"
 
 #define GOSSIP_SESSIONS_MAX 64u
-#define GOSSIP_REPLICAS_MAX 1024u
+// The limit on channels, not counting control channels (control.h).
+#define GOSSIP_CHANNELS_MAX 1024u
+// Room for all channels, their control channels, and the keyspaces that have no channels.
+#define GOSSIP_REPLICAS_MAX PEER_SPACES_MAX
 #define GOSSIP_REPLIES_MAX 65536u
 #define GOSSIP_CARRIED_MAX 4u // running bundle imports and exports
 #define GOSSIP_STEP_BYTES (128u << 10)
@@ -55,8 +58,11 @@ struct gossip {
     struct overlay overlay;
     struct list replicas;
     struct table replicas_by_id;
+    struct table replicas_by_name;
     uint32_t replica_count;
-    uint64_t wake_us; // the earliest timer of any replica
+    uint32_t control_family; // the id of KEYSPACE_CONTROL; 0 before its first replica
+    bool has_new_deletions;  // a channel deletion has arrived; the caller resets this flag
+    uint64_t wake_us;        // the earliest timer of any replica
     struct list sessions;
     uint32_t session_count;
     struct list carried; // running bundle imports and exports

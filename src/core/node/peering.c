@@ -1,26 +1,49 @@
 #include "core/node/peering.h"
 
 #include "base/check.h"
+#include "core/gossip/control.h"
 
 enum {
     NOTE_LOOK_US = 1000 * 1000,      // between looks at whom to remember
     NOTE_PAUSE_US = 30 * 1000 * 1000 // after one that had to be written down
 };
 
+// Returns how often the channel has been deleted. Only annotation channels can be deleted, and
+// their control channels are deleted with them (rule R21).
+static uint64_t generation_of(const struct peering *peering, uint32_t keyspace,
+                              struct slice channel)
+{
+    const struct optimistic_keyspace *family =
+        cluster_map_optimistic(&peering->agreement->map, keyspace);
+    bool can_be_deleted =
+        family != NULL && (family->has_owner || strcmp(family->name, KEYSPACE_ANNOTATIONS) == 0);
+    return can_be_deleted ? control_generation(&peering->gossip, channel) : 0;
+}
+
+// Returns the space id of a keyspace, or of a channel that has never been deleted.
+static uint64_t first_id_of(const struct peering *peering, uint32_t keyspace, struct slice channel)
+{
+    return control_space_id(peering->agreement->map.cluster, keyspace, channel, 0);
+}
+
+// Returns the space id that a new replica of the keyspace or channel gets.
 static uint64_t id_of(const struct peering *peering, uint32_t keyspace, struct slice channel)
 {
-    struct cluster_id cluster = peering->agreement->map.cluster;
-    return space_id_of(cluster.high, cluster.low, keyspace, channel);
+    return control_space_id(peering->agreement->map.cluster, keyspace, channel,
+                            generation_of(peering, keyspace, channel));
 }
 
 static struct replica_setting setting_of(const struct peering *peering,
                                          const struct optimistic_keyspace *optimistic)
 {
+    bool holds_notes = optimistic->is_signed && !optimistic->has_owner;
     return (struct replica_setting){
         .space = {.secret = optimistic->secret,
                   .is_signed = optimistic->is_signed,
-                  .fits = optimistic->is_signed ? peering->signed_fits : NULL,
-                  .labelling = optimistic->is_signed ? peering->signed_labelling : NULL},
+                  .fits = holds_notes ? peering->signed_fits : NULL,
+                  .labelling = holds_notes ? peering->signed_labelling : NULL,
+                  .has_owner = optimistic->has_owner,
+                  .owner = optimistic->owner},
         .rumor_k = optimistic->rumor_k,
         .rumor_ms = optimistic->rumor_ms,
         .anti_entropy_ms = optimistic->anti_entropy_ms,
@@ -47,10 +70,9 @@ static void tell_primary(struct peering *peering, const struct optimistic_keyspa
 }
 
 static enum err keep(struct peering *peering, const struct optimistic_keyspace *optimistic,
-                     struct slice channel)
+                     struct slice channel, uint64_t id)
 {
     struct replica_setting setting = setting_of(peering, optimistic);
-    uint64_t id = id_of(peering, optimistic->id, channel);
     enum err error =
         gossip_join(&peering->gossip, id, optimistic->id, channel, &setting, peering->now_us);
     if (error == ERR_OK)
@@ -61,7 +83,10 @@ static enum err keep(struct peering *peering, const struct optimistic_keyspace *
 static void note(struct peering *peering, uint32_t keyspace, struct slice channel,
                  enum subscription_state state)
 {
-    const struct subscription subscription = {keyspace, channel, state};
+    struct subscription subscription = {.keyspace = keyspace, .channel = channel, .state = state};
+    const struct replica *replica = replica_find_any_named(&peering->gossip, keyspace, channel);
+    if (replica != NULL && replica->space.id != first_id_of(peering, keyspace, channel))
+        subscription.space = replica->space.id;
     subscription_note(&peering->gossip.overlay, peering->effects, &subscription);
 }
 
@@ -69,9 +94,13 @@ static void note(struct peering *peering, uint32_t keyspace, struct slice channe
 static enum err keep_channel(struct peering *peering, const struct optimistic_keyspace *optimistic,
                              struct slice channel)
 {
-    if (replica_find(&peering->gossip, id_of(peering, optimistic->id, channel)) != NULL)
-        return ERR_OK;
-    enum err error = keep(peering, optimistic, channel);
+    const struct replica *replica =
+        replica_find_any_named(&peering->gossip, optimistic->id, channel);
+    if (replica != NULL)
+        return replica->leaving ? ERR_BUSY : ERR_OK;
+    if (channel.length > 0 && !optimistic->has_owner && replica_channels_are_full(&peering->gossip))
+        return ERR_FULL;
+    enum err error = keep(peering, optimistic, channel, id_of(peering, optimistic->id, channel));
     if (error != ERR_OK)
         return error;
     note(peering, optimistic->id, channel, SUBSCRIPTION_KEPT);
@@ -109,6 +138,12 @@ static bool is_wanted(struct peering *peering, const struct optimistic_keyspace 
 {
     if (!peering->roams)
         return true;
+    // A control channel is replicated wherever its annotation channel is.
+    if (optimistic->has_owner) {
+        const struct optimistic_keyspace *notes = cluster_map_optimistic_named(
+            &peering->agreement->map, slice_of_text(KEYSPACE_ANNOTATIONS));
+        return notes != NULL && replica_find_named(&peering->gossip, notes->id, channel) != NULL;
+    }
     enum subscription_state state =
         subscription_state_of(&peering->gossip.overlay, optimistic->id, channel);
     return is_told(peering, optimistic, channel) && state != SUBSCRIPTION_LEAVING &&
@@ -122,10 +157,15 @@ static void on_left(void *context, uint32_t keyspace, struct slice channel)
     struct peering *peering = context;
     const struct optimistic_keyspace *optimistic =
         cluster_map_optimistic(&peering->agreement->map, keyspace);
+    bool is_deleted = optimistic == NULL ||
+                      replica_find_any_named(&peering->gossip, keyspace, channel)->is_deleted;
     note(peering, keyspace, channel,
-         optimistic == NULL                      ? SUBSCRIPTION_NONE
+         is_deleted                              ? SUBSCRIPTION_NONE
          : is_told(peering, optimistic, channel) ? SUBSCRIPTION_GONE
                                                  : SUBSCRIPTION_HELD);
+    // The peers' replies show whether the channel has been created again in the meantime.
+    if (is_deleted)
+        hello_tell_anew(&peering->gossip);
 }
 
 // Members keep every channel, so that what anybody writes is made stable and found by others.
@@ -134,8 +174,13 @@ static void on_channel(void *context, uint64_t id, uint32_t keyspace, struct sli
     struct peering *peering = context;
     const struct optimistic_keyspace *optimistic =
         cluster_map_optimistic(&peering->agreement->map, keyspace);
-    if (optimistic == NULL || !optimistic->is_family || !keyspace_name_is_valid(channel) ||
-        id != id_of(peering, keyspace, channel) || !is_wanted(peering, optimistic, channel))
+    if (optimistic == NULL || !optimistic->is_family || !keyspace_name_is_valid(channel))
+        return;
+    if (id != id_of(peering, keyspace, channel)) {
+        nearby_forget(&peering->gossip, keyspace, channel);
+        return;
+    }
+    if (!is_wanted(peering, optimistic, channel))
         return;
     // Without room for more, others keep it.
     enum err error = keep_channel(peering, optimistic, channel);
@@ -244,11 +289,18 @@ static bool is_deleted(const struct peering *peering, uint32_t keyspace)
     return keyspace < map->next_keyspace_id && cluster_map_optimistic(map, keyspace) == NULL;
 }
 
+static uint64_t noted_id_of(const struct peering *peering, const struct subscription *subscription)
+{
+    return subscription->space != 0
+               ? subscription->space
+               : first_id_of(peering, subscription->keyspace, subscription->channel);
+}
+
 // What this node has of a keyspace that went while it was away.
 static void drop_noted(struct peering *peering, const struct subscription *subscription)
 {
     const struct replica_setting setting = replica_setting_default();
-    uint64_t id = id_of(peering, subscription->keyspace, subscription->channel);
+    uint64_t id = noted_id_of(peering, subscription);
     enum err error = gossip_join(&peering->gossip, id, subscription->keyspace,
                                  subscription->channel, &setting, peering->now_us);
     // Without room for one more replica, the next start goes on.
@@ -264,10 +316,11 @@ static void keep_one(struct peering *peering, const struct subscription *subscri
         drop_noted(peering, subscription);
     if (optimistic == NULL || subscription->state == SUBSCRIPTION_GONE ||
         subscription->state == SUBSCRIPTION_HELD ||
-        keep(peering, optimistic, subscription->channel) != ERR_OK)
+        keep(peering, optimistic, subscription->channel, noted_id_of(peering, subscription)) !=
+            ERR_OK)
         return;
     if (subscription->state == SUBSCRIPTION_LEAVING)
-        gossip_leave_on(&peering->gossip, id_of(peering, optimistic->id, subscription->channel));
+        gossip_leave_on(&peering->gossip, noted_id_of(peering, subscription));
 }
 
 // Those of earlier runs; they are gathered first, for nothing may be read inside of a scan. A store
@@ -284,7 +337,8 @@ static void keep_noted(struct peering *peering)
     buf_release(&notes);
 }
 
-// The channels that a roaming peer was told to keep, "annotations/linux".
+// The channels that a roaming peer was told to keep, "annotations/linux". The command line does
+// not create a deleted channel again, because it names only the first generation.
 static void keep_wanted(struct peering *peering)
 {
     const struct cluster_map *map = &peering->agreement->map;
@@ -292,17 +346,37 @@ static void keep_wanted(struct peering *peering)
     for (unsigned i = 0; i < peering->wanted_count; i++)
         for (unsigned j = 0; j < map->optimistic_count; j++)
             if (is_below(&map->optimistic[j], slice_of_text(peering->wanted[i]), &channel))
-                on_channel(peering, id_of(peering, map->optimistic[j].id, channel),
+                on_channel(peering, first_id_of(peering, map->optimistic[j].id, channel),
                            map->optimistic[j].id, channel);
 }
 
 // What is noted of it says that there is data of it here, and is there before any.
-static void keep_unasked(struct peering *peering, const struct optimistic_keyspace *optimistic)
+static void keep_unasked(struct peering *peering, const struct optimistic_keyspace *optimistic,
+                         struct slice channel)
 {
-    struct slice whole = slice_of(NULL, 0);
-    if (keep(peering, optimistic, whole) == ERR_OK &&
-        subscription_state_of(&peering->gossip.overlay, optimistic->id, whole) == SUBSCRIPTION_NONE)
-        note(peering, optimistic->id, whole, SUBSCRIPTION_HELD);
+    uint32_t id = optimistic->id;
+    if (keep(peering, optimistic, channel, first_id_of(peering, id, channel)) == ERR_OK &&
+        subscription_state_of(&peering->gossip.overlay, id, channel) == SUBSCRIPTION_NONE)
+        note(peering, id, channel, SUBSCRIPTION_HELD);
+}
+
+// Removes the replicas of deleted channels (rule R21).
+static void drop_deleted_channels(struct peering *peering)
+{
+    struct gossip *gossip = &peering->gossip;
+    if (!gossip->has_new_deletions)
+        return;
+    gossip->has_new_deletions = false;
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        const struct replica *replica = LIST_ITEM(at, struct replica, link);
+        struct slice channel = slice_of_text(replica->channel);
+        if (generation_of(peering, replica->keyspace, channel) == 0 ||
+            replica->space.id == id_of(peering, replica->keyspace, channel))
+            continue;
+        nearby_forget(gossip, replica->keyspace, channel);
+        gossip_drop(gossip, replica->space.id);
+    }
+    effects_wake(peering->effects, gossip->wake_us);
 }
 
 // Of keyspaces that are new in the map; and, after a start, of all.
@@ -316,9 +390,13 @@ static void keep_all(struct peering *peering)
     for (unsigned i = 0; i < map->optimistic_count; i++) {
         const struct optimistic_keyspace *optimistic = &map->optimistic[i];
         if (!optimistic->is_family && is_wanted(peering, optimistic, slice_of(NULL, 0)))
-            keep_unasked(peering, optimistic);
+            keep_unasked(peering, optimistic, slice_of(NULL, 0));
+        if (optimistic->has_owner)
+            keep_unasked(peering, optimistic, slice_of_text(CONTROL_CATALOG));
     }
     keep_noted(peering);
+    peering->gossip.has_new_deletions = true;
+    drop_deleted_channels(peering);
     keep_wanted(peering);
 }
 
@@ -381,6 +459,7 @@ void peering_tick(struct peering *peering, struct effects *effects, bool full)
     begin(peering, effects);
     peering->gossip.room_low = full;
     tell_primaries(peering);
+    drop_deleted_channels(peering);
     gossip_tick(&peering->gossip, effects);
     note_peers(peering);
 }
@@ -398,6 +477,7 @@ void peering_on_message(struct peering *peering, struct effects *effects, uint64
     begin(peering, effects);
     tell_primaries(peering);
     gossip_on_message(&peering->gossip, effects, peer, message);
+    drop_deleted_channels(peering);
 }
 
 void peering_on_beacon(struct peering *peering, struct effects *effects, uint64_t store_id,
@@ -420,16 +500,29 @@ static void answer(struct effects *effects, uint64_t handle, enum err error)
     effects_reply(effects, handle, &(struct reply){.error = error});
 }
 
+// Returns the space id of this node's replica, or 0 if there is none.
+static uint64_t kept_id_of(const struct peering *peering, uint32_t keyspace, struct slice channel)
+{
+    const struct replica *replica = replica_find_named(&peering->gossip, keyspace, channel);
+    return replica != NULL ? replica->space.id : 0;
+}
+
 // A member keeps everything.
 static enum err unsubscribe(struct peering *peering, const struct optimistic_keyspace *optimistic,
                             struct slice channel)
 {
     if (!peering->roams)
         return ERR_ILLEGAL;
-    enum err error = gossip_leave(&peering->gossip, id_of(peering, optimistic->id, channel));
-    if (error == ERR_OK)
-        note(peering, optimistic->id, channel, SUBSCRIPTION_LEAVING);
-    return error;
+    enum err error = gossip_leave(&peering->gossip, kept_id_of(peering, optimistic->id, channel));
+    if (error != ERR_OK)
+        return error;
+    note(peering, optimistic->id, channel, SUBSCRIPTION_LEAVING);
+    const struct replica *control = control_find(&peering->gossip, channel);
+    if (control != NULL && strcmp(optimistic->name, KEYSPACE_ANNOTATIONS) == 0) {
+        gossip_leave_on(&peering->gossip, control->space.id);
+        note(peering, control->keyspace, channel, SUBSCRIPTION_LEAVING);
+    }
+    return ERR_OK;
 }
 
 // What the request asks of what is kept here.
@@ -470,7 +563,8 @@ bool peering_request(struct peering *peering, struct effects *effects, uint64_t 
         deferred_reply(&peering->gossip, effects, handle, &(struct reply){.error = ERR_OK});
     else
         gossip_request(&peering->gossip, effects, handle,
-                       id_of(peering, request->keyspace, request->channel), request);
+                       kept_id_of(peering, request->keyspace, request->channel), request);
+    drop_deleted_channels(peering);
     effects_wake(effects, peering->gossip.wake_us);
     return true;
 }

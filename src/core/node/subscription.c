@@ -5,7 +5,11 @@
 static const char prefix[] = "channel/";
 static const char prefix_end[] = "channel0";
 
-enum { PREFIX_BYTES = sizeof prefix - 1, NAME_BYTES_MAX = PREFIX_BYTES + 4 };
+enum {
+    PREFIX_BYTES = sizeof prefix - 1,
+    NAME_BYTES_MAX = PREFIX_BYTES + 4,
+    VALUE_BYTES_WITH_SPACE = 1 + 8
+};
 
 static void name_of(struct buf *out, uint32_t keyspace, struct slice channel)
 {
@@ -18,7 +22,8 @@ static void name_of(struct buf *out, uint32_t keyspace, struct slice channel)
 
 static enum subscription_state state_of(struct slice value)
 {
-    bool good = value.length == 1 && value.bytes[0] < SUBSCRIPTION_STATE_COUNT;
+    bool good = (value.length == 1 || value.length == VALUE_BYTES_WITH_SPACE) &&
+                value.bytes[0] < SUBSCRIPTION_STATE_COUNT;
     return good ? (enum subscription_state)value.bytes[0] : SUBSCRIPTION_NONE;
 }
 
@@ -37,12 +42,17 @@ void subscription_note(struct overlay *overlay, struct effects *effects,
                        const struct subscription *subscription)
 {
     struct buf name;
-    uint8_t state = (uint8_t)subscription->state;
+    struct buf value;
+    buf_init(&value, VALUE_BYTES_WITH_SPACE);
+    buf_append_u8(&value, (uint8_t)subscription->state);
+    if (subscription->space != 0)
+        buf_append_u64_be(&value, subscription->space);
     name_of(&name, subscription->keyspace, subscription->channel);
     if (subscription->state == SUBSCRIPTION_NONE)
         overlay_remove(overlay, effects, STORE_META, buf_slice(&name));
     else
-        overlay_put(overlay, effects, STORE_META, buf_slice(&name), slice_of(&state, 1));
+        overlay_put(overlay, effects, STORE_META, buf_slice(&name), buf_slice(&value));
+    buf_release(&value);
     buf_release(&name);
 }
 
@@ -64,6 +74,8 @@ static bool gather(void *context, struct slice name, struct slice value)
     buf_append_u32_be(list->out, keyspace);
     buf_append_counted(list->out, channel);
     buf_append_u8(list->out, (uint8_t)state);
+    struct cursor space = cursor_of(slice_of(value.bytes + 1, value.length - 1));
+    buf_append_u64_be(list->out, cursor_left(&space) > 0 ? cursor_u64_be(&space) : 0);
     return ++list->count < SUBSCRIPTIONS_MAX;
 }
 
@@ -81,5 +93,6 @@ bool subscription_next(struct cursor *in, struct subscription *out)
     out->keyspace = cursor_u32_be(in);
     out->channel = cursor_counted(in);
     out->state = (enum subscription_state)cursor_u8(in);
+    out->space = cursor_u64_be(in);
     return !in->failed;
 }

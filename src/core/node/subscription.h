@@ -12,7 +12,7 @@
 #include "core/effect/overlay.h"
 #include "model/keyspace.h"
 
-#define SUBSCRIPTIONS_MAX 4096u
+#define SUBSCRIPTIONS_MAX 8192u
 
 enum subscription_state {
     SUBSCRIPTION_NONE,    // nothing is noted
@@ -27,6 +27,8 @@ struct subscription {
     uint32_t keyspace;
     struct slice channel; // empty: the keyspace itself; borrowed
     enum subscription_state state;
+    // The replica's space id, or 0 if space_id_of derives the id from the channel's name.
+    uint64_t space;
 };
 
 // Borrows the channel's bytes, at most KEYSPACE_NAME_BYTES_MAX.
@@ -40,6 +42,6 @@ void subscription_note(struct overlay *overlay, struct effects *effects,
 WARN_UNUSED enum err subscriptions_list(struct overlay *overlay, struct buf *out);
 bool subscription_next(struct cursor *in, struct subscription *out);
 
-#define SUBSCRIPTIONS_BYTES_MAX (SUBSCRIPTIONS_MAX * (8u + KEYSPACE_NAME_BYTES_MAX))
+#define SUBSCRIPTIONS_BYTES_MAX (SUBSCRIPTIONS_MAX * (16u + KEYSPACE_NAME_BYTES_MAX))
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
+#include "core/space/space_signers.h"
 
 static const char id_domain[] = "brusio space 1";
 
@@ -36,6 +37,7 @@ static void init_memory(struct space *space)
     buf_init(&space->scratch, 1 + OPERATION_BYTES_MAX);
     buf_init(&space->swept_after, STORE_KEY_BYTES_MAX);
     buf_init(&space->labelled_after, STORE_KEY_BYTES_MAX);
+    buf_init(&space->signers, SPACE_SIGNERS_BYTES_MAX);
 }
 
 static void release_memory(struct space *space)
@@ -50,6 +52,7 @@ static void release_memory(struct space *space)
     buf_release(&space->scratch);
     buf_release(&space->swept_after);
     buf_release(&space->labelled_after);
+    buf_release(&space->signers);
 }
 
 enum err space_open(struct space *space, uint64_t id, const struct space_setting *setting,
@@ -71,8 +74,6 @@ enum err space_open(struct space *space, uint64_t id, const struct space_setting
 void space_release(struct space *space)
 {
     release_memory(space);
-    space->author = (struct signing_secret){0};
-    space->has_author = false;
 }
 
 void space_reset(struct space *space)

@@ -63,6 +63,9 @@ struct space_setting {
     bool is_signed;  // operations are signed, and their keys begin with their author's fingerprint
     space_fit *fits; // NULL: anything
     const struct space_labelling *labelling; // borrowed; NULL: no key has labels
+    // If set, a signed space treats the operations of every author except `owner` as forged.
+    bool has_owner;
+    struct signing_key owner;
 };
 
 // How far the index of labels is. Until it is whole nothing is looked up in it.
@@ -111,9 +114,8 @@ struct space {
     uint64_t last_next;
     struct lost_origin lost[SPACE_LOST_MAX];
     uint32_t lost_count;
-    struct signing_secret author; // of the last write here, to sign what is issued again
-    bool has_author;
-    struct rng rng; // draws origins
+    struct buf signers; // the keys that signed this process's writes, kept for reissuing (rule R1)
+    struct rng rng;     // draws origins
     struct space_digests digests;
     uint64_t certificates;
     uint64_t covered;                // bare and kept headers

@@ -8,6 +8,7 @@
 #include "base/rule.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
+#include "core/space/space_signers.h"
 
 // --- loading and storing a key's headers
 
@@ -375,6 +376,13 @@ static enum err check_condition(const struct space_write *write, const struct ve
     return holds ? ERR_OK : ERR_MISMATCH;
 }
 
+static bool may_write(const struct space *space, struct slice key, const struct signing_key *author)
+{
+    const struct space_setting *setting = &space->setting;
+    return space_key_is_of(key, author) &&
+           (!setting->has_owner || memcmp(author, &setting->owner, sizeof *author) == 0);
+}
+
 static enum err check_author(const struct space *space, struct slice key,
                              const struct signing_secret *author)
 {
@@ -383,7 +391,7 @@ static enum err check_author(const struct space *space, struct slice key,
     if (author == NULL)
         return ERR_DENIED;
     struct signing_key public = signing_key_of(author);
-    return space_key_is_of(key, &public) ? ERR_OK : ERR_DENIED;
+    return may_write(space, key, &public) ? ERR_OK : ERR_DENIED;
 }
 
 static enum err check_room(const struct space *space, const struct space_write *write)
@@ -472,10 +480,7 @@ enum err space_write(struct space *space, struct effects *effects, const struct 
         error = issue(space, effects, &operation, write->author);
     if (error != ERR_OK)
         return error;
-    if (write->author != NULL) {
-        space->author = *write->author;
-        space->has_author = true;
-    }
+    space_signers_add(space, write->key, write->author);
     out->dot = operation.dot;
     out->count++;
     out->stamp = operation_stamp(&operation);
@@ -541,13 +546,9 @@ static void reissue(struct space *space, struct effects *effects, const struct o
                     uint64_t id_head)
 {
     struct operation again;
-    const struct signing_secret *author = NULL;
-    if (old->is_signed) {
-        struct signing_key key = signing_key_of(&space->author);
-        if (!space->has_author || memcmp(&key, &old->author, sizeof key) != 0)
-            return; // the signing key is not available; a later full repair handles this write
-        author = &space->author;
-    }
+    const struct signing_secret *author = space_signers_find(space, old->key);
+    if (space->setting.is_signed && author == NULL)
+        return; // the signing key is not available; a later full repair handles this write
     if (space_hand_load_tidy(space, old->key) != ERR_OK)
         return;
     const struct version *version = find_in_hand(space, old->dot, id_head);
@@ -625,7 +626,7 @@ static bool is_authentic(const struct space *space, const struct operation *oper
                          enum operation_form form)
 {
     if (space->setting.is_signed &&
-        (!operation->is_signed || !space_key_is_of(operation->key, &operation->author)))
+        (!operation->is_signed || !may_write(space, operation->key, &operation->author)))
         return false;
     if (form == OPERATION_PUT && !operation_value_is_good(operation))
         return false;
@@ -867,10 +868,7 @@ enum err space_expire(struct space *space, struct effects *effects, struct slice
         space->next = next;
         return error;
     }
-    if (space->setting.is_signed) {
-        space->author = *author;
-        space->has_author = true;
-    }
+    space_signers_add(space, key, author);
     *out = operation.dot;
     return ERR_OK;
 }

@@ -22,6 +22,8 @@ bool database_find(const struct host *host, uint32_t number, struct database *ou
     const struct optimistic_keyspace *optimistic = cluster_map_optimistic(map, number);
     if (strong == NULL && (optimistic == NULL || optimistic->is_family))
         return false;
+    if (strong != NULL && keyspace_is_reserved(strong->keyspace.name))
+        return false;
     *out = (struct database){.number = number,
                              .name = strong != NULL ? strong->keyspace.name : optimistic->name,
                              .is_optimistic = strong == NULL,

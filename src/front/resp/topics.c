@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "front/resp/client.h"
+#include "front/resp/databases.h"
 #include "front/resp/glob.h"
 
 #include <inttypes.h>
@@ -281,7 +282,10 @@ void topics_run(struct resp *resp)
         while ((error = commits_after(&strong->commits, topics->delivered_commits, &commit)) ==
                ERR_OK) {
             topics->delivered_commits++;
-            deliver_commit(topics, &commit);
+            struct database database;
+            // The registry is not a database, and its keys must not appear in notifications.
+            if (database_find(resp->host, commit.keyspace, &database))
+                deliver_commit(topics, &commit);
         }
     if (error == ERR_TOO_LARGE) {
         disconnect_all(topics);

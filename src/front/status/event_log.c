@@ -164,9 +164,10 @@ static void compare_keyspaces(const struct update *update)
     const struct cluster_map *map = update->map;
     record_deleted_keyspaces(update);
     for (unsigned i = 0; i < map->keyspace_count; i++)
-        compare_keyspace(update, &map->keyspaces[i].keyspace);
+        if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
+            compare_keyspace(update, &map->keyspaces[i].keyspace);
     for (unsigned i = 0; i < map->optimistic_count; i++) {
-        if (map->optimistic[i].id >= event_log->next_keyspace_id)
+        if (map->optimistic[i].id >= event_log->next_keyspace_id && !map->optimistic[i].has_owner)
             record(update, CLUSTER_EVENT_KEYSPACE_CREATED, NODE_NONE,
                    "Keyspace \"%s\" was created.", map->optimistic[i].name);
     }

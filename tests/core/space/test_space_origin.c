@@ -349,7 +349,7 @@ static void key_of(const struct signing_secret *author, char name, uint8_t out[1
     out[SPACE_FINGERPRINT_BYTES] = (uint8_t)name;
 }
 
-TEST(test_space__issues_again_in_the_name_of_who_wrote_last)
+TEST(test_space__reissues_the_writes_of_every_author)
 {
     struct space_setting setting = {.is_signed = true};
     struct space_bench *bench = bench_new(2, &setting);
@@ -365,7 +365,7 @@ TEST(test_space__issues_again_in_the_name_of_who_wrote_last)
         assert_int_equal(bench_write(bench, A, &write, &written), ERR_OK);
     }
     name_origin(bench, A);
-    assert_int_equal(space->reissued, 2);
+    assert_int_equal(space->reissued, 4);
     bench_send(bench, A, B); // which verifies
     assert_int_equal(bench_space(bench, B)->digests.total.count, 4);
     assert_true(bench_equal(bench, A, B));

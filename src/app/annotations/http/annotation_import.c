@@ -8,6 +8,7 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
+#include "core/gossip/control.h"
 #include "front/http/server/offload.h"
 #include "json/members.h"
 
@@ -263,8 +264,13 @@ static uint64_t space_of(void *context, struct slice channel)
     const struct cluster_map *map = host_map(exchange->front->host);
     const struct optimistic_keyspace *family =
         map != NULL ? cluster_map_optimistic_named(map, slice_of_text(ANNOTATION_FAMILY)) : NULL;
-    return family != NULL ? space_id_of(map->cluster.high, map->cluster.low, family->id, channel)
-                          : 0;
+    if (family == NULL)
+        return 0;
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    const struct replica *replica = replica_find_named(gossip, family->id, channel);
+    return replica != NULL ? replica->space.id
+                           : control_space_id(map->cluster, family->id, channel,
+                                              control_generation(gossip, channel));
 }
 
 static bool take_arguments(struct exchange *exchange, struct work *work)

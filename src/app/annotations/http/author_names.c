@@ -42,9 +42,7 @@ static bool keeps_names(const struct host *host, uint32_t *family)
     if (found == NULL || gossip == NULL)
         return false;
     *family = found->id;
-    uint64_t id = space_id_of(map->cluster.high, map->cluster.low, found->id,
-                              slice_of_text(AUTHOR_NAMES_CHANNEL));
-    return replica_find(gossip, id) != NULL;
+    return replica_find_named(gossip, found->id, slice_of_text(AUTHOR_NAMES_CHANNEL)) != NULL;
 }
 
 json_t *author_names_read(const struct exchange *exchange,

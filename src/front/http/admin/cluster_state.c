@@ -335,9 +335,11 @@ json_t *cluster_state_to_json(const struct front *front)
     for (unsigned i = 0; i < view.map->node_count; i++)
         members_append(nodes, node_json(&view, &view.map->nodes[i]));
     for (unsigned i = 0; i < view.map->keyspace_count; i++)
-        members_append(keyspaces, strong_json(view.map, &view.map->keyspaces[i]));
+        if (!keyspace_is_reserved(view.map->keyspaces[i].keyspace.name))
+            members_append(keyspaces, strong_json(view.map, &view.map->keyspaces[i]));
     for (unsigned i = 0; i < view.map->optimistic_count; i++)
-        members_append(keyspaces, optimistic_json(view.map, &view.map->optimistic[i]));
+        if (!keyspace_is_reserved(view.map->optimistic[i].name))
+            members_append(keyspaces, optimistic_json(view.map, &view.map->optimistic[i]));
     return answer;
 }
 

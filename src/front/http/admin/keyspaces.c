@@ -52,9 +52,12 @@ void handle_keyspaces(struct exchange *exchange)
     json_t *keyspaces = json_array();
     members_put(answer, "keyspaces", keyspaces);
     for (unsigned i = 0; i < map->keyspace_count; i++)
-        members_append(keyspaces, strong_json(&map->keyspaces[i]));
+        if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
+            members_append(keyspaces, strong_json(&map->keyspaces[i]));
     for (unsigned i = 0; i < map->optimistic_count; i++)
-        members_append(keyspaces, optimistic_json(&map->optimistic[i], map->optimistic[i].name));
+        if (!keyspace_is_reserved(map->optimistic[i].name))
+            members_append(keyspaces,
+                           optimistic_json(&map->optimistic[i], map->optimistic[i].name));
     exchange_answer(exchange, 200, answer);
 }
 

@@ -51,7 +51,7 @@ static struct kept_names *gather_names(const struct cluster_map *map, const stru
     for (const struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
         const struct replica *replica = LIST_ITEM(at, struct replica, link);
         const struct optimistic_keyspace *keyspace = cluster_map_optimistic(map, replica->keyspace);
-        if (keyspace != NULL && !replica->leaving &&
+        if (keyspace != NULL && !keyspace->has_owner && !replica->leaving &&
             (replica->channel[0] == '\0' || access_has_all_of(access, keyspace->id)))
             add_name(names, (struct kept_name){.id = replica->space.id,
                                                .keyspace = keyspace,

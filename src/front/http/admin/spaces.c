@@ -105,11 +105,6 @@ static void respond_subscribe(struct exchange *exchange, const struct reply *rep
 {
     if (reply->error == ERR_OK)
         succeed(exchange, 200, "subscribed; this node will fetch the data from its peers");
-    else if (reply->error == ERR_FULL)
-        exchange_fail(exchange, 507, "insufficient_storage",
-                      "cannot subscribe: the limit is %u channels and keyspaces per node; "
-                      "unsubscribe from one first",
-                      GOSSIP_REPLICAS_MAX);
     else if (reply->error == ERR_BUSY)
         exchange_fail(exchange, 503, "busy",
                       "this node is still deleting its previous copy; retry shortly");

@@ -27,7 +27,7 @@ static bool take_keyspaces(struct exchange *exchange, const struct cluster_map *
     {
         struct slice text = slice_of_json(name);
         const struct map_keyspace *found = cluster_map_keyspace_named(map, text);
-        if (found == NULL || selection->count == KEYSPACES_MAX) {
+        if (found == NULL || keyspace_name_is_reserved(text) || selection->count == KEYSPACES_MAX) {
             exchange_fail(
                 exchange, 404, "not_found",
                 "\"keyspaces\" must contain names of strong keyspaces; see /v1/keyspaces");
@@ -69,7 +69,8 @@ static bool take_selection(struct exchange *exchange, const struct cluster_map *
         !take_without(exchange, json_object_get(fields, "without"), selection))
         return false;
     for (unsigned i = 0; i < map->keyspace_count && !members_have(fields, "keyspaces"); i++)
-        selection->keyspaces[selection->count++] = map->keyspaces[i].keyspace.id;
+        if (!keyspace_is_reserved(map->keyspaces[i].keyspace.name))
+            selection->keyspaces[selection->count++] = map->keyspaces[i].keyspace.id;
     return true;
 }
 

@@ -244,6 +244,15 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
 {
     char reason[LACK_TEXT_BYTES_MAX] = "a replica of this key is out of space";
     struct store_lack lack = host_lack(exchange->front->host);
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    if (lack.of == STORE_LACK_NOTHING && gossip != NULL && replica_channels_are_full(gossip)) {
+        exchange_fail(
+            exchange, outcome->status, name_of(ERR_FULL),
+            "cannot create the channel: the limit is %u channels per node; delete one "
+            "with `brusio annotate delete-channel`, or unsubscribe a roaming peer from one",
+            GOSSIP_CHANNELS_MAX);
+        return;
+    }
     if (lack.of != STORE_LACK_NOTHING)
         lack_text(lack, reason);
     exchange_fail(exchange, outcome->status, name_of(ERR_FULL), "%s; %s", reason, outcome->advice);

@@ -33,6 +33,8 @@ const struct map_keyspace *target_keyspace(struct exchange *exchange, struct sli
     if (map == NULL)
         return NULL;
     const struct map_keyspace *keyspace = cluster_map_keyspace_named(map, name);
+    if (keyspace_name_is_reserved(name))
+        keyspace = NULL;
     if (keyspace == NULL)
         exchange_fail(exchange, 404, "not_found",
                       "there is no keyspace \"%.*s\": see /v1/keyspaces", (int)name.length,
@@ -48,7 +50,7 @@ static bool find_channel(const struct cluster_map *map, struct slice name, struc
             continue;
         const struct optimistic_keyspace *family =
             cluster_map_optimistic_named(map, slice_of(name.bytes, slash));
-        if (family == NULL || !family->is_family)
+        if (family == NULL || !family->is_family || family->has_owner)
             continue;
         out->optimistic = family;
         out->channel = slice_of(name.bytes + slash + 1, name.length - slash - 1);
@@ -62,6 +64,8 @@ static bool find_named(struct exchange *exchange, const struct cluster_map *map,
 {
     *out = (struct named){.strong = cluster_map_keyspace_named(map, name),
                           .optimistic = cluster_map_optimistic_named(map, name)};
+    if (keyspace_name_is_reserved(name))
+        *out = (struct named){0};
     if (out->strong != NULL || out->optimistic != NULL || find_channel(map, name, out))
         return true;
     if (keyspace_name_is_valid(name) && out->optimistic == NULL)
@@ -117,12 +121,10 @@ const struct replica *named_replica(const struct exchange *exchange, const struc
 {
     const struct host *host = exchange->front->host;
     const struct gossip *gossip = host_gossip(host);
-    struct cluster_id cluster = host_map(host)->cluster;
     CHECK(named->optimistic != NULL);
     if (gossip == NULL)
         return NULL;
-    uint64_t id = space_id_of(cluster.high, cluster.low, named->optimistic->id, named->channel);
-    return replica_find(gossip, id);
+    return replica_find_named(gossip, named->optimistic->id, named->channel);
 }
 
 const struct replica *target_replica(struct exchange *exchange, const struct named *named)
