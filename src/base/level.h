@@ -32,6 +32,8 @@ enum level {
     // imported. An annotation may exceed the old size limit to keep its original signature.
     LEVEL_RESTORES,
     LEVEL_PEOPLE, // the reserved keyspaces for people and moderation; deletion of channels
+    // Replication of ordered batches, commands that run on the primary, and keys of up to 64 KiB.
+    LEVEL_SHARDS,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif

@@ -32,6 +32,8 @@ const char *request_stats_kind_name(enum request_kind kind)
         [REQUEST_EXCHANGE] = "exchange",
         [REQUEST_POST] = "post",
         [REQUEST_GROUP] = "group",
+        [REQUEST_RUN] = "run",
+        [REQUEST_CANCEL] = "cancel",
     };
     return names[kind];
 }

@@ -5,6 +5,7 @@
 // Beside the condition: what came with this level follows.
 #define EDIT_BIT 0x40u      // LEVEL_EDITS
 #define EXPIRY_BIT 0x20u    // LEVEL_EXPIRY
+#define NUMBER_BIT 0x10u    // LEVEL_SHARDS
 #define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
 #define ONE_PRIMARY_BIT 0x80u // and that there is to be one
 #ifdef BRUSIO_MUTANTS
@@ -25,7 +26,7 @@ bool list_entry_next(struct cursor *in, struct list_entry *out)
     out->key = cursor_counted(in);
     out->stamp = stamp_decode(in);
     out->value_bytes = cursor_varint(in);
-    in->failed |= !key_is_valid(out->key);
+    in->failed |= out->key.length > LONG_KEY_BYTES_MAX;
     return !in->failed;
 }
 
@@ -102,7 +103,7 @@ static enum err check_change(const struct change *change)
 static enum err check_list(const struct request *request)
 {
     const struct list_cursor *cursor = &request->cursor;
-    if (request->prefix.length > KEY_BYTES_MAX || cursor->key.length > KEY_BYTES_MAX ||
+    if (request->prefix.length > KEY_BYTES_MAX || cursor->key.length > LONG_NAME_BYTES ||
         cursor->slot >= SLOTS || request->limit < 1 || request->limit > LIST_LIMIT_MAX)
         return ERR_INVALID;
     return ERR_OK;
@@ -135,6 +136,14 @@ static enum err check_expiry(const struct request *request)
                : ERR_INVALID;
 }
 
+static enum err check_run(const struct request *request)
+{
+    if (request->slot >= SLOTS || request->wait_ms > RUN_WAIT_MS_MAX ||
+        (request->wait_ms > 0 && !request->for_primary))
+        return ERR_INVALID;
+    return request->value.length > RUN_BYTES_MAX ? ERR_TOO_LARGE : ERR_OK;
+}
+
 enum err request_check(const struct request *request)
 {
     if ((unsigned)request->kind >= REQUEST_KIND_COUNT ||
@@ -145,6 +154,8 @@ enum err request_check(const struct request *request)
         return check_change(&request->change);
     if (request->kind == REQUEST_LIST)
         return check_list(request);
+    if (request->kind == REQUEST_RUN)
+        return check_run(request);
     if (request->kind == REQUEST_IMPORT && request->value.length > BUNDLE_BYTES_MAX)
         return ERR_TOO_LARGE;
     if (request->kind == REQUEST_SCAN || request->kind == REQUEST_KEPT)
@@ -167,6 +178,8 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
+    if (request->kind == REQUEST_RUN || request->number != 0)
+        return LEVEL_SHARDS;
     if (request->kind == REQUEST_GROUP || request->edit == EDIT_ADD_DECIMAL)
         return LEVEL_TRANSACTIONS;
     if (request->kind == REQUEST_CHANGE && keyspace_is_reserved(request->change.name))
@@ -276,6 +289,28 @@ static void decode_list_cursor(struct cursor *in, struct list_cursor *out)
     out->key = cursor_counted(in);
 }
 
+static void encode_run(struct buf *out, const struct request *request)
+{
+    buf_append_varint(out, request->slot);
+    buf_append_u8(out, request->for_primary);
+    buf_append_varint(out, request->wait_ms);
+    buf_append_varint(out, request->wait_since_ms);
+    buf_append_varint(out, request->number);
+    buf_append_varint(out, request->first_epoch);
+    buf_append_slice(out, request->value);
+}
+
+static void decode_run(struct cursor *in, struct request *out)
+{
+    out->slot = (uint16_t)cursor_varint_max(in, SLOTS - 1);
+    out->for_primary = decode_enum(in, 2) == 1;
+    out->wait_ms = (uint32_t)cursor_varint_max(in, RUN_WAIT_MS_MAX);
+    out->wait_since_ms = cursor_varint(in);
+    out->number = cursor_varint(in);
+    out->first_epoch = cursor_varint(in);
+    out->value = cursor_bytes(in, cursor_left(in));
+}
+
 void request_encode(struct buf *out, const struct request *request)
 {
     buf_append_u8(out, (uint8_t)request->kind);
@@ -291,10 +326,15 @@ void request_encode(struct buf *out, const struct request *request)
         buf_append_varint(out, request->limit);
         return;
     }
+    if (request->kind == REQUEST_RUN) {
+        encode_run(out, request);
+        return;
+    }
     buf_append_counted(out, request->key);
     bool looks = request_looks_at_value(request);
     bool expires = request_has_expiry(request);
     unsigned condition = request->condition | (looks ? EDIT_BIT : 0u) | (expires ? EXPIRY_BIT : 0u);
+    condition |= request->number != 0 ? NUMBER_BIT : 0u;
     IF_MADE_UP(condition |= request->made_up ? MADE_UP_BIT : 0u;)
     buf_append_u8(out, (uint8_t)condition);
     stamp_encode(out, request->expected);
@@ -303,6 +343,8 @@ void request_encode(struct buf *out, const struct request *request)
     buf_append_u8(out, request->repeatable);
     buf_append_varint(out, request->first_epoch);
     stamp_encode(out, request->first_stamp);
+    if (request->number != 0)
+        buf_append_varint(out, request->number);
     if (looks) {
         buf_append_u8(out, (uint8_t)request->edit);
         buf_append_varint(out, request->edit_at);
@@ -318,11 +360,11 @@ void request_encode(struct buf *out, const struct request *request)
     buf_append_slice(out, request->value);
 }
 
-// Returns which later parts follow: EDIT_BIT, EXPIRY_BIT.
+// Returns which later parts follow: NUMBER_BIT, EDIT_BIT, EXPIRY_BIT.
 static unsigned decode_condition(struct cursor *in, struct request *out)
 {
     unsigned condition = cursor_u8(in);
-    unsigned parts = condition & (EDIT_BIT | EXPIRY_BIT);
+    unsigned parts = condition & (NUMBER_BIT | EDIT_BIT | EXPIRY_BIT);
     condition &= ~parts;
     IF_MADE_UP(out->made_up = (condition & MADE_UP_BIT) != 0; condition &= ~MADE_UP_BIT;)
     in->failed |= condition >= CONDITION_COUNT;
@@ -360,6 +402,8 @@ enum err request_decode(struct slice bytes, struct request *out)
         request.prefix = cursor_counted(&in);
         decode_list_cursor(&in, &request.cursor);
         request.limit = (uint32_t)cursor_varint_max(&in, LIST_LIMIT_MAX);
+    } else if (request.kind == REQUEST_RUN) {
+        decode_run(&in, &request);
     } else if (request.kind != REQUEST_CHANGE) {
         request.key = cursor_counted(&in);
         unsigned parts = decode_condition(&in, &request);
@@ -369,6 +413,8 @@ enum err request_decode(struct slice bytes, struct request *out)
         request.repeatable = decode_enum(&in, 2) == 1;
         request.first_epoch = cursor_varint(&in);
         request.first_stamp = stamp_decode(&in);
+        request.number = (parts & NUMBER_BIT) != 0 ? cursor_varint(&in) : 0;
+        in.failed |= (parts & NUMBER_BIT) != 0 && request.number == 0;
         if ((parts & EDIT_BIT) != 0)
             decode_edit(&in, &request);
         if ((parts & EXPIRY_BIT) != 0)
@@ -416,8 +462,8 @@ enum err reply_decode(struct slice bytes, struct reply *out)
     reply.bundle.closed = decode_enum(&in, 2) == 1;
     reply.versions = cursor_counted(&in);
     reply.value = cursor_bytes(&in, cursor_left(&in));
-    if (cursor_finish(&in) != ERR_OK || reply.value.length > BUNDLE_BYTES_MAX ||
-        reply.cursor.key.length > KEY_BYTES_MAX)
+    if (cursor_finish(&in) != ERR_OK || reply.value.length > RUN_REPLY_BYTES_MAX ||
+        reply.cursor.key.length > LONG_NAME_BYTES)
         return ERR_INVALID;
     *out = reply;
     return ERR_OK;

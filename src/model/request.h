@@ -10,7 +10,7 @@
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
 #include "model/record.h"
-#include "model/slot.h"
+#include "model/store_key.h"
 
 enum request_kind {
     REQUEST_READ,
@@ -30,6 +30,8 @@ enum request_kind {
     REQUEST_EXCHANGE, // a session with a peer (`since`), or any (0), now
     REQUEST_POST,     // `value` to whoever hears the channel `key` at any member
     REQUEST_GROUP,    // several of the first three, in `value` (model/group.h)
+    REQUEST_RUN,      // Redis commands in `value`, which only core/command interprets
+    REQUEST_CANCEL,   // ends the wait of this node's REQUEST_RUN that has the same `tag`
     REQUEST_KIND_COUNT
 };
 
@@ -115,6 +117,17 @@ enum expiry_limit {
 // What is exported or imported at once.
 #define BUNDLE_BYTES_MAX (32u << 20)
 
+// Limits of a REQUEST_RUN.
+#define RUN_BYTES_MAX (64u << 20)
+#define RUN_REPLY_BYTES_MAX (256u << 20)
+#define RUN_WAIT_MS_MAX 900
+
+// Identifies the process that received a request from a client.
+struct gateway {
+    uint64_t store_id;
+    uint64_t incarnation;
+};
+
 // All slices are borrowed for the call that takes the request.
 struct request {
     enum request_kind kind;
@@ -135,6 +148,16 @@ struct request {
     uint64_t first_epoch; // the first in which a primary may have taken it already; 0: none may
     // Of the record of its first try, if every try so far ended with ERR_UNDECIDED; else zero.
     struct stamp first_stamp;
+    // From LEVEL_SHARDS on, the gateway numbers its writes, and a primary applies each number at
+    // most once (rule 26). The router sets both fields, and only the number is transmitted.
+    uint64_t number;
+    struct gateway gateway;
+    // Of a REQUEST_RUN:
+    uint16_t slot;          // of the first key; the request is routed by it
+    bool for_primary;       // it may write or block; otherwise any in-sync replica can run it
+    uint32_t wait_ms;       // for how long it may block before it must reply; RUN_WAIT_MS_MAX
+    uint64_t wait_since_ms; // UTC; blocked requests are served in the order of this time
+    uint64_t tag;           // chosen by the caller, for REQUEST_CANCEL; never transmitted
     // Of a write in a strong keyspace that is not repeatable:
     enum edit edit;         // of a put: what it makes of the value that is there
     uint32_t edit_at;       // of EDIT_OVERWRITE: from this byte on; at most VALUE_BYTES_MAX

@@ -34,9 +34,9 @@ TEST(test_list_entry__is_taken_one_by_one)
     assert_false(list_entry_next(&in, &entry));
     assert_true(in.failed);
 
-    in = cursor_of(slice_of("\0\1\1\1", 4)); // a key that cannot be
-    assert_false(list_entry_next(&in, &entry));
-    assert_true(in.failed);
+    in = cursor_of(slice_of("\0\1\1\1", 4)); // the empty key
+    assert_true(list_entry_next(&in, &entry));
+    assert_int_equal(entry.key.length, 0);
     buf_release(&bytes);
 }
 
@@ -215,11 +215,10 @@ static void expect_reply_refused(const struct reply *reply)
 
 TEST(test_reply__refuses_what_no_node_says)
 {
-    uint8_t *bytes = memory_zeroed(BUNDLE_BYTES_MAX + 1, 1);
+    uint8_t *bytes = memory_zeroed(LONG_NAME_BYTES + 1, 1);
     expect_reply_refused(&(struct reply){.error = ERR_COUNT});
-    expect_reply_refused(&(struct reply){.value = slice_of(bytes, BUNDLE_BYTES_MAX + 1)});
     expect_reply_refused(&(struct reply){.cursor = {SLOTS + 1, slice_of(NULL, 0)}});
-    expect_reply_refused(&(struct reply){.cursor = {0, slice_of(bytes, KEY_BYTES_MAX + 1)}});
+    expect_reply_refused(&(struct reply){.cursor = {0, slice_of(bytes, LONG_NAME_BYTES + 1)}});
     free(bytes);
 }
 

@@ -224,7 +224,7 @@ TEST(test_request__bounds_keys_and_values)
 
 TEST(test_request__bounds_lists)
 {
-    uint8_t bytes[KEY_BYTES_MAX + 1] = {0};
+    uint8_t bytes[LONG_NAME_BYTES + 1] = {0};
     struct request request = samples[3];
     request.limit = 0;
     expect_refused(&request, ERR_INVALID);

@@ -2,27 +2,6 @@
 
 #include "base/check.h"
 
-void store_key_make(struct store_key *out, uint32_t keyspace, unsigned slot, struct slice key)
-{
-    CHECK(key.length <= KEY_BYTES_MAX && slot <= SLOTS);
-    for (unsigned i = 0; i < 4; i++)
-        out->bytes[i] = (uint8_t)(keyspace >> (8 * (3 - i)));
-    out->bytes[4] = (uint8_t)(slot >> 8);
-    out->bytes[5] = (uint8_t)slot;
-    if (key.length > 0)
-        memcpy(out->bytes + STORE_KEY_PREFIX_BYTES, key.bytes, key.length);
-    out->length = STORE_KEY_PREFIX_BYTES + key.length;
-}
-
-bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, struct slice *key)
-{
-    struct cursor in = cursor_of(bytes);
-    *keyspace = cursor_u32_be(&in);
-    *slot = cursor_u16_be(&in);
-    *key = cursor_bytes(&in, cursor_left(&in));
-    return !in.failed && *slot < SLOTS && key_is_valid(*key);
-}
-
 enum err record_store_get(const struct store *store, uint32_t keyspace, uint16_t slot,
                           struct slice key, struct record *out)
 {

@@ -97,7 +97,10 @@ static bool is_inside(const struct permit *permit, struct request *request)
         return request->change.kind == CHANGE_FAIL || request->change.kind == CHANGE_RECOVER;
     case REQUEST_KEEP:
     case REQUEST_KEPT:
+    case REQUEST_CANCEL:
         return true;
+    case REQUEST_RUN: // the transaction view checks the prefix of each key
+        return permit_has_keyspace(permit, request->keyspace);
     case REQUEST_READ:
     case REQUEST_PUT:
     case REQUEST_DELETE:

@@ -1,0 +1,202 @@
+#include "core/txn/keys.h"
+
+#include "base/check.h"
+#include "base/rule.h"
+#include "core/txn/flush.h"
+#include "core/txn/idempotency.h"
+
+static struct slice name_of(const struct key *key)
+{
+    return store_key_slice(&key->name);
+}
+
+static void set_absent(struct key *key)
+{
+    key->exists = false;
+    key->type = 0;
+    key->expiry_ms = 0;
+    key->stamp = (struct stamp){0};
+    key->value = slice_of(NULL, 0);
+}
+
+// Deletes the record `old`. `text` must not point into it.
+static void remove_record(struct txn *txn, struct slice name, struct slice text,
+                          const struct record *old)
+{
+    if (old->repeatable || old->done.length > 0)
+        idempotency_save_record(txn, name, text);
+    txn_remove(txn, name, text);
+}
+
+static bool is_flushed(struct txn *txn, const struct record *record)
+{
+    return record->stamp.counter < flush_stamp(txn).counter;
+}
+
+static bool is_expired(const struct txn *txn, const struct record *record)
+{
+    return record->expiry_ms != 0 && record->expiry_ms <= txn->setting.now_ms;
+}
+
+static bool read_key(struct txn *txn, struct key *key, bool wants_value)
+{
+    struct record record;
+    struct slice name = name_of(key);
+    struct slice text;
+    set_absent(key);
+    if (!(wants_value ? txn_get : txn_stat)(txn, name, &record) || is_flushed(txn, &record))
+        return false;
+    if (is_expired(txn, &record)) {
+        remove_record(txn, name, key->text, &record);
+        txn_add_event(txn, name, KEY_EVENT_EXPIRED);
+        return false;
+    }
+    if ((record.type != 0 || store_key_is_long(name)) && !txn_get(txn, name, &record))
+        return false;
+    key->value = record.value;
+    if (store_key_is_long(name) && !store_key_unpack(name, &record, &text, &key->value))
+        txn_fail(txn, ERR_CORRUPT);
+    key->exists = true;
+    key->type = record.type;
+    key->expiry_ms = record.expiry_ms;
+    key->stamp = record.stamp;
+    return true;
+}
+
+static bool open_key(struct txn *txn, struct slice text, struct key *key, bool wants_value)
+{
+    if (text.length > LONG_KEY_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+    if (!slice_begins(text, txn->scope))
+        txn_fail(txn, ERR_FORBIDDEN);
+    key->text = text;
+    store_key_of_key(&key->name, txn->setting.keyspace, text);
+    return read_key(txn, key, wants_value);
+}
+
+bool key_open(struct txn *txn, struct slice text, struct key *key)
+{
+    return open_key(txn, text, key, true);
+}
+
+bool key_stat(struct txn *txn, struct slice text, struct key *key)
+{
+    return open_key(txn, text, key, false);
+}
+
+static void put_record(struct txn *txn, struct key *key, struct record record)
+{
+    struct slice name = name_of(key);
+    struct done_operations done;
+    struct record old;
+    struct buf packed;
+    size_t length = record.value.length;
+    buf_init(&packed, VALUE_BYTES_MAX);
+    if (txn_stat(txn, name, &old) && (old.repeatable || old.done.length > 0))
+        record.done = idempotency_list(txn, name, &done);
+    record.replaced = key->exists;
+    if (store_key_is_long(name)) {
+        buf_append_counted(&packed, key->text);
+        buf_append_slice(&packed, record.value);
+        record.value = buf_slice(&packed);
+    }
+    if (packed.overflown)
+        txn_fail(txn, ERR_TOO_LARGE);
+    txn_put(txn, name, &record);
+    buf_release(&packed);
+    set_absent(key);
+    if (!txn_get(txn, name, &record))
+        return;
+    key->exists = true;
+    key->type = record.type;
+    key->expiry_ms = record.expiry_ms;
+    key->stamp = record.stamp;
+    key->value = slice_of(record.value.bytes + record.value.length - length, length);
+}
+
+void key_put(struct txn *txn, struct key *key, uint8_t type, struct slice value, uint64_t expiry_ms)
+{
+    put_record(txn, key, (struct record){.type = type, .value = value, .expiry_ms = expiry_ms});
+}
+
+void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms,
+                  struct operation_id operation)
+{
+    put_record(
+        txn, key,
+        (struct record){
+            .value = value, .expiry_ms = expiry_ms, .operation = operation, .repeatable = true});
+}
+
+bool key_remove(struct txn *txn, struct key *key)
+{
+    struct record old;
+    bool existed = txn_stat(txn, name_of(key), &old) && !is_flushed(txn, &old);
+    if (existed)
+        remove_record(txn, name_of(key), key->text, &old);
+    set_absent(key);
+    return existed;
+}
+
+void key_notify(struct txn *txn, const struct key *key, uint8_t event)
+{
+    txn_add_event(txn, name_of(key), event);
+}
+
+void key_discard(struct txn *txn, struct slice name, uint8_t event)
+{
+    struct record record;
+    struct slice text = store_key_name(name);
+    struct slice value;
+    struct buf kept; // a long key points into the record that is removed
+    if (store_key_is_long(name) && txn_get(txn, name, &record) &&
+        !store_key_unpack(name, &record, &text, &value))
+        txn_fail(txn, ERR_CORRUPT);
+    buf_init(&kept, VALUE_BYTES_MAX);
+    buf_append_slice(&kept, text);
+    if (txn_stat(txn, name, &record)) {
+        remove_record(txn, name, buf_slice(&kept), &record);
+        txn_add_event(txn, name, event);
+    }
+    buf_release(&kept);
+}
+
+void key_collect(struct txn *txn, struct slice name)
+{
+    struct record record;
+    if (!txn_stat(txn, name, &record))
+        return;
+    if (is_flushed(txn, &record))
+        key_discard(txn, name, KEY_EVENT_FLUSHED);
+    else if (is_expired(txn, &record))
+        key_discard(txn, name, KEY_EVENT_EXPIRED);
+}
+
+// Returns the version counter of the last change that the key's record shows. The record is one
+// that a flush hides, or one that this transaction has just deleted.
+static uint64_t last_change(struct txn *txn, const struct key *key)
+{
+    struct record record;
+    (void)txn_stat(txn, name_of(key), &record);
+    return record.stamp.counter;
+}
+
+struct stamp key_watermark(struct txn *txn, const struct key *key)
+{
+    uint64_t deleted = txn->setting.ops->watermark(txn->setting.source, key->text);
+    uint64_t changed = last_change(txn, key);
+    return (struct stamp){.counter = deleted > changed ? deleted : changed};
+}
+
+bool key_stayed_absent(struct txn *txn, const struct key *key, struct stamp watermark)
+{
+    return !RULE(WATCH_ABSENT) ||
+           (last_change(txn, key) <= watermark.counter &&
+            txn->setting.ops->is_quiet(txn->setting.source, key->text, watermark.counter));
+}
+
+void key_wait(struct txn *txn, const struct key *key)
+{
+    CHECK(txn->setting.may_wait);
+    buf_append_counted(&txn->waits, name_of(key));
+}

@@ -1,0 +1,72 @@
+// User keys in a transaction. This layer hides long keys, expiry, FLUSHDB and token scopes from
+// commands.
+//
+// A key whose expiry time has passed is deleted when it is opened. On a replica that delete fails
+// the transaction with ERR_RETRY, and the primary runs the request instead (rule 40).
+#ifndef BRUSIO_CORE_TXN_KEYS_H
+#define BRUSIO_CORE_TXN_KEYS_H
+
+#include "core/txn/txn.h"
+
+// Keyspace events that this layer produces. Commands number their own from KEY_EVENT_FIRST_FREE.
+enum key_event {
+    KEY_EVENT_NONE,
+    KEY_EVENT_EXPIRED,
+    KEY_EVENT_FLUSHED, // the removal of a key that a flush had already hidden; never reported
+    KEY_EVENT_FIRST_FREE
+};
+
+// The state of a key when it was last opened or written through this struct.
+struct key {
+    struct slice text; // borrowed from the caller
+    bool exists;
+    uint8_t type;       // 0 is a string
+    uint64_t expiry_ms; // UTC; 0 if the key has no TTL
+    struct stamp stamp;
+    struct slice value; // valid until the key is written or the transaction ends
+    struct store_key name;
+};
+
+// Reads a key and returns whether it exists.
+bool key_open(struct txn *txn, struct slice text, struct key *key);
+// Like key_open, but does not copy a large string: only `key->value.length` is valid.
+bool key_stat(struct txn *txn, struct slice text, struct key *key);
+
+// Writes an opened key. `value` may point into the key's old value. A long key and its value may
+// together have at most VALUE_BYTES_MAX bytes.
+void key_put(struct txn *txn, struct key *key, uint8_t type, struct slice value,
+             uint64_t expiry_ms);
+// Like key_put, and remembers the client's idempotency key `operation` in the record.
+void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms,
+                  struct operation_id operation);
+// Deletes an opened key and returns whether it existed.
+bool key_remove(struct txn *txn, struct key *key);
+
+// Attaches a keyspace event to a key that this transaction has written.
+void key_notify(struct txn *txn, const struct key *key, uint8_t event);
+
+// Deletes the record `name` of a user's key, and attaches `event` to the delete.
+void key_discard(struct txn *txn, struct slice name, uint8_t event);
+// Deletes the record `name` if it has expired or was flushed.
+void key_collect(struct txn *txn, struct slice name);
+
+// Returns whether a scanned record is a key that clients can see: not expired and not flushed.
+// `flushed` is the result of flush_stamp.
+static inline bool key_is_visible(const struct record *record, struct stamp flushed,
+                                  uint64_t now_ms)
+{
+    return record->stamp.counter >= flushed.counter &&
+           (record->expiry_ms == 0 || record->expiry_ms > now_ms);
+}
+
+// Returns the watermark that WATCH keeps for an absent key (rule 47).
+struct stamp key_watermark(struct txn *txn, const struct key *key);
+// Returns true only if the absent key has not existed since key_watermark returned `watermark`.
+bool key_stayed_absent(struct txn *txn, const struct key *key, struct stamp watermark);
+
+// Blocks the request until another transaction writes the key or the request's `wait_ms` has
+// passed. The request then runs again. Allowed only if `setting.may_wait` is true and the request
+// writes nothing.
+void key_wait(struct txn *txn, const struct key *key);
+
+#endif

@@ -1,0 +1,310 @@
+#include "core/txn/txn.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "core/txn/merged_scan.h"
+
+#include <stdlib.h>
+
+enum {
+    STAT_BYTES_MAX = 256, // txn_stat copies values up to this size, which saves a second lookup
+    OUTPUT_KEPT_BYTES = 256 << 10,
+    BUCKETS_KEPT = 1024,
+    WAITS_BYTES_MAX = 1 << 20
+};
+
+// A record that the transaction has read or written. An absent record is kept as a dead one.
+struct entry {
+    struct table_node node;
+    struct list link; // in txn->read or txn->written
+    struct txn_write write;
+    bool is_written;
+    bool lacks_value;
+    uint8_t bytes[];
+};
+
+static struct entry *entry_of(const struct table_node *node)
+{
+    return LIST_ITEM((uintptr_t)node, struct entry, node);
+}
+
+static bool has_name(const struct table_node *node, const void *name)
+{
+    return slice_equal(entry_of(node)->write.name, *(const struct slice *)name);
+}
+
+static size_t written_size(const struct txn_write *write)
+{
+    enum { OVERHEAD = 24 };
+    return write->name.length + write->record.value.length + write->record.done.length +
+           write->long_key.length + OVERHEAD;
+}
+
+static struct entry *entry_new(const struct txn_write *write, bool with_value)
+{
+    struct slice value = with_value ? write->record.value : slice_of(NULL, 0);
+    struct entry *entry = memory_new(sizeof *entry + write->name.length + value.length +
+                                     write->record.done.length + write->long_key.length);
+    uint8_t *at = entry->bytes;
+    entry->write = *write;
+    entry->is_written = false;
+    entry->lacks_value = !with_value;
+    entry->write.name = slice_copy_to(&at, write->name);
+    entry->write.record.done = slice_copy_to(&at, write->record.done);
+    entry->write.long_key = slice_copy_to(&at, write->long_key);
+    entry->write.record.value.bytes = with_value ? slice_copy_to(&at, value).bytes : NULL;
+    return entry;
+}
+
+static void entry_free(struct txn *txn, struct entry *entry)
+{
+    table_remove(&txn->entries, &entry->node);
+    list_remove(&entry->link);
+    free(entry);
+}
+
+static void free_entries(struct txn *txn, struct list *entries)
+{
+    struct list *link;
+    while ((link = list_take_first(entries)) != NULL)
+        entry_free(txn, LIST_ITEM(link, struct entry, link));
+}
+
+void txn_init(struct txn *txn)
+{
+    *txn = (struct txn){.error = ERR_OK};
+    buf_init(&txn->output, RUN_REPLY_BYTES_MAX);
+    buf_init(&txn->waits, WAITS_BYTES_MAX);
+    table_init(&txn->entries);
+    list_init(&txn->read);
+    list_init(&txn->written);
+}
+
+void txn_release(struct txn *txn)
+{
+    txn_abort(txn);
+    buf_release(&txn->output);
+    buf_release(&txn->waits);
+    table_release(&txn->entries);
+}
+
+void txn_abort(struct txn *txn)
+{
+    free_entries(txn, &txn->read);
+    free_entries(txn, &txn->written);
+    if (txn->entries.bucket_count > BUCKETS_KEPT) {
+        table_release(&txn->entries);
+        table_init(&txn->entries);
+    }
+    txn->request_bytes += txn->read_bytes + txn->written_bytes;
+    txn->reads = txn->read_bytes = txn->written_bytes = 0;
+    txn->flushed = (struct stamp){0};
+    txn->error = ERR_OK;
+}
+
+void txn_begin(struct txn *txn, const struct txn_setting *setting)
+{
+    txn_abort(txn);
+    txn->setting = *setting;
+    txn->scope = slice_of(NULL, 0);
+    txn->request_bytes = 0;
+    txn->has_written = txn->has_spanned = false;
+    if (txn->output.capacity > OUTPUT_KEPT_BYTES)
+        buf_release(&txn->output);
+    buf_clear(&txn->output);
+    buf_clear(&txn->waits);
+}
+
+enum err txn_commit(struct txn *txn)
+{
+    if (!list_empty(&txn->written) && txn->output.length > TXN_WRITE_REPLY_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+    enum err error = txn->error;
+    if (error == ERR_OK && !list_empty(&txn->written)) {
+        for (struct list *link = txn->written.next; link != &txn->written; link = link->next)
+            txn->setting.ops->write(txn->setting.source,
+                                    &LIST_ITEM(link, struct entry, link)->write);
+        txn->setting.stamp.counter++;
+        txn->has_written = true;
+    }
+    txn_abort(txn);
+    return error;
+}
+
+void txn_fail(struct txn *txn, enum err error)
+{
+    if (txn->error == ERR_OK)
+        txn->error = error;
+}
+
+static void check_slot(struct txn *txn, struct slice name)
+{
+    enum txn_reach reach = txn->setting.reach;
+    if (store_key_slot(name) == txn->setting.slot)
+        return;
+    if (reach == TXN_ALL_SLOTS || (reach == TXN_PARTING && store_key_kind(name) != RECORD_KEY))
+        txn->has_spanned = true;
+    else
+        txn_fail(txn, reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
+}
+
+static void count_read(struct txn *txn, size_t bytes)
+{
+    txn->read_bytes += bytes;
+    if (++txn->reads > TXN_READS_MAX || txn->read_bytes > TXN_READ_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+}
+
+static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, bool wants_value)
+{
+    struct txn_write found = {.name = name};
+    check_slot(txn, name);
+    if (txn->error != ERR_OK)
+        return NULL;
+    enum err error = txn->setting.ops->get(txn->setting.source, name, &found.record);
+    if (error == ERR_NOT_FOUND)
+        found.record = (struct record){.dead = true};
+    else if (error != ERR_OK)
+        txn_fail(txn, error);
+    else
+        found.former = (struct txn_former){true, found.record.stamp, found.record.expiry_ms};
+    bool with_value = wants_value || found.record.value.length <= STAT_BYTES_MAX;
+    count_read(txn, name.length + (with_value ? found.record.value.length : 0));
+    if (txn->error != ERR_OK)
+        return NULL;
+    struct entry *entry = entry_new(&found, with_value);
+    table_add(&txn->entries, &entry->node, hash);
+    list_append(&txn->read, &entry->link);
+    return entry;
+}
+
+// Returns NULL if the transaction has failed.
+static struct entry *look_up(struct txn *txn, struct slice name, bool wants_value)
+{
+    if (txn->error != ERR_OK)
+        return NULL;
+    uint64_t hash = hash64(name, 0);
+    struct table_node *node = table_find(&txn->entries, hash, has_name, &name);
+    if (node != NULL && !(wants_value && entry_of(node)->lacks_value))
+        return entry_of(node);
+    struct entry *loaded = load(txn, name, hash, wants_value);
+    if (node != NULL)
+        entry_free(txn, entry_of(node));
+    return loaded;
+}
+
+static bool copy_record(const struct entry *entry, struct record *out)
+{
+    *out = entry != NULL ? entry->write.record : (struct record){.dead = true};
+    return !out->dead;
+}
+
+bool txn_get(struct txn *txn, struct slice name, struct record *out)
+{
+    return copy_record(look_up(txn, name, true), out);
+}
+
+bool txn_stat(struct txn *txn, struct slice name, struct record *out)
+{
+    return copy_record(look_up(txn, name, false), out);
+}
+
+struct txn_former txn_former(struct txn *txn, struct slice name)
+{
+    const struct entry *entry = look_up(txn, name, false);
+    return entry != NULL ? entry->write.former : (struct txn_former){.exists = false};
+}
+
+static void replace(struct txn *txn, struct entry *old, const struct record *record,
+                    struct slice long_key)
+{
+    struct txn_write write = old->write;
+    write.record = *record;
+    write.record.stamp = txn->setting.stamp;
+    write.long_key = long_key;
+    txn->written_bytes += written_size(&write);
+    txn->written_bytes -= old->is_written ? written_size(&old->write) : 0;
+    if (record->value.length > VALUE_BYTES_MAX || txn->written_bytes > TXN_WRITTEN_BYTES_MAX)
+        txn_fail(txn, ERR_TOO_LARGE);
+    if (!txn->setting.may_write)
+        txn_fail(txn, ERR_RETRY);
+    if (txn->error != ERR_OK)
+        return;
+    struct entry *entry = entry_new(&write, true);
+    entry->is_written = true;
+    // A record keeps the position of its first write, so events appear in the order of commands.
+    list_append(old->is_written ? &old->link : &txn->written, &entry->link);
+    uint64_t hash = old->node.hash;
+    entry_free(txn, old);
+    table_add(&txn->entries, &entry->node, hash);
+}
+
+void txn_put(struct txn *txn, struct slice name, const struct record *record)
+{
+    struct entry *old = look_up(txn, name, false);
+    CHECK(!record->dead);
+    if (old != NULL)
+        replace(txn, old, record, slice_of(NULL, 0));
+}
+
+void txn_remove(struct txn *txn, struct slice name, struct slice long_key)
+{
+    struct entry *old = look_up(txn, name, false);
+    if (old != NULL && !old->write.record.dead)
+        replace(txn, old, &(struct record){.dead = true, .replaced = true},
+                store_key_is_long(name) ? long_key : slice_of(NULL, 0));
+}
+
+void txn_add_event(struct txn *txn, struct slice name, uint8_t event)
+{
+    struct entry *entry = look_up(txn, name, false);
+    if (entry != NULL && entry->is_written)
+        entry->write.events = entry->write.events << 8 | event;
+}
+
+void txn_list_writes(const struct txn *txn, struct buf *out)
+{
+    for (struct list *link = txn->written.next; link != &txn->written; link = link->next)
+        buf_append_counted(out, LIST_ITEM(link, struct entry, link)->write.name);
+}
+
+struct counted_scan {
+    struct txn *txn;
+    txn_visit *visit;
+    void *context;
+};
+
+static bool visit_counted(void *context, struct slice name, const struct record *record)
+{
+    struct counted_scan *scan = context;
+    count_read(scan->txn, name.length);
+    return scan->txn->error == ERR_OK && scan->visit(scan->context, name, record);
+}
+
+void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
+              void *context)
+{
+    struct counted_scan counted = {.txn = txn, .visit = visit, .context = context};
+    struct merged_scan scan;
+    struct store_key slot_end;
+    check_slot(txn, first);
+    store_key_of(&slot_end, txn->setting.keyspace, store_key_kind(first),
+                 store_key_slot(first) + 1u, slice_of(NULL, 0));
+    if (slice_compare(end, store_key_slice(&slot_end)) > 0) {
+        txn->has_spanned = true;
+        if (txn->setting.reach < TXN_PARTING)
+            txn_fail(txn, txn->setting.reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
+    }
+    if (txn->error != ERR_OK)
+        return;
+    merged_scan_init(&scan, first, end, visit_counted, &counted);
+    for (struct list *link = txn->written.next; link != &txn->written; link = link->next) {
+        const struct txn_write *write = &LIST_ITEM(link, struct entry, link)->write;
+        merged_scan_add(&scan, write->name, &write->record);
+    }
+    enum err error =
+        txn->setting.ops->scan(txn->setting.source, first, end, merged_scan_visit, &scan);
+    if (error != ERR_OK)
+        txn_fail(txn, error);
+    merged_scan_finish(&scan);
+}

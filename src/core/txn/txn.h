@@ -1,0 +1,166 @@
+// A transaction's view of the records of one strong keyspace.
+//
+// Commands are plain functions over this view. A transaction reads the newest records, committed or
+// not, from a *source*, and collects its writes in memory. txn_commit hands the writes to the
+// source, which replicates them. The source also holds the reply back until everything that the
+// transaction read or wrote is committed.
+//
+// Invariants
+//  1. All records that one transaction writes have the same version, and no other transaction has
+//     that version.
+//  2. Errors are sticky. After the first error, reads find nothing, writes have no effect, and
+//     txn_commit discards all changes. A command therefore does not have to check each call.
+//  3. A transaction stays in one slot, unless the keyspace has a single primary (rule 43).
+//  4. The work and the memory of a transaction are bounded by the TXN_*_MAX limits.
+#ifndef BRUSIO_CORE_TXN_TXN_H
+#define BRUSIO_CORE_TXN_TXN_H
+
+#include "base/list.h"
+#include "base/random.h"
+#include "base/table.h"
+#include "model/request.h"
+#include "model/store_key.h"
+
+#define TXN_WRITTEN_BYTES_MAX (32u << 20)
+#define TXN_READ_BYTES_MAX (128u << 20)
+#define TXN_READS_MAX (256u << 10)
+// The reply to a request that writes is replicated, so it has a lower limit than other replies.
+#define TXN_WRITE_REPLY_BYTES_MAX (64u << 20)
+
+// Receives the records of a scan in the order of their store keys. Returns false to stop the scan.
+// The arguments are valid only during the call, and the function must not use the transaction.
+typedef bool txn_visit(void *context, struct slice name, const struct record *record);
+
+// The record that a write replaces.
+struct txn_former {
+    bool exists;
+    struct stamp stamp;
+    uint64_t expiry_ms;
+};
+
+// One write of a transaction. A delete is a record with the flag `dead`.
+struct txn_write {
+    struct slice name; // the store key
+    struct record record;
+    struct txn_former former;
+    uint64_t events;       // up to eight keyspace events (keys.h), the newest in the lowest byte
+    struct slice long_key; // the user's key, if this write deletes a long key
+};
+
+struct txn_source_ops {
+    // Reads the newest record of a store key, or returns ERR_NOT_FOUND. `out` is valid until the
+    // next call of the source.
+    enum err (*get)(void *source, struct slice name, struct record *out);
+    // Visits the live records with first <= name < end.
+    enum err (*scan)(void *source, struct slice first, struct slice end, txn_visit *visit,
+                     void *context);
+    // Applies one write of a transaction that commits. The source copies what it needs.
+    void (*write)(void *source, const struct txn_write *write);
+    // Returns the version of the keyspace's last flush, or zero (flush.h).
+    struct stamp (*flushed)(void *source);
+    // Returns a watermark that every later delete of the key exceeds (rule 47).
+    uint64_t (*watermark)(void *source, struct slice key);
+    // Returns true only if the key has not been deleted since `watermark` was taken.
+    bool (*is_quiet)(void *source, struct slice key, uint64_t watermark);
+};
+
+enum txn_reach {
+    TXN_ONE_SLOT,  // all records must be in `slot`
+    TXN_GATHERING, // the same, but the slots are moving to one primary; the request should wait
+    TXN_PARTING,   // user keys must be in `slot`; pages and system records may be anywhere
+    TXN_ALL_SLOTS
+};
+
+// The conditions under which a request runs. The source sets them.
+struct txn_setting {
+    const struct txn_source_ops *ops;
+    void *source;
+    struct rng *rng;
+    uint32_t keyspace;
+    uint16_t slot;
+    enum txn_reach reach;
+    // if false, a write fails with ERR_RETRY, and the primary reruns the request
+    bool may_write;
+    bool may_wait;      // a blocking command may call key_wait
+    bool is_full;       // a replica is low on space, so only commands that free space may write
+    uint64_t now_ms;    // UTC; the same for the whole request
+    struct stamp stamp; // the version of the next transaction that writes
+};
+
+struct txn {
+    struct txn_setting setting;
+    // The first error of the current transaction. ERR_ILLEGAL: it used a second slot. ERR_BUSY and
+    // ERR_RETRY: it cannot run at this time or on this node. ERR_TOO_LARGE: it exceeded a limit.
+    // ERR_FORBIDDEN: it used a key outside `scope`.
+    enum err error;
+    struct slice scope; // every user key must start with this prefix; the executor sets it
+    size_t reads;
+    size_t read_bytes;
+    size_t written_bytes;
+    size_t request_bytes; // bytes that the request's earlier transactions have read and written
+    bool has_written;     // one of the request's transactions has committed a write
+    bool has_spanned;     // the request has used a record outside `slot`
+    struct buf output;    // memory for the value of the request's reply
+    struct buf waits;     // the length-prefixed store keys that a blocking command waits for
+    struct table entries; // the records that the transaction has read or written
+    struct list read;
+    struct list written;
+    struct stamp flushed; // the transaction's own flush, or zero
+};
+
+// Runs requests and background tasks on a transaction view. Replication calls it and knows nothing
+// else about commands.
+struct executor {
+    // Executes a request as one or more transactions, and ends each with txn_commit or txn_abort.
+    // The slices in `reply` must stay valid until the next txn_begin. ERR_RETRY and ERR_BUSY may be
+    // returned only if the request has not committed a write.
+    void (*run)(void *context, struct txn *txn, const struct request *request, struct reply *reply);
+    // Performs a bounded step of the background task in the system record `name`. The step must
+    // remove the record or write it again. The caller commits the transaction.
+    void (*run_task)(void *context, struct txn *txn, struct slice name);
+    void *context;
+};
+
+// The address of `txn` must not change between txn_init and txn_release.
+void txn_init(struct txn *txn);
+void txn_release(struct txn *txn);
+
+// Starts a request and its first transaction.
+void txn_begin(struct txn *txn, const struct txn_setting *setting);
+
+// Ends the current transaction and starts the next. Returns the transaction's error, in which case
+// nothing was written.
+enum err txn_commit(struct txn *txn);
+// Discards the current transaction's writes and its error, and starts the next transaction.
+void txn_abort(struct txn *txn);
+
+// Records an error, unless the transaction already has one.
+void txn_fail(struct txn *txn, enum err error);
+
+// Reads a record by its store key. Returns false if it is absent or the transaction has failed.
+// `out` stays valid until the same record is written or the transaction ends.
+bool txn_get(struct txn *txn, struct slice name, struct record *out);
+// Like txn_get, but does not copy a large value: only `out->value.length` is valid.
+bool txn_stat(struct txn *txn, struct slice name, struct record *out);
+
+// Writes a copy of `record` with the transaction's version. `record` may point into the version
+// that it replaces.
+void txn_put(struct txn *txn, struct slice name, const struct record *record);
+// Deletes a record, if it exists. `long_key` is the user's key if `name` belongs to a long key.
+void txn_remove(struct txn *txn, struct slice name, struct slice long_key);
+
+// Attaches a keyspace event to a record that this transaction has written.
+void txn_add_event(struct txn *txn, struct slice name, uint8_t event);
+
+// Visits the live records with first <= name < end, including the transaction's own writes. Each
+// visited record counts towards TXN_READS_MAX.
+void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
+              void *context);
+
+// Returns the record that `name` had before this transaction.
+struct txn_former txn_former(struct txn *txn, struct slice name);
+
+// Appends the length-prefixed store key of each record that the transaction has written.
+void txn_list_writes(const struct txn *txn, struct buf *out);
+
+#endif

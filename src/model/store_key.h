@@ -1,0 +1,98 @@
+// The keys under which the records of strong keyspaces are stored.
+//
+// A store key consists of the keyspace id (4 bytes), the record's kind (2 bits), its slot (14 bits)
+// and its name. The records of one kind and slot therefore form one range.
+#ifndef BRUSIO_MODEL_STORE_KEY_H
+#define BRUSIO_MODEL_STORE_KEY_H
+
+#include "model/record.h"
+#include "model/slot.h"
+
+#define STORE_KEY_PREFIX_BYTES 6
+// The longest key of a strong keyspace. A key that is empty or longer than KEY_BYTES_MAX is called
+// a long key. Its record has a name of exactly LONG_NAME_BYTES, and holds the key before the value.
+#define LONG_KEY_BYTES_MAX (64u << 10)
+#define LONG_NAME_BYTES 486
+
+enum store_kind {
+    RECORD_KEY,    // a user's key: a string, or the root of a collection
+    RECORD_PAGE,   // a part of a collection
+    RECORD_SYSTEM, // replicated bookkeeping; the name starts with an enum system_tag
+    RECORD_KIND_COUNT
+};
+
+// A system record that has an expiry time is a background task, which the primary runs at that
+// time. A record whose tag has the bit SYSTEM_SPANS is in slot 0 and concerns several slots. The
+// keyspace keeps a single primary until all such records are gone (rule 43).
+enum system_tag {
+    SYSTEM_DONE = 1, // the result of a write that had an idempotency key
+    SYSTEM_SPANS = 0x80,
+    SYSTEM_FLUSH = SYSTEM_SPANS | 1 // the last FLUSHDB, until its keys have been removed
+};
+
+struct store_key {
+    // The extra byte makes room for the position just after a name.
+    uint8_t bytes[STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES + 1];
+    size_t length;
+};
+
+// Builds the store key of a record. An empty `name` gives the start of the slot, and the slot SLOTS
+// gives the end of the kind.
+void store_key_of(struct store_key *out, uint32_t keyspace, enum store_kind kind, unsigned slot,
+                  struct slice name);
+
+// Like store_key_of, for the kind RECORD_KEY.
+void store_key_make(struct store_key *out, uint32_t keyspace, unsigned slot, struct slice key);
+
+// Builds the store key of a user's key of up to LONG_KEY_BYTES_MAX bytes.
+void store_key_of_key(struct store_key *out, uint32_t keyspace, struct slice key);
+
+void store_key_copy(struct store_key *out, struct slice bytes);
+// Sets `out` to the first position after the store key `bytes`.
+void store_key_after(struct store_key *out, struct slice bytes);
+
+static inline struct slice store_key_slice(const struct store_key *key)
+{
+    return slice_of(key->bytes, key->length);
+}
+
+// Splits a store key of the kind RECORD_KEY. Returns false for any other bytes.
+bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, struct slice *key);
+
+// Returns whether the bytes are the store key of a record of any kind.
+bool store_key_is_valid(struct slice bytes);
+
+// These accessors require at least STORE_KEY_PREFIX_BYTES bytes.
+static inline uint32_t store_key_keyspace(struct slice key)
+{
+    return (uint32_t)key.bytes[0] << 24 | (uint32_t)key.bytes[1] << 16 |
+           (uint32_t)key.bytes[2] << 8 | key.bytes[3];
+}
+
+static inline enum store_kind store_key_kind(struct slice key)
+{
+    return (enum store_kind)(key.bytes[4] >> 6);
+}
+
+static inline uint16_t store_key_slot(struct slice key)
+{
+    return (uint16_t)((key.bytes[4] << 8 | key.bytes[5]) % SLOTS);
+}
+
+static inline struct slice store_key_name(struct slice key)
+{
+    return slice_of(key.bytes + STORE_KEY_PREFIX_BYTES, key.length - STORE_KEY_PREFIX_BYTES);
+}
+
+static inline bool store_key_is_long(struct slice key)
+{
+    return key.length == STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES &&
+           store_key_kind(key) == RECORD_KEY;
+}
+
+// Extracts the user's key and value from a live record of the kind RECORD_KEY. Returns false if the
+// record of a long key is malformed.
+bool store_key_unpack(struct slice store_key, const struct record *record, struct slice *key,
+                      struct slice *value);
+
+#endif

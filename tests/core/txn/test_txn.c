@@ -1,0 +1,200 @@
+#include "core/txn/flush.h"
+#include "core/txn/keys.h"
+#include "core/txn/requests.h"
+#include "memory_source.h"
+#include "testing.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+static struct memory_source source;
+
+static int open_source(void **state)
+{
+    (void)state;
+    memory_source_init(&source, 1);
+    return 0;
+}
+
+static int close_source(void **state)
+{
+    (void)state;
+    memory_source_release(&source);
+    return 0;
+}
+
+#define TXN_TEST(name) TEST_WITH(name, open_source, close_source)
+
+static void put(struct slice text, const char *value, uint64_t expiry_ms)
+{
+    struct key key;
+    (void)key_stat(&source.txn, text, &key);
+    key_put(&source.txn, &key, 0, slice_of_text(value), expiry_ms);
+}
+
+static bool has(struct slice text, const char *value)
+{
+    struct key key;
+    return key_open(&source.txn, text, &key) && slice_equal(key.value, slice_of_text(value));
+}
+
+static void run_flush(void *context, struct txn *txn, struct slice name)
+{
+    (void)context;
+    assert_true(flush_is_name(name));
+    flush_collect(txn);
+}
+
+static const struct executor flusher = {.run_task = run_flush};
+
+TXN_TEST(test_txn__an_abort_leaves_no_trace)
+{
+    put(slice_of_text("a"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    put(slice_of_text("a"), "2", 0);
+    assert_true(has(slice_of_text("a"), "2"));
+    txn_fail(&source.txn, ERR_INVALID);
+    assert_int_equal(txn_commit(&source.txn), ERR_INVALID);
+    assert_true(has(slice_of_text("a"), "1"));
+    assert_int_equal(source.writes, 1);
+}
+
+TXN_TEST(test_txn__each_transaction_has_its_own_version)
+{
+    struct key a;
+    struct key b;
+    struct key c;
+    put(slice_of_text("a"), "1", 0);
+    put(slice_of_text("b"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    put(slice_of_text("c"), "1", 0);
+    assert_true(key_open(&source.txn, slice_of_text("a"), &a));
+    assert_true(key_open(&source.txn, slice_of_text("b"), &b));
+    assert_true(key_open(&source.txn, slice_of_text("c"), &c));
+    assert_int_equal(stamp_compare(a.stamp, b.stamp), 0);
+    assert_true(stamp_compare(b.stamp, c.stamp) < 0);
+}
+
+TXN_TEST(test_txn__refuses_a_second_slot_a_foreign_prefix_and_too_many_bytes)
+{
+    source.txn.setting.reach = TXN_ONE_SLOT;
+    source.txn.setting.slot = slot_of_key(slice_of_text("a"));
+    put(slice_of_text("{a}1"), "1", 0);
+    put(slice_of_text("b"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_ILLEGAL);
+    source.txn.scope = slice_of_text("{a}");
+    put(slice_of_text("a"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_FORBIDDEN);
+    char *large = calloc(1, VALUE_BYTES_MAX + 1);
+    assert_non_null(large);
+    memset(large, 'x', VALUE_BYTES_MAX);
+    for (char name[] = "{a}0"; name[3] < '5'; name[3]++)
+        put(slice_of_text(name), large, 0);
+    free(large);
+    assert_int_equal(txn_commit(&source.txn), ERR_TOO_LARGE);
+    assert_int_equal(source.writes, 0);
+}
+
+TXN_TEST(test_txn__long_keys_that_share_a_prefix_are_distinct)
+{
+    static uint8_t text[LONG_KEY_BYTES_MAX + 1];
+    const size_t lengths[] = {0, KEY_BYTES_MAX, KEY_BYTES_MAX + 1, LONG_NAME_BYTES,
+                              sizeof text - 1};
+    const char *values[] = {"a", "b", "c", "d", "e"};
+    for (size_t i = 0; i < 5; i++)
+        put(slice_of(text, lengths[i]), values[i], 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    for (size_t i = 0; i < 5; i++)
+        assert_true(has(slice_of(text, lengths[i]), values[i]));
+    put(slice_of(text, sizeof text), "f", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_TOO_LARGE);
+}
+
+TXN_TEST(test_txn__only_a_primary_deletes_an_expired_key)
+{
+    put(slice_of_text("a"), "1", source.txn.setting.now_ms + 1);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    source.txn.setting.now_ms++;
+    source.txn.setting.may_write = false;
+    assert_false(has(slice_of_text("a"), "1"));
+    assert_int_equal(txn_commit(&source.txn), ERR_RETRY);
+    source.txn.setting.may_write = true;
+    assert_false(has(slice_of_text("a"), "1"));
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    assert_int_equal(source.counts[RECORD_KEY], 0);
+}
+
+TXN_TEST(test_txn__a_flush_hides_earlier_keys_and_is_collected)
+{
+    char name[16];
+    for (unsigned i = 0; i < 2000; i++) {
+        snprintf(name, sizeof name, "%u", i);
+        put(slice_of_text(name), "old", 0);
+    }
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    put(slice_of_text("before"), "1", 0);
+    flush_keyspace(&source.txn);
+    put(slice_of_text("7"), "new", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    assert_false(has(slice_of_text("8"), "old") || has(slice_of_text("before"), "1"));
+    memory_source_run_due(&source, &flusher);
+    assert_true(has(slice_of_text("7"), "new"));
+    assert_int_equal(source.records.count, 1);
+}
+
+static bool append_key(void *context, struct slice name, const struct record *record)
+{
+    buf_append_slice(context, store_key_name(name));
+    buf_append_slice(context, record->value);
+    return true;
+}
+
+TXN_TEST(test_txn__a_scan_shows_the_transactions_own_writes)
+{
+    struct key key;
+    struct store_key first;
+    struct store_key end;
+    struct buf seen;
+    put(slice_of_text("{}b"), "1", 0);
+    put(slice_of_text("{t}b"), "1", 0);
+    put(slice_of_text("{t}c"), "1", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    put(slice_of_text("{t}d"), "2", 0);
+    put(slice_of_text("{t}a"), "2", 0);
+    put(slice_of_text("{t}b"), "2", 0);
+    assert_true(key_stat(&source.txn, slice_of_text("{t}c"), &key) &&
+                key_remove(&source.txn, &key));
+    store_key_make(&first, 0, slot_of_key(slice_of_text("t")), slice_of(NULL, 0));
+    store_key_make(&end, 0, slot_of_key(slice_of_text("t")) + 1u, slice_of(NULL, 0));
+    buf_init(&seen, 100);
+    txn_scan(&source.txn, store_key_slice(&first), store_key_slice(&end), append_key, &seen);
+    assert_true(slice_equal(buf_slice(&seen), slice_of_text("{t}a2{t}b2{t}d2")));
+    buf_release(&seen);
+}
+
+static struct reply write_once(enum request_kind kind, const char *value, uint64_t operation)
+{
+    struct reply reply;
+    struct request request = {.kind = kind,
+                              .key = slice_of_text("a"),
+                              .value = slice_of_text(value),
+                              .operation = {.low = operation},
+                              .repeatable = operation != 0};
+    requests_run(memory_source_begin(&source), &request, &reply);
+    return reply;
+}
+
+TXN_TEST(test_txn__an_idempotency_key_outlives_overwrites_and_deletes)
+{
+    struct stamp put_stamp = write_once(REQUEST_PUT, "1", 1).stamp;
+    assert_int_equal(write_once(REQUEST_PUT, "2", 0).error, ERR_OK);
+    assert_int_equal(stamp_compare(write_once(REQUEST_PUT, "1", 1).stamp, put_stamp), 0);
+    assert_true(has(slice_of_text("a"), "2"));
+    assert_int_equal(write_once(REQUEST_DELETE, "", 2).error, ERR_OK);
+    assert_int_equal(stamp_compare(write_once(REQUEST_PUT, "1", 1).stamp, put_stamp), 0);
+    assert_int_equal(write_once(REQUEST_PUT, "other", 1).error, ERR_EXISTS);
+    assert_int_equal(source.counts[RECORD_KEY], 0);
+    assert_int_equal(write_once(REQUEST_PUT, "3", 0).error, ERR_OK);
+    assert_int_equal(write_once(REQUEST_DELETE, "", 2).error, ERR_OK);
+    assert_true(has(slice_of_text("a"), "3"));
+}
