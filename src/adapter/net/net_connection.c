@@ -9,7 +9,8 @@
 #include <stdlib.h>
 
 enum {
-    KEEPALIVE_S = 10,
+    // Keeps NAT mappings alive. A shorter interval would be most of an idle roaming peer's traffic.
+    KEEPALIVE_S = 120,
     // The greatest answer of a handshake step.
     ANSWER_BYTES_MAX = NET_HELLO_BYTES + NET_PROOF_BYTES
 };

@@ -349,9 +349,14 @@ static void on_replica_message(struct gossip *gossip, struct effects *effects,
     switch (message->kind) {
     case MESSAGE_RUMOR:
         rumors_on_offer(gossip, effects, replica, peer, &message->rumor);
+        if (message->rumor.dots.length == 0)
+            sessions_offer_changes(gossip, effects, peer);
         break;
     case MESSAGE_RUMOR_ANSWER:
         rumors_on_answer(gossip, effects, replica, peer, &message->rumor_answer);
+        if (message->rumor_answer.wanted.length == 0 && message->rumor_answer.known.length == 0 &&
+            rumor_count(&replica->rumor) == 0)
+            sessions_offer_changes(gossip, effects, peer);
         break;
     case MESSAGE_RUMOR_OPERATIONS:
         rumors_on_operations(gossip, effects, replica, &message->rumor_operations);
@@ -376,7 +381,7 @@ void gossip_on_message(struct gossip *gossip, struct effects *effects, uint64_t 
     pace_begin_step(gossip, effects);
     struct peer *peer = peers_find(&gossip->peers, from);
     if (peer != NULL && message->kind != MESSAGE_PEER_HELLO)
-        peer->heard_us = effects->now_us;
+        peer_hear(peer, effects->now_us);
     struct replica *replica = replica_find(gossip, space_of(message));
     if (message->kind == MESSAGE_PEER_HELLO)
         hello_on_message(gossip, effects, from, &message->peer_hello);

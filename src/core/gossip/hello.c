@@ -1,5 +1,6 @@
 #include "core/gossip/hello.h"
 
+#include "core/gossip/idle.h"
 #include "core/gossip/nearby.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/replica.h"
@@ -82,7 +83,7 @@ void hello_on_beacon(struct gossip *gossip, struct effects *effects, uint64_t st
         effects->now_us < gossip->next_found_us)
         return;
     gossip->next_found_us = effects->now_us + FOUND_US;
-    peer->tried_us = effects->now_us;
+    peer_try(peer, effects->now_us);
     greet(gossip, effects, store_id, false);
 }
 
@@ -139,7 +140,7 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
         return;
     peer->greeted = true;
     peer->is_elusive = hello->address.length == 0;
-    peer->heard_us = gossip->now_us;
+    peer_hear(peer, gossip->now_us);
     if (hello->answer)
         hear_clock(gossip, peer, hello);
     else
@@ -193,10 +194,9 @@ void hello_tick(struct gossip *gossip, struct effects *effects)
         return;
     }
     struct peer *peer = peers_choose(&gossip->peers, 0, gossip->now_us);
-    bool lonely = true;
-    if (peer != NULL) {
-        lonely = !peer->greeted;
-        peer->tried_us = gossip->now_us;
+    bool lonely = peer == NULL || !peer->greeted;
+    if (peer != NULL && !idle_skips_hello(gossip, peer)) {
+        peer_try(peer, gossip->now_us);
         greet(gossip, effects, peer->store_id, false);
     }
     gossip->next_hello_us = pace_jittered_us(gossip, lonely ? HELLO_MS / 20 : HELLO_MS);

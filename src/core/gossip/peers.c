@@ -15,6 +15,7 @@ enum {
     // So often a peer is drawn blindly before all are looked at: most are there, and most draws
     // hit.
     BLIND_DRAWS = 16,
+    ANSWER_US = 5 * 1000 * 1000, // time that a peer has to answer a message
 };
 
 static struct peer *of_node(const struct table_node *node)
@@ -185,8 +186,23 @@ bool peer_keeps(const struct peer *peer, uint64_t space)
     return at < peer->space_count && peer->spaces[at] == space;
 }
 
+void peer_hear(struct peer *peer, uint64_t now_us)
+{
+    peer->heard_us = now_us;
+    peer->presumed_until_us = now_us + PEER_PRESUMED_US;
+}
+
+void peer_try(struct peer *peer, uint64_t now_us)
+{
+    peer->tried_us = now_us;
+    if (peer->presumed_until_us > now_us + ANSWER_US)
+        peer->presumed_until_us = now_us + ANSWER_US;
+}
+
 bool peer_is_heard(const struct peer *peer, uint64_t now_us)
 {
+    if (now_us < peer->presumed_until_us)
+        return true;
     return peer->heard_us != 0 &&
            (now_us <= peer->heard_us || now_us - peer->heard_us < PEER_SILENT_US);
 }

@@ -10,8 +10,8 @@
 //  2. Neither this peer nor store id 0 is among them.
 //  3. What a peer keeps is in ascending order, without repetition, at most PEER_SPACES_MAX.
 //
-// It sends nothing and sees nothing by itself: its owner writes `greeted`, `heard_us` and
-// `tried_us`.
+// It sends nothing and sees nothing by itself: its owner writes `greeted`, and calls peer_hear and
+// peer_try.
 #ifndef BRUSIO_CORE_GOSSIP_PEERS_H
 #define BRUSIO_CORE_GOSSIP_PEERS_H
 
@@ -27,6 +27,8 @@
 #define PEERS_TOLD_BYTES_MAX (PEERS_TOLD_MAX * (8u + 2u + ADDRESS_BYTES_MAX))
 // Not heard for so long, a peer counts as out of reach.
 #define PEER_SILENT_US (UINT64_C(45) * 1000 * 1000)
+// Idle peers rarely send anything, so one that was not contacted counts as reachable for this long.
+#define PEER_PRESUMED_US (UINT64_C(600) * 1000 * 1000)
 
 struct peer {
     struct table_node node;
@@ -39,6 +41,8 @@ struct peer {
     uint64_t heard_us;                   // 0: never in this run
     uint64_t tried_us;                   // when something was last sent to it
     uint64_t asked_us;                   // when it was greeted last and has not answered; 0: it has
+    uint64_t presumed_until_us;          // counts as heard until then, because it was not asked
+    uint64_t offered;                    // changes up to this number were offered to it (idle.h)
     uint64_t *spaces;                    // owned, ascending; what it keeps
     uint32_t space_count;
 };
@@ -76,7 +80,12 @@ uint64_t peers_take_displaced(struct peers *peers);
 // or not. ERR_INVALID for a torn one; ERR_TOO_LARGE past PEER_SPACES_MAX: nothing changes.
 WARN_UNUSED enum err peer_set_spaces(struct peer *peer, struct slice spaces);
 bool peer_keeps(const struct peer *peer, uint64_t space);
-// Whether it was heard less than PEER_SILENT_US ago.
+// Records a message from the peer.
+void peer_hear(struct peer *peer, uint64_t now_us);
+// Records a message to the peer that it should answer.
+void peer_try(struct peer *peer, uint64_t now_us);
+// Whether it was heard less than PEER_SILENT_US ago, or less than PEER_PRESUMED_US ago and has left
+// no message unanswered since.
 bool peer_is_heard(const struct peer *peer, uint64_t now_us);
 
 // A random peer that was greeted, is heard and keeps the space; for 0, which asks for somebody to

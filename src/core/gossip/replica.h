@@ -63,6 +63,15 @@ struct replica_gift {
     uint64_t next;
 };
 
+// The state of the back-off while nothing changes (idle.h).
+struct replica_idle {
+    uint64_t revision; // of the space, when `change` was assigned
+    uint64_t change;   // see idle_last_change
+    // sessions that this node opened since then and that found no difference
+    uint32_t equal_sessions;
+    uint32_t skipped; // sessions skipped since the last one
+};
+
 struct replica {
     struct list link;
     struct table_node node; // by id
@@ -79,6 +88,7 @@ struct replica {
     uint32_t next_friend;
     uint64_t next_rumor_us;
     uint64_t next_session_us;
+    struct replica_idle idle;
     uint64_t next_audit_us;
     uint64_t next_stability_us;
     uint64_t next_sweep_us; // or, while leaving, of a bit of removing

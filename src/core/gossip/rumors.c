@@ -36,7 +36,7 @@ void rumors_tick(struct gossip *gossip, struct effects *effects, struct replica 
     buf_clear(&gossip->scratch);
     for (size_t i = 0; i < count; i++)
         dot_put(&gossip->scratch, dots[i]);
-    peer->tried_us = gossip->now_us;
+    peer_try(peer, gossip->now_us);
     struct message message = {
         .kind = MESSAGE_RUMOR,
         .rumor = {.space = replica->space.id, .dots = buf_slice(&gossip->scratch)}};

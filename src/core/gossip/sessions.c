@@ -1,5 +1,6 @@
 #include "core/gossip/sessions.h"
 
+#include "core/gossip/idle.h"
 #include "core/gossip/pace.h"
 #include "core/gossip/publishing.h"
 
@@ -36,6 +37,7 @@ static void add_session(struct gossip *gossip, struct session *session)
 
 static void remove_session(struct gossip *gossip, struct session *session)
 {
+    idle_on_session(gossip, session);
     gossip->counts.sessions++;
     gossip->counts.verdicts[session->verdict]++;
     gossip->counts.payload_bytes += session->sent_bytes;
@@ -125,7 +127,7 @@ enum err sessions_open(struct gossip *gossip, struct effects *effects, struct re
     knowledge_copy(&session->told_known, &replica->space.known);
     add_session(gossip, session);
     gossip->counts.sessions_opened++;
-    peer->tried_us = now_us;
+    peer_try(peer, now_us);
     return ERR_OK;
 }
 
@@ -156,10 +158,32 @@ void sessions_tick(struct gossip *gossip, struct effects *effects, struct replic
         return;
     }
     bool audit = gossip->now_us >= replica->next_audit_us;
-    enum err error = sessions_open(gossip, effects, replica, 0, audit);
-    if (error == ERR_OK && audit)
+    bool skips = !audit && idle_skips_session(gossip, effects, replica);
+    if (!skips && sessions_open(gossip, effects, replica, 0, audit) == ERR_OK && audit)
         replica->next_audit_us = pace_jittered_us(gossip, replica->setting.audit_ms / AUDIT_TRIES);
     replica->next_session_us = pace_jittered_us(gossip, replica->setting.anti_entropy_ms);
+}
+
+void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint64_t to)
+{
+    struct list *replicas = &gossip->replicas;
+    struct peer *peer = peers_find(&gossip->peers, to);
+    if (peer == NULL || !peer->greeted || gossip->world.allowance_bytes <= 0)
+        return;
+    for (struct list *at = replicas->next; at != replicas; at = at->next)
+        (void)idle_last_change(gossip, LIST_ITEM(at, struct replica, link));
+    uint64_t offered = peer->offered;
+    uint64_t latest = gossip->changes;
+    for (struct list *at = replicas->next; at != replicas; at = at->next) {
+        struct replica *replica = LIST_ITEM(at, struct replica, link);
+        if (replica->leaving || replica->idle.change <= offered ||
+            !peer_keeps(peer, replica->space.id))
+            continue;
+        // If the session table is full, a new change number leaves the replica to the next probe.
+        if (sessions_open(gossip, effects, replica, to, false) == ERR_BUSY)
+            replica->idle.change = ++gossip->changes;
+    }
+    peer->offered = latest;
 }
 
 // Records which operations the other peer is known to have after this session.

@@ -11,6 +11,10 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
 
 void sessions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
+// Handles a probe or its answer (idle.h). Opens a session with `peer` for each replica that has
+// changed since the previous probe.
+void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint64_t peer);
+
 // Like sessions_exchange. Returns ERR_NOT_FOUND for an unknown peer, ERR_UNAVAILABLE if there is no
 // peer to choose, ERR_EXISTS if a session with the peer is running, and ERR_BUSY if the session
 // table is full.

@@ -76,6 +76,9 @@ struct gossip {
     struct effects *effects; // collects the output of the event being handled
     uint64_t now_us;
     uint64_t next_hello_us;
+    uint64_t changes;           // the highest number that idle_last_change has assigned
+    uint64_t probed_us;         // time of the last probe (idle.h)
+    uint32_t idle_hellos;       // hello messages that were due while all replicas were idle
     uint64_t next_found_us;     // earliest time for the next hello to a peer found by broadcast
     uint64_t handover_until_us; // deadline for handing over data before shutdown; 0 if not stopping
     uint64_t next_handover_us;

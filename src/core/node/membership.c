@@ -8,6 +8,10 @@
 enum {
     PING_INTERVAL_US = 200 * 1000,
     ROAMING_PING_INTERVAL_US = 2 * 1000 * 1000,
+    // Once the map has not changed for this many pings, a roaming peer pings one member at a time,
+    // at a longer interval.
+    ROAMING_PINGS_UNTIL_IDLE = 30,
+    ROAMING_IDLE_PING_INTERVAL_US = 10 * 1000 * 1000,
     LEASE_INTERVAL_US = 200 * 1000,
     LEASE_AGAIN_US = 20 * 1000,
     JOIN_INTERVAL_US = 100 * 1000,
@@ -142,6 +146,7 @@ void membership_on_map(struct membership *membership, struct effects *effects)
     membership->candidate_count = kept;
     membership->dirty = true;
     membership->attempt = 0;
+    membership->pings = 0;
     membership->released_us = 0;
     membership->leases_asked_us = 0;
 }
@@ -380,18 +385,36 @@ static void ask_for_map(struct membership *membership, struct effects *effects)
     effects_wake(effects, membership->join_us + JOIN_INTERVAL_US);
 }
 
-static void send_ping(struct membership *membership, struct effects *effects, bool full)
+static void send_ping(struct membership *membership, struct effects *effects, node_set to,
+                      bool full)
 {
-    const struct cluster_map *map = &membership->agreement->map;
     struct message ping = {.kind = MESSAGE_PING,
                            .ping = {.lapsed = membership->lapsed,
                                     .full = full,
                                     .kept = membership->agreement->kept_epoch}};
-    agreement_send_all(membership->agreement, effects, cluster_map_members(map), &ping);
+    agreement_send_all(membership->agreement, effects, to, &ping);
     // Members may be elsewhere than a roaming peer's map says; whoever has a newer one sends it.
     if (membership->roams && membership->looks_around)
         effects_send(effects, PEER_SEED, 0, &ping);
     membership->ping_us = effects->now_us;
+}
+
+// A member that receives a ping with an old epoch replies with the current map.
+static void ping_as_roaming_peer(struct membership *membership, struct effects *effects, bool full)
+{
+    const struct cluster_map *map = &membership->agreement->map;
+    bool is_idle = map->node_count > 0 && membership->pings >= ROAMING_PINGS_UNTIL_IDLE;
+    uint64_t interval_us = is_idle ? ROAMING_IDLE_PING_INTERVAL_US : ROAMING_PING_INTERVAL_US;
+    if (effects->now_us >= membership->ping_us + interval_us) {
+        node_set to = is_idle ? node_bit(map->nodes[membership->pings % map->node_count].id)
+                              : cluster_map_members(map);
+        send_ping(membership, effects, to, full);
+        membership->pings++;
+    }
+    // has_slept would take a longer sleep of the event loop for a pause of the process.
+    uint64_t due_us = membership->ping_us + interval_us;
+    uint64_t awake_us = effects->now_us + ROAMING_PING_INTERVAL_US;
+    effects_wake(effects, due_us < awake_us ? due_us : awake_us);
 }
 
 // Whoever falls silent is told of at once.
@@ -436,9 +459,7 @@ void membership_tick(struct membership *membership, struct effects *effects, boo
         if (!membership->looks_around && is_joining(membership))
             look_around(membership, effects);
         ask_for_map(membership, effects);
-        if (effects->now_us >= membership->ping_us + ROAMING_PING_INTERVAL_US)
-            send_ping(membership, effects, full);
-        effects_wake(effects, membership->ping_us + ROAMING_PING_INTERVAL_US);
+        ping_as_roaming_peer(membership, effects, full);
         return;
     }
     if (!is_named(membership, &membership->self)) {
@@ -450,7 +471,7 @@ void membership_tick(struct membership *membership, struct effects *effects, boo
         return;
     look_for_lapsed(membership, effects);
     if (effects->now_us >= membership->ping_us + paced(membership, PING_INTERVAL_US))
-        send_ping(membership, effects, full);
+        send_ping(membership, effects, cluster_map_members(&membership->agreement->map), full);
     effects_wake(effects, membership->ping_us + paced(membership, PING_INTERVAL_US));
     renew_lease(membership, effects);
 }

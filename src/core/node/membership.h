@@ -47,6 +47,7 @@ struct membership {
     uint64_t told_epoch;
     unsigned attempt; // since told_epoch
     uint64_t ping_us;
+    uint32_t pings; // sent by a roaming peer since it received its current map
     uint64_t join_us;
     uint64_t released_us; // when this node was first seen releasing in this epoch; 0: it is not
     uint64_t leases_asked_us;

@@ -39,7 +39,11 @@ TEST(test_sessions__are_opened_at_the_pace)
     struct gossip_bench *bench = bench_new(2, 1000);
     for (unsigned i = 0; i < 2; i++) {
         uint64_t before = counts(bench, i)->sessions_opened;
-        gossip_bench_run(bench, 200 * SECOND);
+        // The writes keep the replica from becoming idle (idle.h).
+        for (unsigned write = 0; write < 100; write++) {
+            gossip_bench_put(bench, i, "key", "v");
+            gossip_bench_run(bench, 2 * SECOND);
+        }
         // Some of them find that one with this peer is under way.
         assert_in_range(counts(bench, i)->sessions_opened - before, 150, 230);
     }

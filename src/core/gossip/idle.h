@@ -1,0 +1,33 @@
+// Reduces the traffic of replicas that do not change.
+//
+// After several anti-entropy sessions in a row have found no difference, a replica is idle and
+// skips most of its sessions. Instead, the node sends one probe per anti-entropy interval for all
+// of its idle replicas together. A probe is an empty rumor, which every release answers. Both sides
+// of a probe open sessions for the replicas that have changed since their previous probe.
+//
+// Guarantees
+//  1. Rumors are never delayed, and any change of a replica restores its configured interval.
+//  2. A write that the rumors did not deliver is fetched at the next probe of a node that has it.
+//  3. An idle replica still opens a session every IDLE_INTERVALS_MAX intervals, and runs its audits
+//     on time. Convergence therefore does not depend on probes (rule R5).
+#ifndef BRUSIO_CORE_GOSSIP_IDLE_H
+#define BRUSIO_CORE_GOSSIP_IDLE_H
+
+#include "core/gossip/replica.h"
+
+#define IDLE_INTERVALS_MAX 256u
+
+// Called once per anti-entropy interval. Returns whether the replica skips this session, and then
+// sends a probe if one is due.
+bool idle_skips_session(struct gossip *gossip, struct effects *effects, struct replica *replica);
+
+// Records the outcome of a session that has ended or was dropped.
+void idle_on_session(struct gossip *gossip, const struct session *session);
+
+// Returns whether the periodic hello message to `peer` is skipped.
+bool idle_skips_hello(struct gossip *gossip, const struct peer *peer);
+
+// Returns the number of the replica's latest change. Numbers increase across all replicas.
+uint64_t idle_last_change(struct gossip *gossip, struct replica *replica);
+
+#endif
