@@ -19,6 +19,8 @@ static void write_part(struct copy *copy, const struct bundle_reader *reader, en
     else if (part == BUNDLE_OPERATION)
         error =
             bundle_write_operation(&copy->writer, &reader->operation, reader->form, &copy->bytes);
+    else if (part == BUNDLE_CHECKPOINT)
+        error = bundle_write_checkpoint(&copy->writer, &copy->bytes);
     else if (part == BUNDLE_CLOSE)
         error = bundle_write_close(&copy->writer, &reader->close, &copy->bytes);
     CHECK(error == ERR_OK);

@@ -128,6 +128,15 @@ struct gateway {
     uint64_t incarnation;
 };
 
+// Places an export or import request within a bundle that is transferred in several requests, one
+// at a time. If all fields are zero, the request transfers a whole bundle.
+struct bundle_piece {
+    uint64_t transfer; // chosen by the caller, not 0, and equal in all requests for one bundle
+    uint64_t offset;   // bytes of the bundle that earlier requests transferred
+    bool has_more;     // of an import: further pieces follow
+    bool cancels;      // of an export request: abandons the transfer, in either direction
+};
+
 // All slices are borrowed for the call that takes the request.
 struct request {
     enum request_kind kind;
@@ -182,6 +191,8 @@ struct request {
     uint64_t now_ms;      // the time when it was asked, UTC; 0: not said. An export says it
     // The key that signs a write in a signed keyspace; borrowed. NULL selects the node's own key.
     const struct signing_secret *author;
+    struct bundle_piece piece; // of an export or import
+    bool is_untrusted;         // of an import: the client lacks the admin role (rule R14)
 };
 
 // What an import did.
@@ -207,7 +218,7 @@ struct reply {
     bool is_stable;              // of a read of an optimistic keyspace: the value is
     struct slice versions;       // and versions in conflict with it: version_entry_append's bytes
     uint32_t conflicts;          // so many there are in all; never on the wire
-    struct bundle_counts bundle; // of an import
+    struct bundle_counts bundle; // of an import; of an export, `closed` marks the last piece
 };
 
 // One key of a listing, appended to `out`; list_entry_next takes the next one off `entries`' front,

@@ -154,7 +154,8 @@ enum err client_send(struct client *client, const struct request *request, struc
         size_t at = client->current;
         enum transfer_end end = transfer_run(&transfer, &client->target, at, request, answer);
         if (end == TRANSFER_ANSWERED) {
-            if (refused_as_cut_off(answer) && tried < count && client_pass_on(client))
+            if (refused_as_cut_off(answer) && request->upload == NULL && tried < count &&
+                client_pass_on(client))
                 continue;
             return ERR_OK;
         }
@@ -274,8 +275,8 @@ enum err client_ask(struct client *client, const struct request *request, struct
         if (e == ERR_OK && (answer->status < 200 || answer->status >= 300))
             e = explain_answer(client, answer, detail);
         // A node that was held up took nothing of what it was asked before, and takes it now.
-        if (e != ERR_RETRY || answer->status != 503 || interrupt_seen() ||
-            interrupt_now_ms() + RETRY_PAUSE_MS >= until_ms)
+        if (e != ERR_RETRY || answer->status != 503 || request->upload != NULL ||
+            interrupt_seen() || interrupt_now_ms() + RETRY_PAUSE_MS >= until_ms)
             return e;
         interrupt_sleep(RETRY_PAUSE_MS);
     }

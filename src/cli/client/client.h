@@ -23,6 +23,7 @@
 #include "cli/util/options.h"
 
 #include <jansson.h>
+#include <stdio.h>
 
 enum {
     ENDPOINT_BYTES_MAX = 512,
@@ -54,6 +55,8 @@ struct request {
     enum method method;
     const char *path; // with query, percent-encoded
     struct slice body;
+    // Streamed as the body of a POST instead of `body`, or NULL. Such a request is never repeated.
+    FILE *upload;
     const char *content_type; // NULL for none
     const char *if_match;     // an ETag in quotes, "*", or NULL
     bool if_absent;           // If-None-Match: *

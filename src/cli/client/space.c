@@ -48,19 +48,38 @@ enum err space_stability(struct client *client, const char *name, json_t **answe
     return ask(client, METHOD_GET, name, "stability", NULL, answer, detail);
 }
 
-enum err space_export(struct client *client, const char *name, const char *since,
-                      struct answer *answer, struct errmsg *detail)
+struct download {
+    FILE *out;
+    uint64_t bytes;
+};
+
+static void write_piece(void *context, struct slice piece)
+{
+    struct download *download = context;
+    download->bytes += fwrite(piece.bytes, 1, piece.length, download->out);
+}
+
+enum err space_export(struct client *client, const char *name, const char *since, FILE *out,
+                      uint64_t *bytes, struct errmsg *detail)
 {
     struct buf path;
+    struct answer answer;
+    struct download download = {.out = out};
+    answer_init(&answer);
     enum err e = make_path(&path, name, "bundle", since, detail);
-    struct request request = {.method = METHOD_GET, .path = (const char *)path.bytes};
+    struct request request = {.method = METHOD_GET,
+                              .path = (const char *)path.bytes,
+                              .take = write_piece,
+                              .context = &download};
     if (e == ERR_OK)
-        e = client_ask(client, &request, answer, detail);
+        e = client_ask(client, &request, &answer, detail);
+    *bytes = download.bytes;
+    answer_release(&answer);
     buf_release(&path);
     return e;
 }
 
-enum err space_import(struct client *client, const char *name, struct slice bundle, json_t **answer,
+enum err space_import(struct client *client, const char *name, FILE *bundle, json_t **answer,
                       struct errmsg *detail)
 {
     struct buf path;
@@ -70,7 +89,7 @@ enum err space_import(struct client *client, const char *name, struct slice bund
     enum err e = make_path(&path, name, "bundle", NULL, detail);
     struct request request = {.method = METHOD_POST,
                               .path = (const char *)path.bytes,
-                              .body = bundle,
+                              .upload = bundle,
                               .content_type = "application/octet-stream"};
     if (e == ERR_OK)
         e = client_ask(client, &request, &said, detail);

@@ -11,13 +11,14 @@
 WARN_UNUSED enum err space_stability(struct client *client, const char *name, json_t **answer,
                                      struct errmsg *detail);
 
-// The operations as bytes, without those that `since`, a store id, is known to have; "all": with
-// all. `answer` (initialized by the caller) gets them as its body.
+// Writes a bundle to `out` and counts its `bytes`. The bundle omits the operations that the peer
+// with the store id `since` is known to have, or nothing if `since` is "all". The caller checks
+// `out` for write errors.
 WARN_UNUSED enum err space_export(struct client *client, const char *name, const char *since,
-                                  struct answer *answer, struct errmsg *detail);
+                                  FILE *out, uint64_t *bytes, struct errmsg *detail);
 
 // `answer`, given to the caller, says what became of it.
-WARN_UNUSED enum err space_import(struct client *client, const char *name, struct slice bundle,
+WARN_UNUSED enum err space_import(struct client *client, const char *name, FILE *bundle,
                                   json_t **answer, struct errmsg *detail);
 
 // That the node keeps a copy; ERR_EXISTS as long as what was written there has reached nobody.

@@ -87,7 +87,9 @@ static struct curl_slist *make_headers(const struct target *target, const struct
 {
     struct curl_slist *headers = NULL;
     // An empty Expect header stops libcurl from waiting for "100 Continue" before a large body.
-    add_header(&headers, "Expect:", "");
+    // An upload does wait, so that a refused one is not sent.
+    if (request->upload == NULL)
+        add_header(&headers, "Expect:", "");
     if (target->token[0] != '\0')
         add_header(&headers, "Authorization: Bearer ", target->token);
     if (request->content_type != NULL)
@@ -103,8 +105,25 @@ static struct curl_slist *make_headers(const struct target *target, const struct
     return headers;
 }
 
+static size_t read_upload(char *bytes, size_t size, size_t count, void *file)
+{
+    size_t length = fread(bytes, 1, size * count, file);
+    return ferror(file) ? CURL_READFUNC_ABORT : length;
+}
+
+static bool is_stream(const struct request *request)
+{
+    return request->take != NULL || request->upload != NULL;
+}
+
 static void set_body(CURL *curl, const struct request *request)
 {
+    if (request->upload != NULL) {
+        curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+        curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_upload);
+        curl_easy_setopt(curl, CURLOPT_READDATA, request->upload);
+        return;
+    }
     if (request->method == METHOD_GET || request->method == METHOD_DELETE)
         return;
     const char *bytes = request->body.length > 0 ? (const char *)request->body.bytes : "";
@@ -128,7 +147,7 @@ static void set_options(CURL *curl, const struct request *request, long timeout_
     transfer_set_transport(curl);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS,
                      timeout_ms < CONNECT_TIMEOUT_MS ? timeout_ms : CONNECT_TIMEOUT_MS);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, request->take != NULL ? 0L : timeout_ms);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, is_stream(request) ? 0L : timeout_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, request->take != NULL ? 1L : 0L);
     // Writes use a fresh connection. If a reused connection turns out to be closed, libcurl resends
     // the request, which could apply a write twice.
@@ -137,15 +156,17 @@ static void set_options(CURL *curl, const struct request *request, long timeout_
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method_names[request->method]);
 }
 
-static curl_off_t received(CURL *curl)
+static curl_off_t transferred(CURL *curl)
 {
-    curl_off_t bytes = 0;
-    curl_easy_getinfo(curl, CURLINFO_SIZE_DOWNLOAD_T, &bytes);
-    return bytes;
+    curl_off_t received = 0;
+    curl_off_t sent = 0;
+    curl_easy_getinfo(curl, CURLINFO_SIZE_DOWNLOAD_T, &received);
+    curl_easy_getinfo(curl, CURLINFO_SIZE_UPLOAD_T, &sent);
+    return received + sent;
 }
 
 // Runs the transfer until the reply is complete or the transfer is aborted.
-static CURLcode perform(const struct transfer *transfer, CURL *curl, bool is_stream)
+static CURLcode perform(const struct transfer *transfer, CURL *curl, const struct request *request)
 {
     int running = 1;
     int left;
@@ -157,11 +178,11 @@ static CURLcode perform(const struct transfer *transfer, CURL *curl, bool is_str
         uint64_t now_ms = interrupt_now_ms();
         if (interrupt_seen())
             return CURLE_ABORTED_BY_CALLBACK;
-        if (received(curl) != heard) {
-            heard = received(curl);
+        if (transferred(curl) != heard) {
+            heard = transferred(curl);
             heard_ms = received_ms = now_ms;
         }
-        if (is_stream && now_ms - received_ms >= STREAM_SILENCE_MS_MAX)
+        if (is_stream(request) && now_ms - received_ms >= STREAM_SILENCE_MS_MAX)
             return CURLE_OPERATION_TIMEDOUT;
         if (transfer->keep_waiting != NULL && now_ms - heard_ms >= patience_ms) {
             if (!transfer->keep_waiting(transfer->context))
@@ -218,7 +239,7 @@ enum transfer_end transfer_run(struct transfer *transfer, const struct target *t
     curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_header);
     curl_easy_setopt(curl, CURLOPT_HEADERDATA, answer);
     CHECK(curl_multi_add_handle(transfer->multi, curl) == CURLM_OK);
-    CURLcode code = perform(transfer, curl, request->take != NULL);
+    CURLcode code = perform(transfer, curl, request);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
     enum transfer_end end = end_of(curl, code, answer);
     transfer->reason = curl_easy_strerror(code);

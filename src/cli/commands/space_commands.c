@@ -3,9 +3,10 @@
 #include "base/check.h"
 #include "cli/client/peer_list.h"
 #include "cli/client/space.h"
+#include "cli/util/part_file.h"
 
+#include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { CLOCK_APART_MS = 30 * 1000 };
 
@@ -204,23 +205,22 @@ static enum err choose_keyspace(struct session *session, char **name, struct err
     return ERR_OK;
 }
 
-static bool is_stream(const struct session *session)
-{
-    return strcmp(session->words[0], "-") == 0;
-}
-
-static enum err write_bundle(const struct session *session, struct slice bytes,
+static enum err write_bundle(struct session *session, const char *name, uint64_t *bytes,
                              struct errmsg *detail)
 {
-    if (!is_stream(session))
-        return file_write(session->words[0], bytes, 0600, detail);
-    fwrite(bytes.bytes, 1, bytes.length, stdout);
-    return ERR_OK;
+    const char *since = session->options.text[OPTION_SINCE];
+    struct part_file file;
+    enum err e = part_file_begin(&file, session->words[0], detail);
+    if (e != ERR_OK)
+        return e;
+    e = space_export(&session->client, name, since != NULL ? since : "all", file.stream, bytes,
+                     detail);
+    return part_file_end(&file, e, detail);
 }
 
-static void print_export(const struct session *session, const char *name, size_t bytes)
+static void print_export(const struct session *session, const char *name, uint64_t bytes)
 {
-    if (is_stream(session))
+    if (part_file_is_stdout(session->words[0]))
         return;
     if (session->output.json) {
         json_t *object = json_pack("{ss sI}", "status", "success", "bytes", (json_int_t)bytes);
@@ -231,24 +231,19 @@ static void print_export(const struct session *session, const char *name, size_t
     }
     printf("exported ");
     output_printable(stdout, slice_of_text(name));
-    printf(": %zu bytes\n", bytes);
+    printf(": %llu bytes\n", (unsigned long long)bytes);
 }
 
 enum exit_code bundle_export_command(struct session *session)
 {
     struct errmsg detail = {0};
-    struct answer answer;
     char *name = NULL;
-    const char *since = session->options.text[OPTION_SINCE];
-    answer_init(&answer);
+    uint64_t bytes = 0;
     enum err e = choose_keyspace(session, &name, &detail);
     if (e == ERR_OK)
-        e = space_export(&session->client, name, since != NULL ? since : "all", &answer, &detail);
+        e = write_bundle(session, name, &bytes, &detail);
     if (e == ERR_OK)
-        e = write_bundle(session, buf_slice(&answer.body), &detail);
-    if (e == ERR_OK)
-        print_export(session, name, answer.body.length);
-    answer_release(&answer);
+        print_export(session, name, bytes);
     free(name);
     return e == ERR_OK ? session_finish(session) : session_fail(session, e, &detail);
 }
@@ -265,26 +260,40 @@ static void print_import(const json_t *answer)
                 "with a peer, or also import an older bundle\n");
 }
 
+static enum err fail_to_read(const char *path, int code, struct errmsg *detail)
+{
+    return errmsg_set(detail, code == ENOENT ? ERR_NOT_FOUND : ERR_IO, "cannot read %s: %s", path,
+                      strerror(code));
+}
+
+static enum err send_bundle(struct session *session, FILE *bundle, json_t **answer,
+                            struct errmsg *detail)
+{
+    char *name = NULL;
+    // Reads ahead, so that an unreadable file, such as a directory, is reported before any request.
+    if (ungetc(getc(bundle), bundle) == EOF && ferror(bundle))
+        return fail_to_read(session->words[0], errno, detail);
+    enum err e = choose_keyspace(session, &name, detail);
+    if (e == ERR_OK)
+        e = space_import(&session->client, name, bundle, answer, detail);
+    free(name);
+    return ferror(bundle) ? fail_to_read(session->words[0], EIO, detail) : e;
+}
+
 enum exit_code bundle_import_command(struct session *session)
 {
     struct errmsg detail = {0};
-    struct buf bundle;
     json_t *answer = NULL;
-    char *name = NULL;
-    buf_init(&bundle, ANSWER_BYTES_MAX);
-    enum err e = is_stream(session)
-                     ? file_read_descriptor(&bundle, STDIN_FILENO, "standard input", &detail)
-                     : file_read(&bundle, session->words[0], &detail);
-    if (e == ERR_OK)
-        e = choose_keyspace(session, &name, &detail);
-    if (e == ERR_OK)
-        e = space_import(&session->client, name, buf_slice(&bundle), &answer, &detail);
+    const char *path = session->words[0];
+    FILE *bundle = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
+    enum err e = bundle != NULL ? send_bundle(session, bundle, &answer, &detail)
+                                : fail_to_read(path, errno, &detail);
     if (e == ERR_OK && session->output.json)
         output_json(json_incref(answer));
     else if (e == ERR_OK)
         print_import(answer);
     json_decref(answer);
-    buf_release(&bundle);
-    free(name);
+    if (bundle != NULL && bundle != stdin)
+        fclose(bundle);
     return e == ERR_OK ? session_finish(session) : session_fail(session, e, &detail);
 }

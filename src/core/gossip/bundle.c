@@ -10,6 +10,7 @@
 //       header     space, 8; keyspace, counted; channel, counted; exporter, 8; created, in ms;
 //                  since
 //       operation  as operation_encode, which counts by itself
+//       checkpoint the sum so far, 32
 //       close      known; horizon; stability record, counted
 //     sum        32 bytes
 //
@@ -23,6 +24,7 @@ enum {
     TAG_HEADER = 1,
     TAG_OPERATION = 2,
     TAG_CLOSE = 3,
+    TAG_CHECKPOINT = 4,
     VARINT_BYTES_MAX = 10,
     PENDING_BYTES_MAX = BUNDLE_PART_BYTES_MAX + BUNDLE_PORTION_BYTES_MAX + 1 + VARINT_BYTES_MAX,
 };
@@ -102,6 +104,14 @@ enum err bundle_write_operation(struct bundle_writer *writer, const struct opera
     size_t offset = out->length;
     buf_append_u8(out, TAG_OPERATION);
     operation_encode(out, operation, form);
+    return finish_part(writer, out, offset);
+}
+
+enum err bundle_write_checkpoint(struct bundle_writer *writer, struct buf *out)
+{
+    size_t offset = out->length;
+    buf_append_u8(out, TAG_CHECKPOINT);
+    buf_append_counted(out, slice_of(writer->sum.bytes, SHA256_BYTES));
     return finish_part(writer, out, offset);
 }
 
@@ -232,6 +242,8 @@ static enum bundle_part part_of(const struct bundle_reader *reader, uint8_t tag)
         return tag == TAG_HEADER ? BUNDLE_HEADER : BUNDLE_MORE;
     if (tag == TAG_OPERATION)
         return BUNDLE_OPERATION;
+    if (tag == TAG_CHECKPOINT)
+        return BUNDLE_CHECKPOINT;
     return tag == TAG_CLOSE ? BUNDLE_CLOSE : BUNDLE_MORE;
 }
 
@@ -256,7 +268,10 @@ static enum err read_body(struct bundle_reader *reader, enum bundle_part part, s
         operation_decode(&counted, reader->header.space, &reader->operation, &reader->form);
         return cursor_finish(&counted) == ERR_OK ? ERR_OK : ERR_CORRUPT;
     }
-    struct cursor in = cursor_of(cursor_counted(&counted));
+    struct slice body = cursor_counted(&counted);
+    if (part == BUNDLE_CHECKPOINT)
+        return slice_equal(body, slice_of(reader->sum.bytes, SHA256_BYTES)) ? ERR_OK : ERR_CORRUPT;
+    struct cursor in = cursor_of(body);
     enum err error =
         part == BUNDLE_HEADER ? read_header(&in, &reader->header) : read_close(reader, &in);
     return error == ERR_OK && cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;

@@ -1,13 +1,15 @@
 // Operations carried by hand, as the bytes of a file: the format, both ways (rule R14).
 //
 // Promise
-//  1. A file that was cut, or altered anywhere, is refused as a whole: it ends in a sum over all of
-//     its bytes, and a reader says that it is over only after the sum was found right.
+//  1. A file that was cut, or altered anywhere, is refused: it ends in a sum over all of its bytes,
+//     and a reader says that it is over only after the sum was found right. A checkpoint holds the
+//     sum of the bytes before it, so a reader can use a long file before it has seen the end.
 //  2. Reading is total over any bytes, takes them in portions of any size, and keeps no more in
 //     memory than one part and one portion.
 //
 // Invariants of a bundle (a reader takes nothing else)
-//  1. It has one header, any number of operations of the header's space, one close, and the sum.
+//  1. It has one header, any number of operations of the header's space and of checkpoints, one
+//     close, and the sum.
 //  2. The horizon of the close is within what it claims to be known.
 //  3. No part takes more than BUNDLE_PART_BYTES_MAX.
 //
@@ -57,6 +59,7 @@ WARN_UNUSED enum err bundle_write_header(struct bundle_writer *writer,
 WARN_UNUSED enum err bundle_write_operation(struct bundle_writer *writer,
                                             const struct operation *operation,
                                             enum operation_form form, struct buf *out);
+WARN_UNUSED enum err bundle_write_checkpoint(struct bundle_writer *writer, struct buf *out);
 // The horizon must be within what is known (checked).
 WARN_UNUSED enum err bundle_write_close(struct bundle_writer *writer,
                                         const struct bundle_close *close, struct buf *out);
@@ -67,6 +70,7 @@ enum bundle_part {
     BUNDLE_MORE, // the next part is not here as a whole: feed
     BUNDLE_HEADER,
     BUNDLE_OPERATION,
+    BUNDLE_CHECKPOINT, // all bytes up to the reader's `position` are intact
     BUNDLE_CLOSE,
     BUNDLE_OVER // the sum was right; nothing may follow
 };

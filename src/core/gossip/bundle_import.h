@@ -1,13 +1,15 @@
 // What a bundle does to a space (rule R14).
 //
 // Promise
-//  1. Nothing is applied of a bundle that is damaged, or of another space: the whole is read once
-//     to check it, and once more to apply it.
+//  1. Nothing is applied that is damaged, or of another space: the bytes are read once to check
+//     them, up to a checkpoint or the end, and once more to apply them.
 //  2. Each operation is applied like one that a session brought. What the exporter knew is taken
 //     over only when all of the bundle was applied, and all that it builds on is known here by
 //     then: what the exporter left out because the receiver was said to know it, and what was
 //     dropped under its horizon.
 //  3. Importing a bundle again, or an old one, changes nothing.
+//  4. An untrusted import applies only operations that cannot hide other authors' operations, and
+//     does not apply the close.
 //
 // The stability record is the caller's to judge, whatever became of the close. It does not pace
 // itself: the caller feeds no more while the space's overlay has much that is not durable.
@@ -26,10 +28,12 @@ enum bundle_verdict {
 };
 
 struct bundle_import {
-    struct space *space; // borrowed
+    struct space *space;          // borrowed
+    bool is_untrusted;            // the caller sets it, and only for a signed space
+    struct bundle_reader checker; // reads ahead of `reader`
     struct bundle_reader reader;
-    struct sha256 checked; // the sum of the bytes that were checked
-    bool is_checked;
+    uint64_t intact_bytes; // length of the prefix that has passed the check and may be applied
+    bool is_checked;       // the whole file has passed the check
     uint64_t outcomes[SPACE_OUTCOME_COUNT]; // of its operations
     uint64_t operations;                    // in it, once checked
 };
@@ -37,8 +41,8 @@ struct bundle_import {
 void bundle_import_init(struct bundle_import *import, struct space *space);
 void bundle_import_release(struct bundle_import *import);
 
-// First all of the file, in portions of at most BUNDLE_PORTION_BYTES_MAX. ERR_CORRUPT, ERR_VERSION
-// as bundle_read_next, `reader.position` says where; ERR_FOREIGN: a bundle of another space.
+// The next bytes of the file, at most BUNDLE_PORTION_BYTES_MAX. ERR_CORRUPT, ERR_VERSION as
+// bundle_read_next, `checker.position` says where; ERR_FOREIGN: a bundle of another space.
 WARN_UNUSED enum err bundle_import_check(struct bundle_import *import, struct slice portion);
 // Ends the check. ERR_CORRUPT when the file was cut.
 WARN_UNUSED enum err bundle_import_checked(struct bundle_import *import);
@@ -46,8 +50,8 @@ WARN_UNUSED enum err bundle_import_checked(struct bundle_import *import);
 // Called for operations that were news. NULL: nobody wants to know.
 typedef void bundle_news(void *context, struct space *space, struct dot dot);
 
-// Then, once more from its beginning, all of the file. Errors as above: the file is another one by
-// now; what was applied stays, and nothing is claimed.
+// Once more from its beginning, the file up to `intact_bytes`. Errors as above: the file is another
+// one by now; what was applied stays, and nothing is claimed.
 WARN_UNUSED enum err bundle_import_apply(struct bundle_import *import, struct effects *effects,
                                          struct slice portion, bundle_news *news, void *context);
 // Applies the close, if it may be. ERR_CORRUPT when there was less than was checked, ERR_TOO_LARGE

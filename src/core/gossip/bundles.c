@@ -8,20 +8,60 @@
 
 #include <stdlib.h>
 
+enum {
+    // An importer buffers the bytes between two checkpoints. Smaller bundles have no checkpoint, so
+    // they are imported entirely or not at all, and releases without checkpoints can read them.
+    CHECKPOINT_BYTES = BUNDLE_BYTES_MAX,
+    EXPORT_PIECE_BYTES = 128 << 10,
+    // A transfer that has waited this long for its next request gives way to a new transfer.
+    ABANDONED_US = 120 * 1000 * 1000,
+};
+
 // A running export or import of a bundle (a file of operations).
 struct carried {
     struct list link;
     struct replica *replica; // not owned; the transfer fails when the replica's removal begins
-    uint64_t handle;
     bool imports;
+    struct bundle_piece piece; // of the latest request
+    uint64_t handle;           // of the latest request
+    bool is_paused;            // the latest request has been answered
+    uint64_t paused_us;
+    struct buf bytes; // the part of the bundle that is in memory
+    uint64_t start;   // the offset of `bytes` in the bundle; the other offsets count likewise
+    uint64_t done;    // end of the bytes that were sent (export) or applied (import)
+    uint64_t checked; // end of the last checkpoint (export) or of the checker's input (import)
     struct bundle_export export;
     // The value of world.restored when the export began. That counter increases when a repair
     // restores a lost operation header (rule R19).
     uint64_t restored;
     struct bundle_import import;
-    struct buf bytes; // export: the bytes written so far; import: the whole bundle
-    size_t at;        // import: the offset in `bytes` of the verify or apply pass
 };
+
+static uint64_t end_offset(const struct carried *carried)
+{
+    return carried->start + carried->bytes.length;
+}
+
+// Returns the bundle's bytes from offset `from` up to offset `to`, but at most `bytes_max`.
+static struct slice bytes_between(const struct carried *carried, uint64_t from, uint64_t to,
+                                  size_t bytes_max)
+{
+    return slice_of(carried->bytes.bytes + (from - carried->start),
+                    to - from < bytes_max ? (size_t)(to - from) : bytes_max);
+}
+
+static void discard_done(struct carried *carried)
+{
+    if (carried->done > carried->start)
+        buf_consume(&carried->bytes, (size_t)(carried->done - carried->start));
+    carried->start = carried->done;
+}
+
+static void pause_transfer(const struct gossip *gossip, struct carried *carried)
+{
+    carried->is_paused = true;
+    carried->paused_us = gossip->now_us;
+}
 
 static void name_space(const struct replica *replica, struct bundle_header *header)
 {
@@ -46,7 +86,8 @@ static void end(struct gossip *gossip, struct carried *carried)
 static void end_with(struct gossip *gossip, struct effects *effects, struct carried *carried,
                      enum err error)
 {
-    effects_reply(effects, carried->handle, &(struct reply){.error = error});
+    if (!carried->is_paused)
+        effects_reply(effects, carried->handle, &(struct reply){.error = error});
     end(gossip, carried);
 }
 
@@ -68,24 +109,46 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
     return bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
 }
 
+static enum err export_more(struct gossip *gossip, struct carried *carried)
+{
+    struct bundle_export *export = &carried->export;
+    discard_done(carried);
+    export->is_unsure |= carried->restored != gossip->world.restored;
+    enum err error = bundle_export_next(export, gossip->config.step_bytes,
+                                        buf_slice(&carried->replica->stability), &carried->bytes);
+    if (error != ERR_OK || export->over ||
+        end_offset(carried) - carried->checked <= CHECKPOINT_BYTES)
+        return error;
+    error = bundle_write_checkpoint(&export->writer, &carried->bytes);
+    carried->checked = end_offset(carried);
+    return error;
+}
+
 static void go_on_exporting(struct gossip *gossip, struct effects *effects, struct carried *carried)
 {
-    struct buf *out = &carried->bytes;
-    carried->export.is_unsure |= carried->restored != gossip->world.restored;
-    enum err error = bundle_export_next(&carried->export, gossip->config.step_bytes,
-                                        buf_slice(&carried->replica->stability), out);
-    if (error == ERR_OK && out->length > BUNDLE_BYTES_MAX)
-        error = ERR_TOO_LARGE;
-    if (error == ERR_OK && !carried->export.over)
+    bool is_whole = carried->piece.transfer == 0;
+    size_t piece_bytes = is_whole ? BUNDLE_BYTES_MAX : EXPORT_PIECE_BYTES;
+    enum err error = ERR_OK;
+    if (!carried->export.over && end_offset(carried) - carried->done <= piece_bytes)
+        error = export_more(gossip, carried);
+    bool is_last = end_offset(carried) - carried->done <= piece_bytes;
+    if (error == ERR_OK && is_last && !carried->export.over)
         return;
+    if (error == ERR_OK && is_whole && !is_last)
+        error = ERR_TOO_LARGE;
+    struct reply reply = {
+        .value = bytes_between(carried, carried->done, end_offset(carried), piece_bytes),
+        .bundle = {.closed = is_last}};
     // The client's reply waits until the exported operations are durable on this node.
     if (error == ERR_OK)
-        error = deferred_value(gossip, effects, carried->handle,
-                               &(struct reply){.value = buf_slice(out)});
-    if (error == ERR_OK)
+        error = deferred_value(gossip, effects, carried->handle, &reply);
+    carried->done += reply.value.length;
+    if (error != ERR_OK)
+        end_with(gossip, effects, carried, error);
+    else if (is_last)
         end(gossip, carried);
     else
-        end_with(gossip, effects, carried, error);
+        pause_transfer(gossip, carried);
 }
 
 // --- import
@@ -97,7 +160,7 @@ static void take_stability(struct gossip *gossip, struct effects *effects, struc
                            const struct bundle_import *import)
 {
     struct message_stability message = {.space = replica->space.id,
-                                        .record = import->reader.close.stability};
+                                        .record = import->checker.close.stability};
     if (message.record.length > 0)
         publishing_on_record(gossip, effects, replica, &message);
     publishing_retry(effects, replica);
@@ -122,37 +185,55 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
     end(gossip, carried);
 }
 
-// Returns whether a bundle import must pause because too many writes are waiting to become durable.
+// Returns whether a transfer must wait, either for its next request or because too many writes are
+// waiting to become durable.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
-    return carried->imports && carried->import.is_checked && deferred_is_busy(gossip);
+    bool applies = carried->imports && carried->done < carried->import.intact_bytes;
+    return carried->is_paused || (applies && deferred_is_busy(gossip));
 }
 
-// Processes the next part of a bundle import. The first pass verifies the bundle, and the second
-// applies it. Returns false when the import has finished or failed.
+static enum err finish_check(struct gossip *gossip, struct effects *effects,
+                             struct carried *carried)
+{
+    enum err error = bundle_import_checked(&carried->import);
+    // An untrusted import judges the operations by the primary's signed list of stable dots.
+    if (error == ERR_OK && carried->import.is_untrusted)
+        take_stability(gossip, effects, carried->replica, &carried->import);
+    return error;
+}
+
+// Applies the next verified bytes of an import, or else verifies the next received bytes. Returns
+// false when the current request has been answered.
 static bool go_on_importing(struct gossip *gossip, struct effects *effects, struct carried *carried,
                             size_t *budget_bytes)
 {
     struct bundle_import *import = &carried->import;
-    size_t left = carried->bytes.length - carried->at;
-    struct slice portion =
-        slice_of(carried->bytes.bytes + carried->at, left < *budget_bytes ? left : *budget_bytes);
-    bool applies = import->is_checked;
-    bool is_last = portion.length == left;
-    enum err error = applies
-                         ? bundle_import_apply(import, effects, portion, replica_on_news, gossip)
-                         : bundle_import_check(import, portion);
-    *budget_bytes -= portion.length;
-    carried->at += portion.length;
-    if (error == ERR_OK && is_last && !applies) {
-        carried->at = 0;
-        error = bundle_import_checked(import);
+    struct slice portion = {0};
+    enum err error;
+    if (carried->done < import->intact_bytes) {
+        portion = bytes_between(carried, carried->done, import->intact_bytes, *budget_bytes);
+        carried->done += portion.length;
+        error = bundle_import_apply(import, effects, portion, replica_on_news, gossip);
+    } else if (carried->checked < end_offset(carried)) {
+        portion = bytes_between(carried, carried->checked, end_offset(carried), *budget_bytes);
+        carried->checked += portion.length;
+        error = bundle_import_check(import, portion);
+    } else if (carried->piece.has_more) {
+        discard_done(carried);
+        deferred_reply(gossip, effects, carried->handle, &(struct reply){.error = ERR_OK});
+        pause_transfer(gossip, carried);
+        return false;
+    } else if (!import->is_checked) {
+        error = finish_check(gossip, effects, carried);
+    } else {
+        close_import(gossip, effects, carried);
+        return false;
     }
+    *budget_bytes -= portion.length;
     if (error != ERR_OK)
         end_with(gossip, effects, carried, error);
-    else if (is_last && applies)
-        close_import(gossip, effects, carried);
-    return error == ERR_OK && !(is_last && applies);
+    return error == ERR_OK;
 }
 
 // --- scheduling
@@ -169,27 +250,92 @@ static void go_on(struct gossip *gossip, struct effects *effects, struct carried
             continue;
 }
 
-void bundles_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
-                    uint64_t handle, const struct request *request)
+static struct carried *find_paused(const struct gossip *gossip, uint64_t transfer)
 {
-    if (gossip->carried_count == GOSSIP_CARRIED_MAX) {
-        effects_reply(effects, handle, &(struct reply){.error = ERR_BUSY});
-        return;
+    for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next) {
+        struct carried *carried = LIST_ITEM(at, struct carried, link);
+        if (carried->is_paused && carried->piece.transfer == transfer)
+            return carried;
     }
-    enum err error = ERR_OK;
+    return NULL;
+}
+
+static bool make_room(struct gossip *gossip)
+{
+    if (gossip->carried_count < GOSSIP_CARRIED_MAX)
+        return true;
+    for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next) {
+        struct carried *carried = LIST_ITEM(at, struct carried, link);
+        if (carried->is_paused && gossip->now_us - carried->paused_us >= ABANDONED_US) {
+            end(gossip, carried);
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err begin(struct gossip *gossip, struct replica *replica, const struct request *request,
+                      struct carried **out)
+{
+    if (!make_room(gossip))
+        return ERR_BUSY;
     struct carried *carried = memory_zeroed(1, sizeof *carried);
     carried->replica = replica;
-    carried->handle = handle;
     carried->imports = request->kind == REQUEST_IMPORT;
     list_append(&gossip->carried, &carried->link);
     gossip->carried_count++;
     buf_init(&carried->bytes, 2 * BUNDLE_BYTES_MAX + BUNDLE_PART_BYTES_MAX);
-    if (carried->imports) {
-        bundle_import_init(&carried->import, &replica->space);
-        buf_append_slice(&carried->bytes, request->value);
-    } else {
-        error = begin_export(gossip, replica, request, carried);
+    *out = carried;
+    if (!carried->imports)
+        return begin_export(gossip, replica, request, carried);
+    bundle_import_init(&carried->import, &replica->space);
+    // In an unsigned keyspace, a client that may import may also delete any key.
+    carried->import.is_untrusted = request->is_untrusted && replica->space.setting.is_signed;
+    return ERR_OK;
+}
+
+static bool continues(const struct carried *carried, const struct replica *replica,
+                      const struct request *request)
+{
+    return !request->piece.cancels && carried->replica == replica &&
+           carried->imports == (request->kind == REQUEST_IMPORT) &&
+           request->piece.offset == (carried->imports ? end_offset(carried) : carried->done);
+}
+
+// Finds or starts the transfer that the request belongs to, and passes it the request's bytes.
+// `out` can be set even after an error.
+static enum err take_request(struct gossip *gossip, struct replica *replica,
+                             const struct request *request, struct carried **out)
+{
+    *out = find_paused(gossip, request->piece.transfer);
+    if (*out != NULL && !continues(*out, replica, request)) {
+        end(gossip, *out);
+        *out = NULL;
     }
+    if (request->piece.cancels)
+        return ERR_OK;
+    enum err error = ERR_OK;
+    if (*out == NULL)
+        error = request->piece.offset == 0 ? begin(gossip, replica, request, out) : ERR_TIMEOUT;
+    if (error != ERR_OK || request->kind != REQUEST_IMPORT)
+        return error;
+    buf_append_slice(&(*out)->bytes, request->value);
+    // The buffer overflows only if the bundle lacks a checkpoint that it must have.
+    return (*out)->bytes.overflown ? ERR_CORRUPT : ERR_OK;
+}
+
+void bundles_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
+                    uint64_t handle, const struct request *request)
+{
+    struct carried *carried = NULL;
+    enum err error = take_request(gossip, replica, request, &carried);
+    if (carried == NULL) {
+        effects_reply(effects, handle, &(struct reply){.error = error});
+        return;
+    }
+    carried->handle = handle;
+    carried->piece = request->piece;
+    carried->is_paused = false;
     if (error == ERR_OK)
         go_on(gossip, effects, carried);
     else

@@ -5,7 +5,9 @@
 
 #include "core/gossip/replica.h"
 
-// Starts a bundle export or import. Replies ERR_BUSY if GOSSIP_CARRIED_MAX are already running.
+// Starts, continues or cancels a bundle export or import (`struct bundle_piece`). Replies ERR_BUSY
+// if GOSSIP_CARRIED_MAX are already running, and ERR_TIMEOUT if the transfer to continue was
+// dropped. Any error ends the transfer.
 void bundles_answer(struct gossip *gossip, struct effects *effects, struct replica *replica,
                     uint64_t handle, const struct request *request);
 

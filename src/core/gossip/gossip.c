@@ -419,7 +419,7 @@ void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t han
         answer(effects, handle, ERR_NOT_FOUND);
     else if (writes && gossip->parts_for_good)
         answer(effects, handle, ERR_RETRY);
-    else if (writes && deferred_is_busy(gossip))
+    else if (writes && request->piece.offset == 0 && deferred_is_busy(gossip))
         answer(effects, handle, ERR_BUSY);
     else if (request->kind == REQUEST_READ)
         answers_read(gossip, effects, replica, handle, request);

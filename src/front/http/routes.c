@@ -144,7 +144,7 @@ static const struct route own[] = {
      .suffix = "/bundle",
      .changer = ROLE_WRITE,
      .untagged = true,
-     .body = BODY_BUNDLE,
+     .body = BODY_UPLOAD,
      .allow = "GET, HEAD, POST",
      .handlers = {[METHOD_GET] = handle_bundle_export,
                   [METHOD_HEAD] = handle_bundle_export,

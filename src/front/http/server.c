@@ -11,6 +11,7 @@
 #include "front/entry/listener.h"
 #include "front/http/routes.h"
 #include "front/http/server/stream.h"
+#include "front/http/server/upload.h"
 #include "front/http/server/worker.h"
 #include "model/snapshot_entry.h"
 
@@ -84,7 +85,7 @@ static size_t body_bytes_max(const struct exchange *exchange)
         [BODY_RECORD] = (value + KEY_BYTES_MAX) * JSON_BYTES_PER_BYTE + JSON_BYTES_BESIDES,
         [BODY_VALUE] = value,
         [BODY_ENTRIES] = value + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX,
-        [BODY_BUNDLE] = BUNDLE_BYTES_MAX,
+        [BODY_UPLOAD] = FIELDS_BYTES_MAX, // applies only to a request that was refused
     };
     bool sends = exchange->method == METHOD_PUT || exchange->method == METHOD_POST ||
                  exchange->method == METHOD_PATCH;
@@ -142,7 +143,7 @@ static enum MHD_Result begin(struct http_server *server, struct MHD_Connection *
     if (!framing_check(exchange))
         return exchange_send(exchange) ? MHD_YES : MHD_NO;
     admission_check(exchange);
-    if (!is_hopeless(exchange))
+    if (upload_begin(exchange) || !is_hopeless(exchange))
         return MHD_YES;
     refuse_body(exchange);
     return exchange_send(exchange) ? MHD_YES : MHD_NO;
@@ -192,6 +193,7 @@ static bool take_body(struct exchange *exchange, struct slice piece)
 
 static enum MHD_Result finish(struct exchange *exchange)
 {
+    exchange->body_continues = false;
     intake_shrink(exchange, exchange->body.length);
     if (!exchange_is_answered(exchange))
         (void)admission_recheck(exchange);
@@ -217,6 +219,10 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
         return begin(context, connection, path, method, state);
     if (*piece_bytes == 0)
         return finish(*state);
+    if (((struct exchange *)*state)->body_continues) {
+        *piece_bytes -= upload_take(*state, slice_of(piece, *piece_bytes));
+        return MHD_YES;
+    }
     if (!may_take(*state, *piece_bytes))
         return MHD_YES;
     bool goes_on = take_body(*state, slice_of(piece, *piece_bytes));

@@ -491,7 +491,8 @@ static const struct command optimistic[] = {
     {.name = "bundle import",
      .operands = "FILE",
      .summary = "apply the writes from 'brusio bundle export'",
-     .detail = "If FILE is '-', reads standard input. A damaged bundle is rejected as a whole.\n"
+     .detail = "If FILE is '-', reads standard input. A bundle is verified in sections of 32 MiB,\n"
+               "and the import stops before the first damaged section.\n"
                "Importing the same bundle again changes nothing.",
      .examples = "brusio bundle import carts.bundle --keyspace carts",
      .options = OPTIONS_OF_CLIENT | BITS_KEY,

@@ -239,11 +239,63 @@ TEST(test_bundles__wait_within_bounds)
     gossip_bench_free(bench);
 }
 
-TEST(test_bundles__refuse_to_carry_too_much)
+// Sends one request of a transfer and waits for the reply. The next request invalidates the result.
+static struct gossip_bench_reply *ask_piece(struct gossip_bench *bench, unsigned peer,
+                                            const struct request *request)
+{
+    size_t handle = gossip_bench_ask(bench, peer, request);
+    for (unsigned i = 0; i < 1000 && gossip_bench_error(bench, handle) == ERR_COUNT; i++)
+        gossip_bench_run(bench, MS);
+    return &bench->replies[handle];
+}
+
+TEST(test_bundles__of_any_size_are_transferred_in_pieces)
+{
+    struct gossip_bench *bench = bench_new(2);
+    put_large(bench, A, 10);
+    assert_int_equal(export_answer(bench, A), ERR_TOO_LARGE);
+    struct request out = {.kind = REQUEST_EXPORT, .piece = {.transfer = 1}};
+    struct request in = {.kind = REQUEST_IMPORT, .piece = {.transfer = 1, .has_more = true}};
+    struct gossip_bench_reply *reply = NULL;
+    while (in.piece.has_more) {
+        reply = ask_piece(bench, A, &out);
+        assert_int_equal(reply->error, ERR_OK);
+        in.value = buf_slice(&reply->value);
+        in.piece.offset = out.piece.offset;
+        in.piece.has_more = !reply->bundle.closed;
+        out.piece.offset += in.value.length;
+        // The importer applies nothing before the checkpoint, and does not wait for the end.
+        uint64_t applied = knowledge_dots(&gossip_bench_space(bench, B)->known);
+        assert_true(in.piece.offset > BUNDLE_BYTES_MAX || applied == 0);
+        assert_true(in.piece.has_more || applied >= BUNDLE_BYTES_MAX / LARGE);
+        reply = ask_piece(bench, B, &in);
+        assert_int_equal(reply->error, ERR_OK);
+    }
+    assert_int_equal(reply->bundle.news, 10);
+    assert_true(reply->bundle.closed && gossip_bench_all_equal(bench));
+    assert_int_equal(gossip_bench_core(bench, A)->carried_count, 0);
+    gossip_bench_free(bench);
+}
+
+TEST(test_bundles__cancelled_and_abandoned_transfers_give_way)
 {
     struct gossip_bench *bench = bench_new(1);
-    put_large(bench, A, 9);
-    assert_int_equal(export_answer(bench, A), ERR_TOO_LARGE);
+    put_large(bench, A, 1);
+    struct request request = {.kind = REQUEST_EXPORT};
+    uint64_t offset = 0;
+    for (request.piece.transfer = 1; request.piece.transfer <= GOSSIP_CARRIED_MAX;
+         request.piece.transfer++)
+        offset = ask_piece(bench, A, &request)->value.length;
+    assert_int_equal(ask_piece(bench, A, &request)->error, ERR_BUSY);
+    struct request cancel = {.kind = REQUEST_EXPORT, .piece = {.transfer = 1, .cancels = true}};
+    assert_int_equal(ask_piece(bench, A, &cancel)->error, ERR_OK);
+    assert_int_equal(ask_piece(bench, A, &request)->error, ERR_OK);
+    request.piece.transfer++;
+    assert_int_equal(ask_piece(bench, A, &request)->error, ERR_BUSY);
+    gossip_bench_run(bench, 180 * SECOND);
+    assert_int_equal(ask_piece(bench, A, &request)->error, ERR_OK);
+    request.piece = (struct bundle_piece){.transfer = 1, .offset = offset};
+    assert_int_equal(ask_piece(bench, A, &request)->error, ERR_TIMEOUT);
     gossip_bench_free(bench);
 }
 

@@ -349,6 +349,7 @@ static void answer(struct host *host, const struct request *request, struct repl
             host->map.permit_count--;
     } else if (request->kind == REQUEST_EXPORT) {
         reply->value = slice_of_text(host->bundle);
+        reply->bundle.closed = true;
     } else if (request->kind == REQUEST_IMPORT) {
         reply->existed = host->import.news > 0;
         reply->bundle = host->import;

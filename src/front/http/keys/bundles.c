@@ -1,24 +1,119 @@
-// The operations of an optimistic keyspace, or channel, as bytes that can be carried as a file.
+// Exports and imports bundles, which are files with the operations of one optimistic keyspace or
+// channel. Both directions stream: each request to the host transfers one piece of the bundle.
+#include "base/check.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/stream.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
+#include <stdlib.h>
+
+struct transfer {
+    struct exchange *exchange; // borrowed; owns the transfer
+    struct request request;    // the next request to the host
+    uint8_t channel[KEYSPACE_NAME_BYTES_MAX];
+    bool is_complete;
+};
+
+static void ignore_reply(void *context, const struct reply *reply)
+{
+    (void)context;
+    (void)reply;
+}
+
+// Frees the node's resources at once if the client disconnected in the middle of a bundle.
+static void end_transfer(void *work)
+{
+    struct transfer *transfer = work;
+    struct front *front = transfer->exchange->front;
+    struct request *request = &transfer->request;
+    if (front != NULL && !transfer->is_complete && request->piece.offset > 0) {
+        request->kind = REQUEST_EXPORT;
+        request->piece.cancels = true;
+        host_request(front->host, request, ignore_reply, NULL);
+    }
+    free(transfer);
+}
+
+// Returns NULL after it has answered with an error.
+static struct transfer *begin_transfer(struct exchange *exchange, enum request_kind kind)
+{
+    struct named named;
+    if (!target_space(exchange, exchange->rest, &named) || target_replica(exchange, &named) == NULL)
+        return NULL;
+    struct transfer *transfer = memory_zeroed(1, sizeof *transfer);
+    uint8_t *channel = transfer->channel;
+    CHECK(named.channel.length <= sizeof transfer->channel);
+    transfer->exchange = exchange;
+    transfer->request = (struct request){.kind = kind,
+                                         .keyspace = named.optimistic->id,
+                                         .channel = slice_copy_to(&channel, named.channel),
+                                         .piece = {.transfer = (uintptr_t)transfer}};
+    exchange->work = transfer;
+    exchange->end_work = end_transfer;
+    return transfer;
+}
+
 // --- export
 
-static void respond_export(struct exchange *exchange, const struct reply *reply)
+static bool is_complete(const struct exchange *exchange)
 {
-    if (reply->error == ERR_OK)
-        exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
-    else if (reply->error == ERR_NOT_FOUND)
+    const struct transfer *transfer = exchange->work;
+    return transfer->is_complete;
+}
+
+static bool has_more(const struct exchange *exchange)
+{
+    return !is_complete(exchange);
+}
+
+static void count_piece(struct transfer *transfer, const struct reply *reply)
+{
+    transfer->request.piece.offset += reply->value.length;
+    transfer->is_complete = reply->bundle.closed;
+}
+
+static void respond_next_piece(struct exchange *exchange, const struct reply *reply)
+{
+    // The node was paused and has not processed the request. The stream asks again.
+    if (reply->error == ERR_RETRY)
+        return;
+    if (reply->error == ERR_OK) {
+        count_piece(exchange->work, reply);
+        buf_append_slice(stream_out(exchange), reply->value);
+    }
+    if (reply->error != ERR_OK || is_complete(exchange))
+        stream_end(exchange);
+}
+
+static void ask_next_piece(struct exchange *exchange)
+{
+    struct transfer *transfer = exchange->work;
+    exchange_ask(exchange, &transfer->request, respond_next_piece);
+}
+
+static void respond_first_piece(struct exchange *exchange, const struct reply *reply)
+{
+    static const struct stream_source source = {.content_type = "application/octet-stream",
+                                                .beat = "",
+                                                .is_ready = has_more,
+                                                .fill = ask_next_piece,
+                                                .is_complete = is_complete};
+    if (reply->error == ERR_NOT_FOUND) {
         exchange_fail(exchange, 404, "not_found",
                       "this node does not know which writes the peer in \"since\" already has; see "
                       "/v1/peers, or use since=all");
-    else if (reply->error == ERR_TOO_LARGE)
-        exchange_fail(exchange, 413, "too_large",
-                      "the bundle would exceed the limit of 32 MiB; pass since=<peer id> to "
-                      "omit the writes that the receiving peer already has");
-    else
+        return;
+    }
+    if (reply->error != ERR_OK) {
         exchange_fail_reply(exchange, reply);
+        return;
+    }
+    count_piece(exchange->work, reply);
+    if (is_complete(exchange))
+        exchange_bytes(exchange, 200, source.content_type, reply->value);
+    else if (stream_begin(exchange, &source))
+        buf_append_slice(stream_out(exchange), reply->value);
 }
 
 // The peer that the bundle is for, 0 for anybody.
@@ -32,15 +127,12 @@ static bool take_since(struct exchange *exchange, uint64_t *out)
 
 void handle_bundle_export(struct exchange *exchange)
 {
-    struct named named;
     struct clock clock = exchange->front->clock;
-    struct request request = {.kind = REQUEST_EXPORT, .now_ms = clock.ops->wall_ms(clock.self)};
-    if (!target_space(exchange, exchange->rest, &named) || !take_since(exchange, &request.since) ||
-        target_replica(exchange, &named) == NULL)
+    struct transfer *transfer = begin_transfer(exchange, REQUEST_EXPORT);
+    if (transfer == NULL || !take_since(exchange, &transfer->request.since))
         return;
-    request.keyspace = named.optimistic->id;
-    request.channel = named.channel;
-    exchange_ask(exchange, &request, respond_export);
+    transfer->request.now_ms = clock.ops->wall_ms(clock.self);
+    exchange_ask(exchange, &transfer->request, respond_first_piece);
 }
 
 // --- import
@@ -67,7 +159,11 @@ static void respond_import(struct exchange *exchange, const struct reply *reply)
         fail_import(exchange, reply);
         return;
     }
+    if (exchange->body_continues)
+        return;
+    struct transfer *transfer = exchange->work;
     const struct bundle_counts *counts = &reply->bundle;
+    transfer->is_complete = true;
     json_t *answer = exchange_success();
     members_put(answer, "name", json_string(exchange->keyspace_path));
     members_put(
@@ -83,18 +179,22 @@ static void respond_import(struct exchange *exchange, const struct reply *reply)
     exchange_answer(exchange, 200, answer);
 }
 
+// Called once per piece of the body (upload.h).
 void handle_bundle_import(struct exchange *exchange)
 {
-    struct named named;
-    struct request request = {.kind = REQUEST_IMPORT, .value = buf_slice(&exchange->body)};
-    if (!target_space(exchange, exchange->rest, &named) || target_replica(exchange, &named) == NULL)
+    struct transfer *transfer =
+        exchange->work != NULL ? exchange->work : begin_transfer(exchange, REQUEST_IMPORT);
+    if (transfer == NULL)
         return;
-    if (request.value.length == 0) {
+    if (exchange->body.length == 0) {
         exchange_fail(exchange, 400, "invalid",
                       "the body is empty; send the contents of a bundle file");
         return;
     }
-    request.keyspace = named.optimistic->id;
-    request.channel = named.channel;
+    struct request request = transfer->request;
+    request.value = buf_slice(&exchange->body);
+    request.piece.has_more = exchange->body_continues;
+    request.is_untrusted = exchange->access.permit.role != ROLE_ADMIN;
+    transfer->request.piece.offset += request.value.length;
     exchange_ask(exchange, &request, respond_import);
 }

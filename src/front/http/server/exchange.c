@@ -273,6 +273,11 @@ static bool is_under_way(const struct exchange *exchange)
 // A piece of the work is done.
 static void go_on(struct exchange *exchange)
 {
+    if (exchange->body_continues) {
+        if (exchange->suspended)
+            exchange_proceed(exchange);
+        return;
+    }
     CHECK(exchange_is_answered(exchange) || is_under_way(exchange));
     if (exchange_is_answered(exchange) && exchange->suspended)
         wake(exchange);

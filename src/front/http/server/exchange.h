@@ -93,6 +93,7 @@ struct exchange {
     bool has_length;     // it has a Content-Length
     bool has_conditions; // it has an If-Match or If-None-Match
     struct buf body;
+    bool body_continues;                // `body` is a piece of an upload, and not its last one
     bool keeps_body;                    // the handler needs it after a reply too
     size_t drained_bytes;               // of a body that is read but not kept
     size_t held_bytes;                  // its part of the front's

@@ -21,7 +21,7 @@ enum body_rule {
     BODY_RECORD,   // a key and a value in JSON, where a byte may take six characters
     BODY_VALUE,    // a value, raw
     BODY_ENTRIES,  // snapshot entries; one entry with the largest key and value fits
-    BODY_BUNDLE,   // operations of a keyspace
+    BODY_UPLOAD,   // any length; the handler is called for each piece (upload.h)
     BODY_RULE_COUNT
 };
 

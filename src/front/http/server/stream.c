@@ -187,8 +187,12 @@ static ssize_t give(void *context, uint64_t position, char *bytes, size_t most)
 {
     struct stream *stream = context;
     (void)position;
-    if (stream->out.length == 0 && stream->ends)
-        return MHD_CONTENT_READER_END_OF_STREAM;
+    if (stream->out.length == 0 && stream->ends) {
+        const struct stream_source *source = stream->source;
+        return source->is_complete == NULL || source->is_complete(stream->exchange)
+                   ? MHD_CONTENT_READER_END_OF_STREAM
+                   : MHD_CONTENT_READER_END_WITH_ERROR;
+    }
     if (stream->out.length == 0) {
         rest(stream);
         return 0;

@@ -39,6 +39,9 @@ struct stream_source {
     const char *beat;                                  // what is said when there is nothing to say
     bool (*is_ready)(const struct exchange *exchange); // whether `fill` would have something to do
     void (*fill)(struct exchange *exchange);           // appends to stream_out, or asks the host
+    // Set for a download. If it returns false when the stream ends, the connection is aborted, so
+    // that the client does not take the partial body for the whole.
+    bool (*is_complete)(const struct exchange *exchange);
 };
 
 // Makes the exchange's answer a stream; borrows `source`. False when it has answered with a 503:

@@ -58,6 +58,7 @@ TEST_WITH(test_bundles__are_imported, testbed_setup, testbed_teardown)
     assert_int_equal(t->host.last.keyspace, FAKE_TEAM);
     assert_string_equal(t->host.last_channel, "linux");
     assert_int_equal(t->host.last_value_bytes, 5);
+    assert_false(t->host.last.is_untrusted);
     assert_non_null(
         strstr(t->body, "{\"status\":\"success\",\"name\":\"team/linux\",\"message\":"));
     assert_non_null(strstr(t->body, "\"operations\":9,\"news\":4,\"closed\":true}"));
@@ -81,9 +82,24 @@ TEST_WITH(test_bundles__may_be_larger_than_values, testbed_setup, testbed_teardo
     assert_int_equal(testbed_ask(t, "POST /v1/keyspaces/diary/bundle", "", bytes), 200);
     assert_int_equal(t->host.last_value_bytes, 60000);
     free(bytes);
-    testbed_ask(t, "POST /v1/keyspaces/diary/bundle",
-                "Expect: 100-continue\r\nContent-Length: 33554433\r\n", NULL);
-    testbed_expect_error(t, 413, "too_large");
+}
+
+TEST_WITH(test_bundles__are_uploaded_in_pieces, testbed_setup, testbed_teardown)
+{
+    enum { BYTES = 300000 };
+    struct testbed *t = *state;
+    char *bytes = calloc(1, BYTES + 1);
+    memset(bytes, 'x', BYTES);
+    assert_int_equal(testbed_ask(t, "POST /v1/keyspaces/diary/bundle", "", bytes), 200);
+    assert_true(t->host.last.piece.offset > 0 && !t->host.last.piece.has_more);
+    assert_int_equal(t->host.last.piece.offset + t->host.last_value_bytes, BYTES);
+    // After a piece has failed, the rest of the body is discarded and the transfer is cancelled.
+    t->host.error = ERR_FOREIGN;
+    unsigned before = t->host.request_count;
+    testbed_ask(t, "POST /v1/keyspaces/diary/bundle", "", bytes);
+    testbed_expect_error(t, 409, "foreign");
+    assert_in_range(t->host.request_count - before, 1, 2);
+    free(bytes);
 }
 
 TEST_WITH(test_bundles__that_are_none, testbed_setup, testbed_teardown)
