@@ -1,0 +1,148 @@
+"""Runs one sequence of commands on both servers and compares replies, data and keyspace events."""
+
+import collections
+import dataclasses
+import re
+
+from .connection import Connection, is_error
+from .grammar import Call, Family, Reply, Words
+from .replies import sign, unordered
+
+BATCH_COMMANDS = 8
+SHRINK_RUNS_MAX = 150
+LAST_KEY = b"end-of-round"
+
+
+def run_alone(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
+    return [connection.pipeline([words])[0] for words in commands]
+
+
+def run_pipelined(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
+    return connection.pipeline(commands)
+
+
+def run_in_multi(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
+    """If EXEC fails, its error stands for the reply of each command that was queued."""
+    replies = []
+    for start in range(0, len(commands), BATCH_COMMANDS):
+        _, *queued, executed = connection.pipeline([[b"MULTI"], *commands[start:start + BATCH_COMMANDS], [b"EXEC"]])
+        replies += executed[1:] if isinstance(executed, list) else [r if is_error(r) else executed for r in queued]
+    return replies
+
+
+def run_from_lua(connection: Connection, commands: list[Words], protocol: int) -> list[Reply]:
+    script = b"redis.setresp(%d) return redis.pcall(unpack(ARGV))" % protocol
+    return connection.pipeline([[b"EVAL", script, b"0", *words] for words in commands])
+
+
+MODES = {"alone": run_alone, "pipelined": run_pipelined, "multi": run_in_multi, "lua": run_from_lua}
+
+
+@dataclasses.dataclass
+class Mismatch:
+    subject: str  # the name of a command, "data" or "events"
+    detail: str
+    redis: Reply
+    brusio: Reply
+
+    def __str__(self) -> str:
+        return f"{self.detail[:300]}\n    Redis:  {repr(self.redis)[:900]}\n    Brusio: {repr(self.brusio)[:900]}"
+
+
+class Server:
+    def __init__(self, port: int, password: str | None, protocol: int) -> None:
+        self.client = Connection(port, password, protocol)
+        self.client.require(b"CONFIG", b"SET", b"notify-keyspace-events", b"KEA")
+        self.subscriber = Connection(port, password, 2)
+        self.subscriber.require(b"PSUBSCRIBE", b"__keyspace@0__:*")
+
+    def close(self) -> None:
+        self.client.close()
+        self.subscriber.close()
+
+    def keys(self) -> list[bytes]:
+        return sorted(key[1:] for key in self.client.require(b"KEYS", b"*")[1:])
+
+    def take_events(self) -> dict[bytes, list[bytes]]:
+        """Returns the events of each key since the last call. The order of events of different keys is unspecified."""
+        self.client.require(b"SET", LAST_KEY, b"")
+        events = collections.defaultdict(list)
+        while True:
+            *_, channel, event = self.subscriber.read()
+            key = channel.partition(b":")[2]
+            if key != LAST_KEY:
+                events[key].append(event[1:])
+            elif event == b"$set":
+                return dict(events)
+
+
+class Comparison:
+    def __init__(self, redis: Server, brusio: Server, families: list[Family], version: tuple[int, ...],
+                 protocol: int) -> None:
+        self.servers = (redis, brusio)
+        self.protocol = protocol
+        self.readers = {f"+{family.type}".encode(): family.read for family in families}
+        self.differences = [difference for family in families for difference in family.differences
+                            if difference.until is None or version < difference.until]
+
+    def is_accepted(self, mismatch: Mismatch) -> bool:
+        return any(re.search(difference.command, mismatch.detail, re.IGNORECASE)
+                   and re.search(difference.redis, repr(mismatch.redis))
+                   and re.search(difference.brusio, repr(mismatch.brusio)) for difference in self.differences)
+
+    def compare_replies(self, calls: list[Call], mode: str) -> Mismatch | None:
+        commands = [call.words for call in calls]
+        replies = [MODES[mode](server.client, commands, self.protocol) for server in self.servers]
+        for call, *pair in zip(calls, *replies, strict=True):
+            if call.normalize is not None and not any(map(is_error, pair)):
+                pair = [call.normalize(reply, call.words) for reply in pair]
+            if pair[0] != pair[1]:
+                return Mismatch(call.words[0].decode().upper(), str(call), *pair)
+        return None
+
+    def compare_data(self) -> Mismatch | None:
+        redis = self.servers[0]
+        keys = redis.keys()
+        calls = [Call([b"KEYS", b"*"], unordered)]
+        for key, kind in zip(keys, redis.client.pipeline([[b"TYPE", key] for key in keys])):
+            calls += [Call([b"TYPE", key]), Call([b"PTTL", key], sign)]
+            calls += [Call([key if word == "$1" else word.encode() for word in command.syntax.split()],
+                           command.normalize) for command in self.readers[kind]]
+        mismatch = self.compare_replies(calls, "pipelined")
+        return mismatch and dataclasses.replace(mismatch, subject="data")
+
+    def compare_events(self) -> Mismatch | None:
+        redis, brusio = (server.take_events() for server in self.servers)
+        for key in sorted({*redis, *brusio}):
+            if redis.get(key) != brusio.get(key):
+                return Mismatch("events", f"events of {key!r}", redis.get(key), brusio.get(key))
+        return None
+
+    def run(self, setup: list[Call], calls: list[Call], mode: str) -> Mismatch | None:
+        """Starts from an empty database. Returns the first mismatch, unless it is an accepted difference."""
+        for server in self.servers:
+            server.client.require(b"DEL", LAST_KEY, *server.keys())
+        mismatch = self.compare_replies(setup, "pipelined")
+        for server in self.servers:
+            server.take_events()
+        mismatch = mismatch or self.compare_replies(calls, mode) or self.compare_data()
+        # Brusio keeps only the last eight events of a key in one batch of writes.
+        if mismatch is None and mode == "alone":
+            mismatch = self.compare_events()
+        return None if mismatch is None or self.is_accepted(mismatch) else mismatch
+
+    def shrink(self, setup: list[Call], calls: list[Call], mode: str, mismatch: Mismatch) -> str:
+        """Removes commands for as long as the mismatch remains, and returns a report."""
+        parts, runs = [setup, calls], 0
+        for part in (1, 0):
+            size = len(parts[part])
+            while size > 0 and runs < SHRINK_RUNS_MAX:
+                for start in reversed(range(0, len(parts[part]), size)):
+                    shorter = list(parts)
+                    shorter[part] = parts[part][:start] + parts[part][start + size:]
+                    found = self.run(shorter[0], shorter[1], mode)
+                    runs += 1
+                    if found is not None and found.detail == mismatch.detail:
+                        parts, mismatch = shorter, found
+                size //= 2
+        return "".join(f"  {str(call)[:300]}\n" for call in parts[0] + parts[1]) + f"  Mismatch: {mismatch}"

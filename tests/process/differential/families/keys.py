@@ -1,0 +1,40 @@
+"""Commands that work on keys of any type."""
+
+from ..grammar import INT64_MAX, Command, Family
+from ..replies import shape, sign
+
+CONDITIONS = "[NX | XX | GT | LT] [XX | GT | LT]"
+
+FAMILY = Family(
+    pools={
+        # A TTL either outlasts the test or is invalid. Each relative TTL is new, so that GT and LT never compare two
+        # TTLs that differ only by the time between two commands.
+        "seconds": lambda rng: rng.choice([rng.randrange(10 ** 5, 10 ** 9)] * 5 + [0, -1, INT64_MAX]),
+        "milliseconds": lambda rng: rng.choice([rng.randrange(10 ** 8, 10 ** 12)] * 5 + [0, -1, INT64_MAX]),
+        "unix-seconds": [33177117420, 33177117420, 33177117421, 44177117420, 0, -1, INT64_MAX],
+        "unix-milliseconds": [33177117420000, 33177117420000, 33177117420499, 44177117420500, 0, -1],
+    },
+    commands=[
+        Command("SET <string> <value>", 3),
+        Command("DEL <key> [<key>]", 0.5),
+        Command("UNLINK <key> [<key>]", 0.5),
+        Command("EXISTS <key>..."),
+        Command("TOUCH <key>..."),
+        Command("TYPE <key>"),
+        Command("RENAME <key> <key>"),
+        Command("RENAMENX <key> <key>"),
+        Command("COPY <key> <key> [DB 0] [REPLACE]", 3),
+        Command(f"EXPIRE <key> <seconds> {CONDITIONS}"),
+        Command(f"PEXPIRE <key> <milliseconds> {CONDITIONS}"),
+        Command(f"EXPIREAT <key> <unix-seconds> {CONDITIONS}"),
+        Command(f"PEXPIREAT <key> <unix-milliseconds> {CONDITIONS}"),
+        Command("PEXPIREAT <key> <unix-milliseconds>", then=("EXPIRETIME $1", "PEXPIRETIME $1"), may_mutate=False),
+        Command("PERSIST <key>"),
+        Command("TTL <key>", normalize=sign),
+        Command("PTTL <key>", normalize=sign),
+        Command("EXPIRETIME <key>", normalize=sign),
+        Command("PEXPIRETIME <key>", normalize=sign),
+        Command("DUMP <string>", normalize=shape),
+        Command("RESTORE <key> (0 | -1 | <milliseconds>) <value> [REPLACE] [ABSTTL] [IDLETIME <count> | FREQ <count>]"),
+    ],
+)
