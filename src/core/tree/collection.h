@@ -1,0 +1,72 @@
+// A list, set, sorted set, hash or stream that is opened in a transaction.
+//
+// A collection consists of a few trees. The value of its key, the head, holds their roots. Commands
+// open a collection, use its trees and close it. Closing writes the head if anything has changed,
+// so every change gives the key a new version.
+//
+//   type         trees
+//   list         0: TREE_LIST    the elements, as values
+//   set          0: TREE_HASHED  the members, as keys
+//   hash         0: TREE_HASHED  field -> value
+//   sorted set   0: TREE_SORTED  (score, member);  1: TREE_HASHED  member -> score
+//   stream       0 to 5: TREE_SORTED
+//
+// key_put and key_remove free the pages of a collection that they replace, so DEL, SET and expiry
+// need nothing from this module.
+//
+// A key may be opened several times at once for reading. While an opened collection has changes,
+// the key must not be used in any other way.
+#ifndef BRUSIO_CORE_TREE_COLLECTION_H
+#define BRUSIO_CORE_TREE_COLLECTION_H
+
+#include "core/tree/tree.h"
+#include "core/txn/keys.h"
+#include "model/value_type.h"
+
+#define COLLECTION_TREES_MAX 6
+#define COLLECTION_METADATA_BYTES_MAX 256
+
+// The address of a collection must not change while it is open.
+struct collection {
+    struct key key; // remains usable after collection_close, for example by key_notify
+    enum value_type type;
+    struct pager pager;
+    unsigned tree_count;
+    struct tree trees[COLLECTION_TREES_MAX];
+    struct buf metadata; // bytes that the type keeps in the head, such as a stream's last id
+};
+
+// Opens the collection at a key. An absent key yields an empty collection, and `key.exists` is
+// false. Returns false if the key holds another type; the collection is then empty, and closing it
+// is optional. `text` is borrowed for as long as `key` is used.
+WARN_UNUSED bool collection_open(struct txn *txn, struct slice text, enum value_type type,
+                                 struct collection *out);
+
+// Opens an empty collection that replaces the key's value, of any type, and its TTL when it is
+// closed. The old value remains readable until then, so the destination of SUNIONSTORE may be one
+// of its sources. `key.exists` says whether the key existed.
+void collection_open_new(struct txn *txn, struct slice text, enum value_type type,
+                         struct collection *out);
+
+// Replaces the metadata. This also creates a stream that has no entries.
+void collection_set_metadata(struct collection *collection, struct slice metadata);
+
+// Writes the head if the collection has changed, and frees the collection's memory. A collection
+// whose first tree is empty is deleted, unless it is a stream. Returns true if this deleted a key
+// that existed.
+bool collection_close(struct collection *collection);
+
+// --- Operations on opened keys of any type, strings included
+
+// Moves the value and the TTL of the existing key `from` to a different key, in constant time.
+void value_rename(struct txn *txn, struct key *from, struct key *to);
+// Copies the value and the TTL of the existing key `from` to a different key. A collection that
+// exceeds the limit on a transaction's size fails the transaction with ERR_TOO_LARGE.
+void value_copy(struct txn *txn, const struct key *from, struct key *to);
+
+// Returns the reply of OBJECT ENCODING for an existing key that holds a collection.
+const char *collection_encoding(struct txn *txn, const struct key *key);
+// Estimates the stored size in bytes of an existing key that holds a collection.
+uint64_t collection_size(struct txn *txn, const struct key *key);
+
+#endif

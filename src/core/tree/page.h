@@ -1,0 +1,87 @@
+// The encoding of one node of a B+tree. Pages are read and searched without being unpacked.
+//
+//   page         entry...  end:u16...  count:u16  level:u8     (little-endian)
+//   leaf entry   key:cell  value:cell
+//   inner entry  weight:varint  child:varint  separator:cell
+//   cell         2*length:varint  bytes                        (inline)
+//                2*length+1:varint  blob:varint  prefix        (only a key has a prefix)
+//
+// `end` is the offset at which each entry ends. Leaves have level 0.
+//
+// Decoding is total: any bytes yield a page or entry that lies within them, or a failure.
+#ifndef BRUSIO_CORE_TREE_PAGE_H
+#define BRUSIO_CORE_TREE_PAGE_H
+
+#include "base/buf.h"
+
+// A page that grows beyond this size is split.
+#define PAGE_SPLIT_BYTES 1024
+// No valid page is larger. Only the root of a small TREE_HASHED tree comes close.
+#define PAGE_BYTES_MAX 4096
+#define PAGE_LEVELS_MAX 32
+#define PAGE_TRAILER_BYTES 3
+
+// Longer keys and values are stored in blobs.
+#define CELL_KEY_BYTES_MAX 128
+#define CELL_VALUE_BYTES_MAX 256
+// A key that is stored in a blob keeps a prefix of this length in the page.
+#define CELL_PREFIX_BYTES 48
+#define ENTRY_BYTES_MIN 2
+#define ENTRY_BYTES_MAX (CELL_KEY_BYTES_MAX + CELL_VALUE_BYTES_MAX + 4)
+
+// A view of an encoded page. It borrows the bytes.
+struct page {
+    const uint8_t *entries;
+    const uint8_t *ends;
+    unsigned count;
+    unsigned level;
+};
+
+// A key, a separator or a value.
+struct cell {
+    struct slice bytes; // the part that is stored in the page; borrowed
+    size_t length;      // the full length
+    uint64_t blob;      // the blob that holds all bytes, or 0
+};
+
+struct entry {
+    struct cell key;
+    struct cell value; // only in leaves
+    uint64_t child;    // only in inner pages
+    uint64_t weight;   // the number of leaf entries below `child`, or an upper bound (tree.h)
+};
+
+// A page that is being built. It has room for two pages and two more entries.
+struct draft {
+    unsigned count;
+    unsigned level;
+    size_t length;
+    uint8_t ends[PAGE_BYTES_MAX + 4];
+    uint8_t entries[2 * (PAGE_BYTES_MAX + ENTRY_BYTES_MAX + 2)];
+};
+
+// Returns false if the bytes are not a page. The entries are checked only when they are read.
+bool page_decode(struct slice bytes, struct page *out);
+
+// Returns the size of the encoded page.
+size_t page_size(const struct page *page);
+// Returns the total size of the entries before `index`.
+size_t page_offset(const struct page *page, unsigned index);
+
+// Decodes the entry `index`. Returns false, with an empty entry, if it is malformed.
+bool page_entry(const struct page *page, unsigned index, struct entry *out);
+// Returns the weight of one entry. Every entry of a leaf weighs 1.
+uint64_t page_weight(const struct page *page, unsigned index);
+// Returns the total weight of the entries before `index`.
+uint64_t page_weight_before(const struct page *page, unsigned index);
+
+void draft_init(struct draft *draft, unsigned level);
+void draft_add(struct draft *draft, const struct entry *entry);
+// Copies the entries with first <= index < end.
+void draft_copy(struct draft *draft, const struct page *page, unsigned first, unsigned end);
+// Returns a view of the entries that have been added.
+struct page draft_page(const struct draft *draft);
+// Returns the encoded page, which is valid until the draft changes.
+struct slice draft_encode(struct draft *draft);
+
+#endif

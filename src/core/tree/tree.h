@@ -1,0 +1,116 @@
+// A B+tree of (key, value) entries whose nodes are records of a transaction.
+//
+// The root is stored in the collection's head, so a small collection is a single record. Pages
+// refer to their children by number and have no sibling links. Each inner entry has a weight, which
+// makes access by rank and uniform sampling logarithmic. Ranks start at 0.
+//
+// Errors are those of the transaction. After an error, every tree appears empty and ignores writes.
+// A malformed page fails the transaction with ERR_CORRUPT.
+//
+// Invariants
+//  1. All leaves have the same depth, and only the root can be empty.
+//  2. In a tree with keys, each key in a child is at least that child's separator and less than the
+//     next separator. The first separator of a page is empty.
+//  3. In TREE_LIST and TREE_SORTED, a weight is the number of entries in the child's subtree. In
+//     TREE_HASHED it is an upper bound on the total weight of the child page. The bound has some
+//     slack, so that most writes change only one leaf and the head.
+//  4. Each page and each blob has exactly one reference, from a page or from a garbage record.
+#ifndef BRUSIO_CORE_TREE_TREE_H
+#define BRUSIO_CORE_TREE_TREE_H
+
+#include "core/tree/page.h"
+#include "core/tree/pager.h"
+
+// A TREE_HASHED tree keeps its insertion order until it exceeds this count or PAGE_BYTES_MAX.
+#define TREE_SMALL_ENTRIES_MAX 128
+// In a TREE_HASHED tree, each stored key starts with a hash of this length.
+#define TREE_HASH_BYTES 4
+
+enum tree_order {
+    TREE_LIST,   // entries have no keys and stay where they are inserted
+    TREE_SORTED, // keys are unique and in byte order
+    TREE_HASHED  // keys are unique and in the order of a keyed hash; there are no ranks
+};
+
+// collection_open sets up the trees of a collection.
+struct tree {
+    struct pager *pager; // borrowed
+    enum tree_order order;
+    bool is_small; // a TREE_HASHED tree that is still in insertion order
+    uint64_t count;
+    struct buf root; // the encoded root page; empty if the tree is empty
+};
+
+// A position in a tree. It owns no memory. Any change to the tree invalidates all of its cursors
+// and all slices that they have returned, but such a slice may be an argument of that change.
+struct tree_cursor {
+    struct tree *tree;
+    bool is_valid;   // the cursor is at an entry
+    unsigned height; // the length of `path`, which leads from the root to a leaf
+    struct tree_step {
+        struct page page;
+        uint64_t number; // 0 for the root
+        unsigned index;
+    } path[PAGE_LEVELS_MAX];
+};
+
+static inline uint64_t tree_count(const struct tree *tree)
+{
+    return tree->pager->txn->error == ERR_OK ? tree->count : 0;
+}
+
+// --- Reading. A function that positions a cursor returns whether the cursor is at an entry.
+
+bool tree_first(struct tree *tree, struct tree_cursor *out);
+bool tree_last(struct tree *tree, struct tree_cursor *out);
+// A cursor that has moved past either end stays invalid.
+bool tree_next(struct tree_cursor *cursor);
+bool tree_previous(struct tree_cursor *cursor);
+// Chooses an entry uniformly at random.
+bool tree_random(struct tree *tree, struct tree_cursor *out);
+
+// These return a part of the cursor's entry. The lengths are known without reading a blob.
+struct slice tree_key(const struct tree_cursor *cursor);
+struct slice tree_value(const struct tree_cursor *cursor);
+size_t tree_key_length(const struct tree_cursor *cursor);
+size_t tree_value_length(const struct tree_cursor *cursor);
+
+// TREE_SORTED and TREE_HASHED: finds the entry with exactly this key.
+bool tree_find(struct tree *tree, struct slice key, struct tree_cursor *out);
+
+// TREE_LIST and TREE_SORTED: finds the entry with this rank, and returns the rank of an entry.
+bool tree_at(struct tree *tree, uint64_t rank, struct tree_cursor *out);
+uint64_t tree_rank(const struct tree_cursor *cursor);
+
+// TREE_SORTED: finds the first entry whose key is at least `key`.
+bool tree_seek(struct tree *tree, struct slice key, struct tree_cursor *out);
+// TREE_SORTED: returns the number of entries whose keys are less than `key`.
+uint64_t tree_count_below(struct tree *tree, struct slice key);
+
+// TREE_HASHED: one step of HSCAN, SSCAN or ZSCAN. Visits about `count` entries from `position` on,
+// and returns the next position. The first and the last position are 0. A full scan visits every
+// entry that exists throughout it. A small tree is visited in one step. `visit` must not change the
+// tree.
+typedef void tree_visit(void *context, const struct tree_cursor *cursor);
+uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_visit *visit,
+                   void *context);
+
+// --- Writing
+
+// TREE_SORTED and TREE_HASHED: adds an entry or replaces its value. Returns true if it was added.
+bool tree_put(struct tree *tree, struct slice key, struct slice value);
+// TREE_SORTED and TREE_HASHED: returns whether the entry existed.
+bool tree_remove(struct tree *tree, struct slice key);
+
+// TREE_LIST: inserts a value so that it has this rank. `rank` is at most the tree's count.
+void tree_insert(struct tree *tree, uint64_t rank, struct slice value);
+
+// TREE_LIST and TREE_SORTED: removes up to `count` entries from the rank `first` on, in logarithmic
+// time. A background task deletes the subtrees that it detaches.
+void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count);
+
+// These change the cursor's entry and invalidate the cursor.
+void tree_replace_at(struct tree_cursor *cursor, struct slice value);
+void tree_remove_at(struct tree_cursor *cursor);
+
+#endif

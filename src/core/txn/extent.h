@@ -1,0 +1,73 @@
+// The records of the kind RECORD_PAGE that belong to one collection, and their removal.
+//
+// The value of a collection's key is called its head. A head starts with an extent, which says
+// where the collection's pages are stored. This module does not know what the pages contain; that
+// is the job of core/tree. docs/internals/collections.md describes the formats.
+//
+// Invariants
+//  1. A page is named by the extent's id and a number below `end`. Numbers are never reused.
+//  2. An extent has at most one garbage record, which is in `slot`.
+//  3. If any page is outside the slot of the collection's key, the extent has a relocation record.
+//     That record keeps all slots on one primary until the pages have been moved (rule 43).
+#ifndef BRUSIO_CORE_TXN_EXTENT_H
+#define BRUSIO_CORE_TXN_EXTENT_H
+
+#include "core/txn/txn.h"
+
+#define EXTENT_ID_BYTES 16
+#define EXTENT_NUMBER_MAX (UINT64_C(1) << 62)
+
+struct extent {
+    uint64_t end; // 0 if the collection has never had a page; the other fields are then unused
+    uint8_t id[EXTENT_ID_BYTES];
+    uint16_t slot;
+    // During a relocation, the pages with old_first <= number < old_end are still in `old_slot`.
+    uint16_t old_slot;
+    uint64_t old_first;
+    uint64_t old_end;
+};
+
+// The first byte of a garbage record's value. The extent follows it.
+enum garbage_kind {
+    GARBAGE_EXTENT,  // all pages are garbage; the value ends with the number to continue at
+    GARBAGE_SUBTREES // the value ends with the numbers of the subtrees that are garbage
+};
+
+// Starts an extent that has a new id and no pages.
+void extent_create(struct txn *txn, uint16_t slot, struct extent *out);
+
+void extent_encode(struct buf *out, const struct extent *extent);
+// Sets `in->failed` if the bytes are malformed.
+struct extent extent_decode(struct cursor *in);
+// Returns the extent of a key's value. Its `end` is 0 for a string and for a malformed head.
+struct extent extent_of_value(uint8_t type, struct slice value);
+
+static inline bool extent_is_same(const struct extent *a, const struct extent *b)
+{
+    return a->end != 0 && b->end != 0 && memcmp(a->id, b->id, EXTENT_ID_BYTES) == 0;
+}
+
+static inline bool extent_is_relocating(const struct extent *extent)
+{
+    return extent->old_first < extent->old_end;
+}
+
+void extent_page_name(struct store_key *out, uint32_t keyspace, const struct extent *extent,
+                      uint64_t number);
+void extent_garbage_name(struct store_key *out, uint32_t keyspace, const struct extent *extent);
+void extent_relocation_name(struct store_key *out, uint32_t keyspace, const struct extent *extent);
+
+// Writes the garbage record that deletes all pages from the number `first` on, starting at the UTC
+// time `due_ms`.
+void extent_put_garbage(struct txn *txn, const struct extent *extent, uint64_t first,
+                        uint64_t due_ms);
+
+// Deletes all pages in constant time: at once if there are few, and otherwise in the background.
+void extent_discard(struct txn *txn, const struct extent *extent);
+
+// Maintains invariant 3 after the head has moved from the store key `from` to the store key `to`.
+// `to` is empty if the head was deleted.
+void extent_follow_head(struct txn *txn, const struct extent *extent, struct slice from,
+                        struct slice to);
+
+#endif
