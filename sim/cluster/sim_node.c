@@ -297,12 +297,15 @@ static enum err open_host(struct sim_node *node)
     bool first = node->index == 0 && node->starts == 0;
     // Any other: one that leaves nothing behind must find somebody.
     const char *join = cluster_sim_other(cluster, node->index)->peer_address;
+    static const char *const zones[] = {"a", "b", "c", "d"};
+    CHECK(cluster->zone_count <= sizeof zones / sizeof *zones);
     struct node_config config = {
         .init = first,
         .join_address = first ? NULL : join,
         .peer_address = node->peer_address,
         .http_address = node->peer_address,
         .redis_address = cluster->has_entrances ? node->peer_address : NULL,
+        .zone = cluster->zone_count > 0 ? zones[node->index % cluster->zone_count] : NULL,
         .strategy = cluster->strategy,
         .replication_factor = cluster->replication_factor,
         .primaries = cluster->primaries,

@@ -34,6 +34,7 @@ enum level {
     LEVEL_PEOPLE, // the reserved keyspaces for people and moderation; deletion of channels
     // Replication of ordered batches, commands that run on the primary, and keys of up to 64 KiB.
     LEVEL_SHARDS,
+    LEVEL_ZONES, // zones and reasons for marking a node as down in the cluster map; health reports
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif

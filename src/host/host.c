@@ -644,6 +644,11 @@ struct node_status host_status(const struct host *host)
     return node_status(host->node);
 }
 
+const struct health *host_health(const struct host *host)
+{
+    return node_health(host->node);
+}
+
 bool host_is_serving(const struct host *host)
 {
     return host->node != NULL && node_is_serving(host->node);

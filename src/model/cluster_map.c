@@ -101,7 +101,7 @@ node_set cluster_map_settlers(const struct cluster_map *map)
 {
     node_set settlers = 0;
     for (unsigned i = 0; i < map->node_count; i++)
-        if (!map->nodes[i].leaving && !map->nodes[i].replaced)
+        if (!map->nodes[i].leaving && !map->nodes[i].replaced && !map->nodes[i].awaits_zone)
             settlers |= node_bit(map->nodes[i].id);
     return settlers;
 }

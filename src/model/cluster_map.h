@@ -25,6 +25,7 @@
 #include "model/optimistic_keyspace.h"
 #include "model/permit.h"
 #include "model/slot.h"
+#include "model/zone.h"
 
 #define VOTERS_MAX 7
 #define LEASE_MS_DEFAULT 1000
@@ -40,6 +41,17 @@
 // up: a replica if the tables say so. down: taken for dead by a decided map. failed: made to behave
 // as dead by an operator (a drill); it still votes and answers as a gateway.
 enum node_state { NODE_UP, NODE_DOWN, NODE_FAILED, NODE_STATE_COUNT };
+
+// Why a node was marked as down. The numbers are part of the encoded cluster map.
+enum down_reason {
+    DOWN_UNKNOWN,     // the node is not down, or the cluster version is below LEVEL_ZONES
+    DOWN_SILENT,      // a quorum of voters did not hear from it for one lease period
+    DOWN_STOPPED,     // it asked to be marked as down before it exited
+    DOWN_STUCK,       // it renewed its lease but did not acknowledge writes
+    DOWN_BROKEN_LINK, // it could not exchange messages with another live node
+    DOWN_SLOW_DISK,
+    DOWN_REASON_COUNT
+};
 
 struct cluster_id {
     uint64_t high;
@@ -68,6 +80,11 @@ struct map_node {
     bool leaving;   // to be removed: keeps serving while others take its place
     bool replaced;  // was down for so long that others take its place
     uint32_t level; // the highest that its build knows (enum level)
+    // The remaining fields are zero below LEVEL_ZONES.
+    enum down_reason down_reason;
+    char zone[ZONE_BYTES_MAX + 1]; // empty if the node has no zone
+    // The node has joined a cluster that uses zones, and gets no slots until it announces its own.
+    bool awaits_zone;
 };
 
 // Who holds a slot. Slots with equal sets share one.

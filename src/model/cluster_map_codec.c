@@ -22,6 +22,13 @@ static void encode_node(struct buf *out, const struct map_node *node)
     buf_append_varint(out, node->level);
 }
 
+static void encode_node_extension(struct buf *out, const struct map_node *node)
+{
+    buf_append_u8(out, (uint8_t)node->down_reason);
+    buf_append_u8(out, node->awaits_zone);
+    buf_append_counted(out, slice_of_text(node->zone));
+}
+
 static void encode_set(struct buf *out, const struct replica_set *set)
 {
     buf_append_varint(out, set->in_sync);
@@ -66,8 +73,11 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_varint(out, map->next_keyspace_id);
     buf_append_varint(out, map->level);
     buf_append_u8(out, map->node_count);
-    for (unsigned i = 0; i < map->node_count; i++)
+    for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
+        if (cluster_map_speaks(map, LEVEL_ZONES))
+            encode_node_extension(out, &map->nodes[i]);
+    }
     buf_append_u8(out, map->keyspace_count);
     for (unsigned i = 0; i < map->keyspace_count; i++)
         encode_keyspace(out, &map->keyspaces[i]);
@@ -100,6 +110,16 @@ static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
     if (key.length > 0)
         memcpy(out->key, key.bytes, NODE_KEY_BYTES);
     out->level = format >= MAP_FORMAT ? (uint32_t)cursor_varint_max(in, UINT32_MAX) : LEVEL_FIRST;
+}
+
+static void decode_node_extension(struct cursor *in, struct map_node *out)
+{
+    uint8_t reason = cursor_u8(in);
+    uint8_t awaits_zone = cursor_u8(in);
+    in->failed |= reason >= DOWN_REASON_COUNT || awaits_zone > 1;
+    out->down_reason = in->failed ? DOWN_UNKNOWN : (enum down_reason)reason;
+    out->awaits_zone = awaits_zone == 1;
+    in->failed |= !zone_copy(out->zone, cursor_counted(in));
 }
 
 static void decode_set(struct cursor *in, struct replica_set *out)
@@ -174,8 +194,11 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     }
     unsigned nodes = cursor_u8(&in);
     in.failed |= nodes > NODES_MAX;
-    for (unsigned i = 0; i < nodes && !in.failed; i++)
+    for (unsigned i = 0; i < nodes && !in.failed; i++) {
         decode_node(&in, format, &out->nodes[out->node_count++]);
+        if (cluster_map_speaks(out, LEVEL_ZONES))
+            decode_node_extension(&in, &out->nodes[i]);
+    }
     unsigned keyspaces = cursor_u8(&in);
     in.failed |= keyspaces > KEYSPACES_MAX;
     for (unsigned i = 0; i < keyspaces && !in.failed; i++)

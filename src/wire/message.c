@@ -28,6 +28,7 @@ bool message_is_urgent(enum message_kind kind)
     case MESSAGE_RELEASE_WANT:
     case MESSAGE_RELEASE:
     case MESSAGE_PAST:
+    case MESSAGE_HEALTH:
         return true;
     default:
         return false;
@@ -73,6 +74,7 @@ enum level message_level(enum message_kind kind)
     return kind == MESSAGE_POST        ? LEVEL_POSTS
            : kind == MESSAGE_INV_GROUP ? LEVEL_TRANSACTIONS
            : kind == MESSAGE_ENTRANCE  ? LEVEL_ENTRANCES
+           : kind == MESSAGE_HEALTH    ? LEVEL_ZONES
                                        : LEVEL_FIRST;
 }
 

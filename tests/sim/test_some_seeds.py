@@ -1,5 +1,6 @@
 """Runs a few seeds of each simulator under the sanitizers. tests/long runs many more in an optimized build."""
 
+import subprocess
 import unittest
 
 import seeds
@@ -17,6 +18,12 @@ class Optimistic(seeds.SeedsTest):
 
     def test_some_seeds(self) -> None:
         self.run_all(seeds.CHECKED, 1, 5)
+
+
+class Liveness(unittest.TestCase):
+    def test_each_kind_of_lasting_fault(self) -> None:
+        ran = subprocess.run([seeds.CHECKED, "liveness", "--seeds", "5..8"], capture_output=True, text=True, check=False)
+        self.assertEqual((ran.returncode, ran.stdout), (0, "4 seeds passed, 0 failed\n"), ran.stderr)
 
 
 class Epidemic(seeds.SeedsTest):

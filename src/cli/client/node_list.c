@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "json/members.h"
+#include "model/node_set.h"
 #include "model/record.h"
 
 #include <stdio.h>
@@ -57,6 +58,13 @@ static bool decode_entry(struct node_entry *entry, const json_t *object)
     entry->slots_target = members_number(object, "slots_target");
     entry->slots_awaited = members_number(object, "slots_awaited");
     entry->slots_primary = members_number(object, "slots_primary");
+    members_copy(entry->zone, sizeof entry->zone, object, "zone");
+    members_copy(entry->version, sizeof entry->version, object, "version");
+    entry->has_slow_disk = json_is_true(json_object_get(object, "slow_disk"));
+    entry->disk_latency_s = json_number_value(json_object_get(object, "disk_latency_seconds"));
+    const json_t *links = json_object_get(object, "broken_links");
+    for (size_t i = 0; i < json_array_size(links); i++)
+        entry->broken_links |= node_bit((node_id)json_integer_value(json_array_get(links, i)));
     return true;
 }
 

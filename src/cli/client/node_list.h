@@ -7,7 +7,13 @@
 
 #include "cli/client/client.h"
 
-enum { NODE_LIST_MAX = 1024, NODE_WORD_BYTES = 16, NODE_ADDRESS_BYTES = 256, NODE_TIME_BYTES = 32 };
+enum {
+    NODE_LIST_MAX = 1024,
+    NODE_WORD_BYTES = 16,
+    NODE_ADDRESS_BYTES = 256,
+    NODE_TIME_BYTES = 32,
+    NODE_NAME_BYTES = 64
+};
 
 struct node_entry {
     uint64_t id;
@@ -21,10 +27,15 @@ struct node_entry {
     bool has_slots;
     uint64_t slots_in_sync;
     uint64_t slots_joining;
-    uint64_t slots_target;  // that it should hold
-    uint64_t slots_awaited; // of these, not in sync yet
-    uint64_t slots_primary; // whose writes it orders
-    bool not_heard;         // for a while, by the node that answered
+    uint64_t slots_target;         // that it should hold
+    uint64_t slots_awaited;        // of these, not in sync yet
+    uint64_t slots_primary;        // whose writes it orders
+    bool not_heard;                // for a while, by the node that answered
+    char zone[NODE_NAME_BYTES];    // "" if it has none
+    char version[NODE_NAME_BYTES]; // of its program; "" if unknown
+    bool has_slow_disk;
+    double disk_latency_s;
+    uint64_t broken_links; // bit i - 1 is set if it cannot exchange messages with node i
 };
 
 struct node_list {

@@ -2,6 +2,7 @@
 
 #include "base/number.h"
 #include "cli/client/keyspace_list.h"
+#include "model/node_set.h"
 
 static enum color state_color(const struct node_entry *entry)
 {
@@ -82,12 +83,47 @@ static void print_drills(const struct node_list *list)
     }
 }
 
+static void print_faults(const struct node_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct node_entry *entry = &list->entries[i];
+        unsigned long long id = entry->id;
+        bool is_down = strcmp(entry->state, "down") == 0;
+        if (entry->has_slow_disk)
+            printf("node %llu has a slow disk: a write takes %.0f ms to become durable\n", id,
+                   entry->disk_latency_s * 1000);
+        for (node_id other = node_set_after(entry->broken_links, (node_id)id); other != NODE_NONE;
+             other = node_set_after(entry->broken_links, other))
+            printf("the network link between nodes %llu and %u is broken\n", id, other);
+        if (is_down && (entry->has_slow_disk || entry->broken_links != 0))
+            printf("node %llu is running, but is excluded until the fault ends\n", id);
+    }
+}
+
+static void add_name(struct grid *grid, const char *name)
+{
+    if (name[0] == '\0')
+        grid_add(grid, COLOR_DIM, "-");
+    else
+        grid_add_bytes(grid, slice_of_text(name));
+}
+
+static bool has_zones(const struct node_list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (list->entries[i].zone[0] != '\0')
+            return true;
+    return false;
+}
+
 void node_commands_print(const struct session *session, const struct node_list *list)
 {
-    static const char *const titles[] = {">NODE",    "STATUS",   "STATE",   "ADDRESS",  "ROLE",
-                                         ">IN SYNC", ">JOINING", ">TARGET", ">PROGRESS"};
+    static const char *const titles[] = {">NODE",     "STATUS",   "STATE",    "ADDRESS",
+                                         "ROLE",      ">IN SYNC", ">JOINING", ">TARGET",
+                                         ">PROGRESS", "VERSION",  "ZONE"};
+    bool shows_zones = has_zones(list);
     struct grid grid;
-    grid_init(&grid, sizeof titles / sizeof *titles, titles);
+    grid_init(&grid, sizeof titles / sizeof *titles - (shows_zones ? 0 : 1), titles);
     for (size_t i = 0; i < list->count; i++) {
         const struct node_entry *entry = &list->entries[i];
         grid_add(&grid, COLOR_NONE, "%llu", (unsigned long long)entry->id);
@@ -97,11 +133,15 @@ void node_commands_print(const struct session *session, const struct node_list *
         grid_add(&grid, entry->voter ? COLOR_NONE : COLOR_DIM, entry->voter ? "voter" : "-");
         add_slots(&grid, entry);
         add_progress(&grid, entry);
+        add_name(&grid, entry->version);
+        if (shows_zones)
+            add_name(&grid, entry->zone);
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
     node_commands_print_cut_off(list);
     print_drills(list);
+    print_faults(list);
     uint64_t left = node_list_moves_left(list);
     if (left > 0)
         printf("%llu slots are not in sync yet\n", (unsigned long long)left);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "core/map/exclusion.h"
 #include "core/map/map_step.h"
 #include "core/map/next_map.h"
 #include "core/map/suspects.h"
@@ -75,6 +76,12 @@ static void see_member(struct coordinator *coordinator, const struct map_node *n
                                  .restarted_us = same_store ? seen->restarted_us : 0};
 }
 
+// Returns whether the verdict marks a running member as down (exclusion.h).
+static bool is_exclusion(const struct wants_fate *fate)
+{
+    return fate->down != 0 && fate->reasons[node_set_first(fate->down)] != DOWN_SILENT;
+}
+
 void coordinator_on_map(struct coordinator *coordinator, const struct cluster_map *map,
                         uint64_t now_us)
 {
@@ -82,6 +89,9 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
     wants_clear(&coordinator->wants);
     coordinator->wants_hash = 0;
     prefixes_on_map(&coordinator->prefixes, map);
+    health_on_map(&coordinator->health, map, now_us);
+    if (is_exclusion(&coordinator->due))
+        coordinator->due.down = 0; // it was chosen for the previous map
     coordinator->look = true;
     coordinator->due_us = 0;
     for (unsigned i = 0; i < map->node_count; i++)
@@ -100,6 +110,7 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
 void coordinator_on_heard(struct coordinator *coordinator, node_id member, uint64_t now_us)
 {
     coordinator->heard_us[member] = now_us;
+    health_on_heard(&coordinator->health, member, now_us);
     coordinator->look |= node_set_has(coordinator->spared, member);
 }
 
@@ -278,6 +289,15 @@ static bool is_back(const struct coordinator *coordinator, const struct agreemen
            now_us >= coordinator->held_until_us[id];
 }
 
+// A node keeps the first reason that it is given.
+static void add_down(struct wants_fate *fate, node_set nodes, enum down_reason reason)
+{
+    nodes &= ~fate->down;
+    fate->down |= nodes;
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        fate->reasons[id] = reason;
+}
+
 static struct wants_fate fate_of_members(const struct coordinator *coordinator,
                                          const struct agreement *agreement, uint64_t now_us)
 {
@@ -287,13 +307,19 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
         const struct map_node *node = &agreement->map.nodes[i];
         node_set bit = node_bit(node->id);
         if (node->state == NODE_UP)
-            fate.down |= silent & bit;
+            add_down(&fate, silent & bit, DOWN_SILENT);
         else if (node->state == NODE_DOWN && (silent & bit) == 0 &&
-                 is_back(coordinator, agreement, node->id, now_us))
+                 is_back(coordinator, agreement, node->id, now_us) &&
+                 !exclusion_holds(&coordinator->health, &agreement->map, node))
             fate.up |= bit;
         else if (node->state == NODE_DOWN && !node->replaced &&
                  now_us >= coordinator->down_us[node->id] + coordinator->repair_delay_us)
             fate.repair |= bit;
+    }
+    if (fate.down == 0) {
+        struct exclusion exclusion = exclusion_next(&coordinator->health, &agreement->map,
+                                                    agreement_self(agreement), now_us);
+        add_down(&fate, node_bit(exclusion.node), exclusion.reason);
     }
     return fate;
 }
@@ -375,6 +401,24 @@ static node_set most_stuck(const struct cluster_map *map, const struct wants *wa
     return node_bit(chosen);
 }
 
+// Adds to the failure detector's verdicts the members that are stopping or are reported as stuck.
+static struct wants_fate fate_with_requests(const struct coordinator *coordinator,
+                                            const struct cluster_map *map)
+{
+    const struct wants *wants = &coordinator->wants;
+    struct wants_fate fate = coordinator->due;
+    bool excludes = is_exclusion(&fate);
+    // An exclusion assumes that all other members stay up, so it is reconsidered in the next epoch.
+    if (excludes && (wants->stopping & cluster_map_live(map)) != 0)
+        fate.down = 0;
+    add_down(&fate, wants->stopping, DOWN_STOPPED);
+    // The report of a stuck member may name the other end of the same broken link.
+    if (!excludes)
+        add_down(&fate, most_stuck(map, wants), DOWN_STUCK);
+    fate.up &= ~fate.down;
+    return fate;
+}
+
 static void look_for_next(struct coordinator *coordinator, struct agreement *agreement,
                           struct effects *effects)
 {
@@ -389,9 +433,7 @@ static void look_for_next(struct coordinator *coordinator, struct agreement *agr
     wants->unproven = unproven(coordinator, &agreement->map, effects->now_us);
     if (coordinator->proven_us != 0)
         effects_wake(effects, coordinator->proven_us);
-    wants->fate = coordinator->due;
-    wants->fate.down |= wants->stopping | most_stuck(&agreement->map, wants);
-    wants->fate.up &= ~wants->fate.down;
+    wants->fate = fate_with_requests(coordinator, &agreement->map);
     wants->prefixes = &coordinator->prefixes;
     if (!next_map_compute(&agreement->map, wants, &next))
         return;

@@ -4,13 +4,14 @@
 //
 // Promise: while a majority of voters can talk, a wish that the policy can fulfil is fulfilled, and
 // a member that a majority of voters has not heard for a lease is taken down; it is up again soon
-// after it is heard again.
+// after it is heard again, unless a broken link or a slow disk keeps it out (exclusion.h).
 //
 // It does not judge safety: acceptors do (acceptor.c).
 #ifndef BRUSIO_CORE_MAP_COORDINATOR_H
 #define BRUSIO_CORE_MAP_COORDINATOR_H
 
 #include "core/map/agreement.h"
+#include "core/map/health.h"
 #include "core/map/prefixes.h"
 #include "core/map/wants.h"
 
@@ -45,6 +46,7 @@ struct coordinator {
     unsigned falls[NODES_MAX + 1];
     uint64_t repair_delay_us;
     struct prefixes prefixes; // what suspects have that nobody else surely has
+    struct health health;     // the members' reports of broken links and slow disks
 };
 
 // `repair_delay_ms`: how long a member is down before others take its place.

@@ -46,10 +46,13 @@ void dry_run_compute(const struct cluster_map *map, const struct change *change,
     struct wants *wants = memory_zeroed(1, sizeof *wants);
     struct want_admit admit = new_node(map);
     wants->bump = true;
-    if (change != NULL)
+    if (change != NULL) {
         wants_add_change(wants, change);
-    else
+    } else {
+        // The new node gets the lowest free id. Its zone is unknown, so predict it without one.
         wants_add_admit(wants, &admit);
+        wants_add_zone(wants, node_set_first(~cluster_map_members(map)), slice_of_text(""));
+    }
     if (change != NULL && change->kind == CHANGE_STRATEGY)
         // Also predict the follow-up change, in which each slot of the keyspace gets its own
         // primary. The keyspace's current primary would request that change next (rule 43).

@@ -267,6 +267,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     progress.holders = suspects_holders(out, wants, wants->spared);
     progress.admissible = suspects_admissible(out, wants, progress.holders);
     next_members_admit(out, wants, &progress);
+    next_members_set_zones(out, wants, &progress);
     next_members_remove_drained(out, base, spared, &progress);
     raise_level(out);
     next_members_choose_voters(out, base, wants, &progress);

@@ -1,6 +1,7 @@
 #include "core/map/next_members.h"
 
 #include "core/map/voters.h"
+#include "core/map/zones.h"
 
 static struct map_node *node_of(struct cluster_map *map, node_id id)
 {
@@ -31,6 +32,7 @@ void next_members_add(struct cluster_map *map, const struct want_admit *admit)
 static void set_up(struct map_node *node, struct progress *progress)
 {
     node->state = NODE_UP;
+    node->down_reason = DOWN_UNKNOWN;
     if (node->replaced)
         memset(progress->placed, true, sizeof progress->placed);
     node->replaced = false;
@@ -60,6 +62,21 @@ static bool is_taken(const struct cluster_map *map, const char *peer_address)
     return false;
 }
 
+// A request to join does not carry the node's zone. Slots that were placed on the node before it
+// announces its zone would have to move again. A node that replaces a member at the same address is
+// expected in that member's zone, so that it takes over exactly that member's slots.
+static void expect_zone(struct cluster_map *map, struct map_node *node)
+{
+    node->awaits_zone = zones_are_used(map);
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct map_node *other = &map->nodes[i];
+        if (other != node && is_at(other, node->peer_address)) {
+            memcpy(node->zone, other->zone, sizeof node->zone);
+            node->awaits_zone = false;
+        }
+    }
+}
+
 static void admit_new(struct cluster_map *map, const struct want_admit *admit,
                       struct progress *progress)
 {
@@ -69,6 +86,7 @@ static void admit_new(struct cluster_map *map, const struct want_admit *admit,
         if (map->nodes[i].state == NODE_DOWN && is_at(&map->nodes[i], admit->peer_address))
             next_members_begin_removal(map, map->nodes[i].id, progress);
     next_members_add(map, admit);
+    expect_zone(map, node_of(map, cluster_map_node_of_store(map, admit->store_id)->id));
     progress->changed = true;
     memset(progress->placed, true, sizeof progress->placed);
 }
@@ -116,6 +134,23 @@ void next_members_admit(struct cluster_map *map, const struct wants *wants,
                 admit(map, &wants->admits[i], progress);
 }
 
+void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
+                            struct progress *progress)
+{
+    if (!cluster_map_speaks(map, LEVEL_ZONES))
+        return;
+    for (unsigned i = 0; i < map->node_count; i++) {
+        struct map_node *node = &map->nodes[i];
+        if (!node_set_has(wants->zoned, node->id) ||
+            (!node->awaits_zone && strcmp(node->zone, wants->zones[node->id]) == 0))
+            continue;
+        memcpy(node->zone, wants->zones[node->id], sizeof node->zone);
+        node->awaits_zone = false;
+        progress->changed = true;
+        memset(progress->placed, true, sizeof progress->placed);
+    }
+}
+
 void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *fate,
                              struct progress *progress)
 {
@@ -123,6 +158,8 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
         struct map_node *node = &map->nodes[i];
         if (node->state == NODE_UP && node_set_has(fate->down, node->id)) {
             node->state = NODE_DOWN;
+            if (cluster_map_speaks(map, LEVEL_ZONES))
+                node->down_reason = fate->reasons[node->id];
         } else if (node->state == NODE_DOWN && node_set_has(fate->up, node->id)) {
             set_up(node, progress);
         } else if (node->state == NODE_DOWN && !node->replaced &&
@@ -150,6 +187,7 @@ void next_members_set_state(struct cluster_map *map, const struct change *change
         set_up(node, progress);
     else
         return;
+    node->down_reason = DOWN_UNKNOWN;
     progress->changed_nodes |= node_bit(change->node);
     progress->changed = true;
 }
@@ -179,6 +217,10 @@ void next_members_choose_voters(struct cluster_map *map, const struct cluster_ma
     node_set able = cluster_map_settlers(map) & ~cluster_map_in_state(map, NODE_DOWN) &
                     ~wants->spared & (eligible | map->voters);
     node_set voters = voters_choose(map, able);
+    // Rule 52: the only voter hands its vote over when it stops.
+    node_set successors = able & cluster_map_live(map);
+    if (node_set_count(voters) == 1 && (voters & wants->stopping) != 0 && successors != 0)
+        voters = node_bit(node_set_first(successors));
     progress->changed |= voters != map->voters;
     map->voters = voters;
 }

@@ -34,6 +34,10 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
 void next_members_admit(struct cluster_map *map, const struct wants *wants,
                         struct progress *progress);
 
+// Records the zones that members have announced.
+void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
+                            struct progress *progress);
+
 // Starts or ends a failure drill, in which an operator marks a running node as failed.
 void next_members_set_state(struct cluster_map *map, const struct change *change,
                             struct progress *progress);

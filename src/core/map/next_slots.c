@@ -2,8 +2,8 @@
 
 #include "base/check.h"
 #include "base/rule.h"
-#include "core/map/placement.h"
 #include "core/map/prefixes.h"
+#include "core/map/zone_placement.h"
 
 #include <stdlib.h>
 
@@ -18,8 +18,13 @@ void next_slots_place(const struct cluster_map *map, const struct keyspace *keys
     }
     node_set settlers = cluster_map_settlers(map);
     bool whole = keyspace_has_one_primary(keyspace) || keyspace->together;
-    placement_compute(whole ? STRATEGY_FULL : keyspace->strategy, keyspace->replication_factor,
-                      settlers != 0 ? settlers : cluster_map_members(map), before, after);
+    enum strategy strategy = whole ? STRATEGY_FULL : keyspace->strategy;
+    struct zones zones;
+    zones_init(&zones, map, settlers != 0 ? settlers : cluster_map_members(map));
+    if (strategy != STRATEGY_FULL && zone_placement_is_needed(&zones, keyspace->replication_factor))
+        zone_placement_compute(&zones, keyspace->replication_factor, before, after);
+    else
+        placement_compute(strategy, keyspace->replication_factor, zones.nodes, before, after);
     node_id one = after->primary[0];
     if (node_set_has(after->target[0], before->primary[0]))
         one = before->primary[0];

@@ -1,15 +1,24 @@
 #include "core/map/voters.h"
 
 #include "base/check.h"
+#include "core/map/zones.h"
 
-// How many nodes should vote: those that stay, made odd.
+// Returns how many nodes should vote: the largest odd number for which the loss of one zone leaves
+// a quorum. If there is none, returns the largest odd number.
 static unsigned wanted_count(const struct cluster_map *map)
 {
-    unsigned staying = 0;
+    node_set staying = 0;
     for (unsigned i = 0; i < map->node_count; i++)
-        staying += !map->nodes[i].leaving;
-    unsigned wanted = staying < VOTERS_MAX ? staying : VOTERS_MAX;
-    return wanted == 0 ? 1 : wanted - (wanted + 1) % 2;
+        if (!map->nodes[i].leaving && !map->nodes[i].awaits_zone)
+            staying |= node_bit(map->nodes[i].id);
+    unsigned most = node_set_count(staying) < VOTERS_MAX ? node_set_count(staying) : VOTERS_MAX;
+    most = most == 0 ? 1 : most - (most + 1) % 2;
+    struct zones zones;
+    zones_init(&zones, map, staying);
+    for (unsigned count = most; count > 1; count -= 2)
+        if (2 * zones_even_share(&zones, count) < count)
+            return count;
+    return most;
 }
 
 // Adds the lowest of `from` until there are as many as wanted.
@@ -32,6 +41,36 @@ static node_set one_to_drop(node_set voters, node_set able, node_set present)
     return node_bit(node_set_nth(from, node_set_count(from) - 1));
 }
 
+// Moves one vote to an able node whose zone has at least two votes fewer, if there is such a node.
+static node_set move_one_vote(const struct cluster_map *map, const struct zones *zones,
+                              node_set voters, node_set able)
+{
+    node_set others = able & ~voters;
+    node_id to = node_set_first(others);
+    for (node_id id = to; id != NODE_NONE; id = node_set_after(others, id))
+        if (node_set_count(voters & zones->of[id]) < node_set_count(voters & zones->of[to]))
+            to = id;
+    unsigned most = zones_largest_share(zones, voters);
+    if (to == NODE_NONE || most < node_set_count(voters & zones->of[to]) + 2)
+        return voters;
+    node_set crowded = 0;
+    for (node_id id = node_set_first(voters); id != NODE_NONE; id = node_set_after(voters, id))
+        if (node_set_count(voters & zones->of[id]) == most)
+            crowded |= node_bit(id);
+    return (voters & ~one_to_drop(crowded, able, map->voters)) | node_bit(to);
+}
+
+static node_set spread(const struct cluster_map *map, node_set voters, node_set able)
+{
+    struct zones zones;
+    zones_init(&zones, map, cluster_map_members(map));
+    for (node_set before = 0; before != voters;) {
+        before = voters;
+        voters = move_one_vote(map, &zones, voters, able);
+    }
+    return voters;
+}
+
 node_set voters_choose(const struct cluster_map *map, node_set able)
 {
     unsigned wanted = wanted_count(map);
@@ -42,5 +81,5 @@ node_set voters_choose(const struct cluster_map *map, node_set able)
     CHECK(voters != 0);
     while (node_set_count(voters) > wanted || node_set_count(voters) % 2 == 0)
         voters &= ~one_to_drop(voters, able, map->voters);
-    return voters;
+    return spread(map, voters, able);
 }

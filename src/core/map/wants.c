@@ -8,7 +8,8 @@ enum want_kind {
     WANT_PROMOTE,
     WANT_STOP,
     WANT_STUCK,
-    WANT_PART // with LEVEL_TRANSACTIONS
+    WANT_PART, // with LEVEL_TRANSACTIONS
+    WANT_ZONE  // with LEVEL_ZONES
 };
 
 void wants_clear(struct wants *wants)
@@ -19,6 +20,7 @@ void wants_clear(struct wants *wants)
     memset(wants->stuck_by, 0, sizeof wants->stuck_by);
     wants->spared = 0;
     wants->unproven = 0;
+    wants->zoned = 0;
     wants->admit_count = 0;
     wants->change_count = 0;
     wants->shrink_count = 0;
@@ -39,7 +41,7 @@ bool wants_empty(const struct wants *wants)
 {
     return !wants->bump && wants->stopping == 0 && !any_stuck(wants) && wants->admit_count == 0 &&
            wants->change_count == 0 && wants->shrink_count == 0 && wants->promote_count == 0 &&
-           wants->part_count == 0;
+           wants->part_count == 0 && wants->zoned == 0;
 }
 
 bool want_admit_is_of(const struct want_admit *before, const struct want_admit *after)
@@ -146,6 +148,14 @@ void wants_add_stuck(struct wants *wants, node_id reporter, node_set nodes)
         wants->stuck_by[id] |= node_bit(reporter);
 }
 
+bool wants_add_zone(struct wants *wants, node_id node, struct slice zone)
+{
+    if (node_bit(node) == 0 || !zone_copy(wants->zones[node], zone))
+        return false;
+    wants->zoned |= node_bit(node);
+    return true;
+}
+
 static void encode_change(struct buf *out, const struct change *change)
 {
     struct buf bytes;
@@ -208,6 +218,12 @@ void wants_encode(struct buf *out, const struct wants *wants)
         buf_append_u8(out, WANT_PART);
         buf_append_varint(out, wants->parts[i]);
     }
+    for (node_id id = node_set_first(wants->zoned); id != NODE_NONE;
+         id = node_set_after(wants->zoned, id)) {
+        buf_append_u8(out, WANT_ZONE);
+        buf_append_u8(out, id);
+        buf_append_counted(out, slice_of_text(wants->zones[id]));
+    }
 }
 
 static void decode_admit(struct cursor *in, struct wants *out)
@@ -268,6 +284,13 @@ static void decode_stuck(struct cursor *in, struct wants *out)
         out->stuck_by[id] |= reporters;
 }
 
+static void decode_zone(struct cursor *in, struct wants *out)
+{
+    node_id id = cursor_u8(in);
+    struct slice zone = cursor_counted(in);
+    in->failed = in->failed || !wants_add_zone(out, id, zone);
+}
+
 enum err wants_decode(struct slice bytes, struct wants *out)
 {
     struct cursor in = cursor_of(bytes);
@@ -289,6 +312,8 @@ enum err wants_decode(struct slice bytes, struct wants *out)
             decode_promote(&in, out);
         else if (kind == WANT_PART)
             wants_add_part(out, (uint32_t)cursor_varint_max(&in, UINT32_MAX));
+        else if (kind == WANT_ZONE)
+            decode_zone(&in, out);
         else
             in.failed = true;
     }

@@ -50,9 +50,10 @@ struct want_shrink {
 
 // What becomes of members, by what a coordinator knows itself. Never on the wire.
 struct wants_fate {
-    node_set down;   // to be taken for dead
-    node_set up;     // are back
-    node_set repair; // down for so long that others take their place
+    node_set down;                           // to be taken for dead
+    node_set up;                             // are back
+    node_set repair;                         // down for so long that others take their place
+    enum down_reason reasons[NODES_MAX + 1]; // by node id, for the nodes in `down`
 };
 
 struct wants {
@@ -64,6 +65,8 @@ struct wants {
     // nodes out of hearing: a step that they must release would wait for them in vain
     node_set spared;
     node_set unproven; // members that may not begin to vote yet. Never on the wire
+    node_set zoned;    // members that announce their zone
+    char zones[NODES_MAX + 1][ZONE_BYTES_MAX + 1]; // by node id, for the nodes in `zoned`
     unsigned admit_count;
     struct want_admit admits[WANT_ADMITS_MAX];
     unsigned change_count;
@@ -94,6 +97,8 @@ bool wants_add_shrink(struct wants *wants, uint32_t keyspace, const struct slot_
 void wants_add_promote(struct wants *wants, const struct want_promote *promote);
 void wants_add_part(struct wants *wants, uint32_t keyspace);
 void wants_add_stuck(struct wants *wants, node_id reporter, node_set nodes);
+// Returns false and adds nothing if `zone` is not a valid name.
+bool wants_add_zone(struct wants *wants, node_id node, struct slice zone);
 
 void wants_encode(struct buf *out, const struct wants *wants);
 // Adds what the bytes say. Total: ERR_INVALID for bad bytes (then a part may have been added, each

@@ -49,6 +49,8 @@ void membership_init(struct membership *membership, const struct node_config *co
         CHECK(length < sizeof membership->join_addresses);
         memcpy(membership->join_addresses, config->join_address, length + 1);
     }
+    if (config->zone != NULL)
+        CHECK(zone_copy(membership->zone, slice_of_text(config->zone)));
     membership->begins = config->init;
     membership->roams = config->roams;
     membership->dirty = true;
@@ -253,6 +255,17 @@ static bool released_for_long(struct membership *membership, uint64_t now_us)
     return now_us >= membership->released_us + paced(membership, RELEASED_LONG_US);
 }
 
+// The zone is announced after the admission, because only then is the cluster version known.
+static void announce_zone(struct membership *membership)
+{
+    const struct agreement *agreement = membership->agreement;
+    if (!agreement_is_named(agreement) || !cluster_map_speaks(&agreement->map, LEVEL_ZONES))
+        return;
+    const struct map_node *self = cluster_map_node(&agreement->map, agreement_self(agreement));
+    if (self->awaits_zone || strcmp(self->zone, membership->zone) != 0)
+        wants_add_zone(&membership->outgoing, self->id, slice_of_text(membership->zone));
+}
+
 static void add_own_wants(struct membership *membership, uint64_t now_us)
 {
     struct wants *wants = &membership->outgoing;
@@ -267,6 +280,7 @@ static void add_own_wants(struct membership *membership, uint64_t now_us)
         cluster_map_node_of_store(&membership->agreement->map, membership->self.store_id) != NULL;
     if (known && !is_named(membership, &membership->self))
         wants_add_admit(wants, &membership->self);
+    announce_zone(membership);
     wants->bump |= released_for_long(membership, now_us);
 }
 

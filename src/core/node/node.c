@@ -4,6 +4,7 @@
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
 #include "core/node/bootstrap.h"
+#include "core/node/health_reporter.h"
 #include "core/node/message_order.h"
 #include "core/node/peering.h"
 #include "core/node/readiness.h"
@@ -25,6 +26,7 @@ struct node {
     struct redis_addresses redis_addresses;
     struct router router;
     struct membership membership;
+    struct health_reporter health_reporter;
     struct bootstrap bootstrap;
     struct rng rng; // of the first map, if this node comes to make one
     struct peering peering;
@@ -143,6 +145,8 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     coordinator_init(&node->coordinator, config->repair_delay_ms);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     membership_init(&node->membership, config, &node->agreement);
+    health_reporter_init(&node->health_reporter, &node->agreement, &node->coordinator.health,
+                         config->version);
     redis_addresses_init(&node->redis_addresses, config->redis_address);
     bootstrap_init(&node->bootstrap, config);
     error =
@@ -255,6 +259,9 @@ static void hear(struct node *node, struct effects *effects, uint64_t peer,
     }
     watermarks_hear(&node->watermarks, from, message);
     coordinator_on_heard(&node->coordinator, from->id, effects->now_us);
+    if (message->kind == MESSAGE_HEALTH)
+        health_reporter_on_message(&node->health_reporter, from->id, &message->health,
+                                   effects->now_us);
     // Most often it was only overtaken by one that says more: the sender knows.
     if (message->kind == MESSAGE_PING && watermarks_is_beyond(&node->watermarks, from, message))
         rollback_check_answer(&node->watermarks, effects, from);
@@ -344,6 +351,8 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         return;
     }
     hear(node, effects, peer, message);
+    if (message->kind == MESSAGE_HEALTH)
+        return;
     if (message->kind == MESSAGE_JOIN) {
         on_join(node, effects, peer, message);
         return;
@@ -432,9 +441,11 @@ static void tick(struct node *node, struct effects *effects)
     watermarks_tick(&node->watermarks, effects);
     agreement_tick(&node->agreement, effects);
     hear_of_map(node, effects);
+    health_reporter_tick(&node->health_reporter, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
     strong_tick(&node->strong, effects);
     node->router.hears_voters = hears_voters(node);
+    node->router.unreachable = health_reporter_unreachable(&node->health_reporter);
     router_tick(&node->router, effects);
     peering_tick(&node->peering, effects, strong_is_full(&node->strong));
 }
@@ -502,6 +513,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     case NODE_EVENT_DATA_DURABLE:
         node->router.now_us = event->now_us;
         watermarks_on_durable(&node->watermarks, effects, event->token);
+        disk_monitor_on_durable(&node->health_reporter.disk, event->token, event->now_us);
         strong_on_durable(&node->strong, effects, event->token);
         peering_on_durable(&node->peering, effects, event->token);
         break;
@@ -555,6 +567,7 @@ bool node_read_now(struct node *node, uint64_t now_us, const struct request *req
 
 void node_end_batch(struct node *node, struct effects *effects)
 {
+    disk_monitor_on_batch(&node->health_reporter.disk, effects);
     if (!node->membership.roams)
         watermarks_write(&node->watermarks, effects);
 }
@@ -630,6 +643,11 @@ struct node_status node_status(const struct node *node)
                                     strong->flights.table.count - strong->flights.kept_count,
                                 .sync_records = strong->sync_records,
                                 .sync_bytes = strong->sync_bytes};
+}
+
+const struct health *node_health(const struct node *node)
+{
+    return &node->coordinator.health;
 }
 
 uint64_t node_pauses(const struct node *node)

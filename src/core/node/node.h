@@ -35,6 +35,8 @@ struct node_config {
     const char *http_address; // where clients reach it: "host:port"
     // Where Redis clients that find each key's node themselves reach it; NULL: nowhere.
     const char *redis_address;
+    const char *zone;       // a valid zone name (model/zone.h), or NULL
+    const char *version;    // of the program, which other members display; may be NULL
     enum strategy strategy; // of keyspace `default`, at init
     uint8_t replication_factor;
     enum primaries primaries;
@@ -160,6 +162,9 @@ bool node_is_removed(const struct node *node);
 bool node_has_left(const struct node *node);
 
 struct node_status node_status(const struct node *node);
+
+// The members' latest health reports. Borrowed until the next step.
+const struct health *node_health(const struct node *node);
 
 // As node_status tells, without looking at all slots.
 bool node_is_serving(const struct node *node);

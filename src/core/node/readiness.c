@@ -27,5 +27,6 @@ bool readiness_is_catching_up(const struct cluster_map *map, node_id self, bool 
 {
     if (self == NODE_NONE || !node_set_has(cluster_map_live(map), self))
         return true;
-    return was_catching_up && (awaits_slots(map, self) || awaits_vote(map, self));
+    return was_catching_up && (cluster_map_node(map, self)->awaits_zone ||
+                               awaits_slots(map, self) || awaits_vote(map, self));
 }

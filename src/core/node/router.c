@@ -157,8 +157,10 @@ static bool can_here(const struct router *router, const struct request *request)
     if (!is_write(request))
         return strong_serves(strong, request->keyspace, slot_of(request)) &&
                !strong_leaves_read(strong, request);
+    // A node that has released its epoch queues writes for the next one, unless it is cut off.
+    bool awaits_map = router->agreement->releasing && router_cut_off_us(router) == 0;
     return keyspace != NULL && strong->live && !strong->draining &&
-           (agreement_serves(router->agreement) || router->agreement->releasing) &&
+           (agreement_serves(router->agreement) || awaits_map) &&
            map_keyspace_slot(keyspace, slot_of(request))->primary == strong->self;
 }
 
@@ -174,6 +176,8 @@ static node_id choose_other(struct router *router, const struct relay *relay,
     bool for_primary = relay->for_primary || strong_leaves_read(router->strong, &relay->request);
     if (for_primary && node_set_has(candidates, set->primary))
         return set->primary;
+    if ((candidates & ~router->unreachable) != 0)
+        candidates &= ~router->unreachable;
     if ((candidates & ~node_bit(relay->sent_to)) != 0)
         candidates &= ~node_bit(relay->sent_to);
     unsigned count = node_set_count(candidates);
@@ -264,7 +268,8 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
     if ((set->in_sync & live) == 0 && sure && write_error(relay, ERR_UNAVAILABLE) != ERR_UNKNOWN)
         finish(router, effects, relay,
                &(struct reply){.error = ERR_UNAVAILABLE, .awaited = set->in_sync});
-    else if (is_cut_off(router, relay) && write_error(relay, ERR_CUT_OFF) != ERR_UNKNOWN)
+    else if ((is_cut_off(router, relay) || node_set_has(router->unreachable, other)) &&
+             write_error(relay, ERR_CUT_OFF) != ERR_UNKNOWN)
         finish_error(router, effects, relay, ERR_CUT_OFF);
     else if (other == NODE_NONE || other == self || !lease_is_held(&router->agreement->lease))
         wait_and_retry(router, effects, relay);

@@ -24,6 +24,7 @@ struct router {
     uint64_t now_us;        // of this step
     uint64_t leased_us;     // until when this node held a lease, as far as it was looked at
     bool hears_voters;      // most of them, lately; the node sets it
+    node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     struct relays relays;
     bool changes_dirty; // a change was added: wishes are to be told

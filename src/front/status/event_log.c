@@ -27,8 +27,24 @@ const char *cluster_event_kind_name(enum cluster_event_kind kind)
         [CLUSTER_EVENT_KEYSPACE_CHANGED] = "keyspace_changed",
         [CLUSTER_EVENT_KEYSPACE_DELETED] = "keyspace_deleted",
         [CLUSTER_EVENT_LEASE_CHANGED] = "lease_changed",
+        [CLUSTER_EVENT_RESTARTED] = "restarted",
+        [CLUSTER_EVENT_VOTERS_CHANGED] = "voters_changed",
+        [CLUSTER_EVENT_ZONE_CHANGED] = "zone_changed",
     };
     return names[kind];
+}
+
+const char *down_reason_text(enum down_reason reason)
+{
+    static const char *const texts[DOWN_REASON_COUNT] = {
+        [DOWN_UNKNOWN] = "it has stopped or is unreachable",
+        [DOWN_SILENT] = "it has stopped or is unreachable, and its lease expired",
+        [DOWN_STOPPED] = "it was shut down",
+        [DOWN_STUCK] = "it did not acknowledge writes in time",
+        [DOWN_BROKEN_LINK] = "its network link to another node is broken",
+        [DOWN_SLOW_DISK] = "its disk is slow",
+    };
+    return texts[reason];
 }
 
 const struct cluster_event *event_log_get(const struct event_log *event_log, uint64_t number)
@@ -60,8 +76,8 @@ static void record_state(const struct update *update, node_id id, enum node_stat
         record(update, CLUSTER_EVENT_FAILED, id, "Node %u is in a drill: its replicas are offline.",
                id);
     else if (node->state == NODE_DOWN)
-        record(update, CLUSTER_EVENT_DOWN, id, "Node %u is down: it has stopped or is unreachable.",
-               id);
+        record(update, CLUSTER_EVENT_DOWN, id, "Node %u is down: %s.", id,
+               down_reason_text(node->down_reason));
     else if (before == NODE_FAILED)
         record(update, CLUSTER_EVENT_RECOVERED, id, "Node %u recovered from a drill.", id);
     else
@@ -70,11 +86,14 @@ static void record_state(const struct update *update, node_id id, enum node_stat
 
 static struct event_log_node describe(const struct map_node *node, uint64_t wall_ms)
 {
-    return (struct event_log_node){.store_id = node->store_id,
-                                   .state = node->state,
-                                   .leaving = node->leaving,
-                                   .replaced = node->replaced,
-                                   .since_ms = wall_ms};
+    struct event_log_node described = {.store_id = node->store_id,
+                                       .incarnation = node->incarnation,
+                                       .state = node->state,
+                                       .leaving = node->leaving,
+                                       .replaced = node->replaced,
+                                       .since_ms = wall_ms};
+    memcpy(described.zone, node->zone, sizeof described.zone);
+    return described;
 }
 
 static void compare_node(const struct update *update, node_id id)
@@ -93,7 +112,13 @@ static void compare_node(const struct update *update, node_id id)
     if (now.store_id != before.store_id) {
         record(update, CLUSTER_EVENT_JOINED, id, "Node %u joined the cluster.", id);
         before = (struct event_log_node){.store_id = now.store_id};
+    } else if (now.incarnation != before.incarnation && now.state == before.state) {
+        record(update, CLUSTER_EVENT_RESTARTED, id, "Node %u was restarted.", id);
     }
+    if (now.zone[0] != '\0' && strcmp(now.zone, before.zone) != 0)
+        record(update, CLUSTER_EVENT_ZONE_CHANGED, id, "Node %u is in zone \"%s\".", id, now.zone);
+    else if (strcmp(now.zone, before.zone) != 0)
+        record(update, CLUSTER_EVENT_ZONE_CHANGED, id, "Node %u no longer has a zone.", id);
     if (now.state != before.state)
         record_state(update, id, before.state, node);
     else if (before.since_ms != 0)
@@ -105,6 +130,27 @@ static void compare_node(const struct update *update, node_id id)
         record(update, CLUSTER_EVENT_REPLACED, id,
                "Node %u has been down too long: other nodes are taking over its replicas.", id);
     *seen = now;
+}
+
+static const char *reason_for_losing_vote(const struct map_node *node)
+{
+    if (node == NULL || node->leaving)
+        return "it is being removed";
+    if (node->state == NODE_DOWN)
+        return "it is down";
+    return "the voters were rebalanced";
+}
+
+static void compare_voters(const struct update *update)
+{
+    node_set changed = update->event_log->voters ^ update->map->voters;
+    for (node_id id = node_set_first(changed); id != NODE_NONE; id = node_set_after(changed, id)) {
+        if (node_set_has(update->map->voters, id))
+            record(update, CLUSTER_EVENT_VOTERS_CHANGED, id, "Node %u is now a voter.", id);
+        else
+            record(update, CLUSTER_EVENT_VOTERS_CHANGED, id, "Node %u is no longer a voter: %s.",
+                   id, reason_for_losing_vote(cluster_map_node(update->map, id)));
+    }
 }
 
 static const struct keyspace *previous_keyspace(const struct event_log *event_log, uint32_t id)
@@ -220,6 +266,7 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
     } else {
         for (node_id id = 1; id <= NODES_MAX; id++)
             compare_node(&update, id);
+        compare_voters(&update);
         compare_keyspaces(&update);
         if (map->lease_ms != event_log->lease_ms)
             record(&update, CLUSTER_EVENT_LEASE_CHANGED, NODE_NONE,
@@ -227,5 +274,6 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
     }
     update_moves(&update);
     remember_keyspaces(event_log, map);
+    event_log->voters = map->voters;
     event_log->epoch = map->epoch;
 }

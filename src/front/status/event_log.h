@@ -26,6 +26,9 @@ enum cluster_event_kind {
     CLUSTER_EVENT_KEYSPACE_CHANGED,
     CLUSTER_EVENT_KEYSPACE_DELETED,
     CLUSTER_EVENT_LEASE_CHANGED,
+    CLUSTER_EVENT_RESTARTED,
+    CLUSTER_EVENT_VOTERS_CHANGED,
+    CLUSTER_EVENT_ZONE_CHANGED,
     CLUSTER_EVENT_KIND_COUNT
 };
 
@@ -40,6 +43,8 @@ struct cluster_event {
 // A node's state in the cluster map of the last update.
 struct event_log_node {
     uint64_t store_id; // 0 if no node has this id
+    uint64_t incarnation;
+    char zone[ZONE_BYTES_MAX + 1];
     enum node_state state;
     bool leaving;
     bool replaced;
@@ -55,6 +60,7 @@ struct event_log {
     unsigned optimistic_count;
     uint32_t next_keyspace_id;
     uint32_t lease_ms;
+    node_set voters;
     struct shares shares;
     // The number of slot replicas that live nodes still have to copy, and the peak of that number
     // since it was last 0.
@@ -72,6 +78,9 @@ void event_log_update(struct event_log *event_log, const struct cluster_map *map
 // Returns the event with this number, or NULL if the log does not hold it. The pointer is valid
 // until the next update.
 const struct cluster_event *event_log_get(const struct event_log *event_log, uint64_t number);
+
+// Returns a clause that explains why a node was marked as down, such as "its disk is slow".
+const char *down_reason_text(enum down_reason reason);
 
 // Returns the name that the HTTP API uses for `kind`.
 const char *cluster_event_kind_name(enum cluster_event_kind kind);

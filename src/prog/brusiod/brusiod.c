@@ -23,6 +23,7 @@
 #include "front/http/server.h"
 #include "front/resp/server.h"
 #include "host/host.h"
+#include "prog/brusiod/health_watch.h"
 #include "prog/brusiod/rebuild.h"
 #include "prog/brusiod/reload.h"
 #include "prog/brusiod/service.h"
@@ -69,6 +70,7 @@ struct daemon {
     struct rebuild rebuild;
     struct daemon_advice advice;
     struct clock_watch clock_watch;
+    struct health_watch health_watch;
     struct certificate_watch certificate_watch;
     struct signing_secret author;
     uv_timer_t leave_timer;
@@ -286,6 +288,7 @@ static void report(struct daemon *daemon)
     uint64_t now_ms = uv_now(&daemon->loop);
     rebuild_watch(&daemon->rebuild, daemon->host, now_ms);
     clock_watch_poll(&daemon->clock_watch, daemon->host, now_ms);
+    health_watch_poll(&daemon->health_watch, daemon->host, now_ms);
     struct clock clock = clock_os_port(daemon->clock);
     certificate_watch_poll(&daemon->certificate_watch, clock.ops->wall_ms(clock.self));
     if (!daemon->serving_told && !daemon->leaving) {
@@ -474,6 +477,8 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                  .peer_address = options->peer_named,
                                  .http_address = options->http_advertised,
                                  .redis_address = options->redis_advertised,
+                                 .zone = options->zone,
+                                 .version = BRUSIO_VERSION,
                                  .strategy = options->strategy,
                                  .replication_factor = options->replication_factor,
                                  .primaries = PRIMARIES_ONE,

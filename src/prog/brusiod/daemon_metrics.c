@@ -43,6 +43,15 @@ static void append_process(struct buf *out)
                        "Maximum number of open file descriptors.", (double)files.rlim_cur);
 }
 
+static void append_build(struct buf *out)
+{
+    struct exposition family;
+    const struct exposition_label label = {"version", BRUSIO_VERSION};
+    exposition_begin(&family, out, "brusio_build_info", EXPOSITION_GAUGE,
+                     "Always 1. The label has the version of the program.");
+    exposition_value(&family, &label, 1, 1);
+}
+
 static void append_store(struct buf *out, const struct daemon_metrics *metrics)
 {
     struct statvfs disk;
@@ -86,6 +95,7 @@ static void append_net(struct buf *out, const struct net_tcp_counters *counters)
 void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out)
 {
     struct net_tcp_counters counters = net_tcp_counters(metrics->net);
+    append_build(out);
     append_process(out);
     append_store(out, metrics);
     append_net(out, &counters);

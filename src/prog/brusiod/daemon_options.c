@@ -33,6 +33,7 @@ enum {
     OPTION_TRUSTED_PROXY,
     OPTION_INIT,
     OPTION_JOIN,
+    OPTION_ZONE,
     OPTION_TRUST_STORE,
     OPTION_REBUILD,
     OPTION_PEER,
@@ -99,6 +100,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
                               "addresses of other nodes, used to join their cluster\n"
                               "and to find them after a restart. Up to 15, which may\n"
                               "include this node's own; may be repeated"),
+    [OPTION_ZONE] = SPEC_TEXT("zone", "NAME",
+                              "the rack or availability zone of this node. The\n"
+                              "replicas of each key and the voters are spread across\n"
+                              "zones (default: none)"),
     [OPTION_TRUST_STORE] =
         SPEC_FLAG("trust-store", "after a power loss, or on an older copy of the data\n"
                                  "directory, use this node's data even though it may be\n"
@@ -289,6 +294,12 @@ static bool take_keyspace(const char *name, struct daemon_options *out)
     return true;
 }
 
+static bool take_zone(const char *name, struct daemon_options *out)
+{
+    return zone_copy(out->zone, slice_of_text(name)) ||
+           option_refuse("--zone takes up to 63 letters, digits, '.', '_' and '-'", name);
+}
+
 static bool take_proxies(const char *list, struct daemon_options *out)
 {
     struct errmsg detail;
@@ -387,6 +398,8 @@ static bool take_text(size_t option, const char *text, struct daemon_options *ou
         return true;
     case OPTION_TRUSTED_PROXY:
         return take_proxies(text, out);
+    case OPTION_ZONE:
+        return take_zone(text, out);
     case OPTION_KEYSPACE:
         return take_keyspace(text, out);
     default:
@@ -462,6 +475,9 @@ static bool is_whole(const struct daemon_options *options)
     if (options->roams && has_redis)
         return option_refuse("conflicting options", "--peer cannot be used with --redis, because a "
                                                     "non-member peer stores no strong keyspaces");
+    if (options->roams && options->zone[0] != '\0')
+        return option_refuse("conflicting options", "--peer cannot be used with --zone, because a "
+                                                    "non-member peer holds no replicas");
     if (!options->roams && options->keyspace_count > 0)
         return option_refuse("missing option",
                              "--keyspace requires --peer, because a member stores every keyspace");

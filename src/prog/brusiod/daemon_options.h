@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "front/entry/trusted_proxies.h"
 #include "model/keyspace.h"
+#include "model/zone.h"
 #include "port/net.h"
 #include "port/store.h"
 #include "prog/brusiod/settings.h"
@@ -43,6 +44,7 @@ struct daemon_options {
     bool init;
     char join[NET_SEEDS_BYTES_MAX]; // all addresses to join through, separated by commas
     bool rebuild;
+    char zone[ZONE_BYTES_MAX + 1]; // empty without --zone
     enum strategy strategy;
     uint8_t replication_factor;
     enum durability durability;

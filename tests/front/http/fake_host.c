@@ -496,6 +496,13 @@ void host_follow_strong(struct host *host)
     commits_follow(&host->strong.commits);
 }
 
+const struct health *host_health(const struct host *host)
+{
+    static const struct health no_reports;
+    (void)host;
+    return &no_reports;
+}
+
 struct node_status host_status(const struct host *host)
 {
     return host->status;

@@ -1,5 +1,6 @@
 #include "front/http/admin/cluster_state.h"
 
+#include "front/http/admin/node_health.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/node_json.h"
 #include "json/members.h"
@@ -12,6 +13,7 @@ enum { TEXT_BYTES_MAX = 2048 };
 struct view {
     const struct cluster_map *map;
     const struct event_log *event_log;
+    const struct health *health;
     struct node_status status;
 };
 
@@ -117,12 +119,35 @@ static enum node_health health_of(const struct view *view, const struct map_node
     return view->event_log->shares.awaited[node->id] > 0 ? HEALTH_SYNCING : HEALTH_UP;
 }
 
+// Describes the slow disk or the broken links of a running node. Returns NULL if it has neither.
+static json_t *fault_json(const struct view *view, const struct map_node *node)
+{
+    node_set links = health_broken_links(view->health, view->map, node->id);
+    bool is_slow = node_set_has(health_slow_disks(view->health), node->id);
+    if (links == 0 && !is_slow)
+        return NULL;
+    struct buf text;
+    buf_init(&text, TEXT_BYTES_MAX);
+    buf_append_format(&text, node->state == NODE_DOWN ? "it is running but excluded, because "
+                                                      : "it is serving, but ");
+    if (is_slow)
+        buf_append_format(&text, "its disk is slow%s", links != 0 ? " and " : "");
+    if (links != 0) {
+        buf_append_format(&text, "it cannot exchange messages with ");
+        append_nodes(&text, node_set_count(links) == 1 ? "node " : "nodes ", links, " and ");
+    }
+    return take_text(&text);
+}
+
 static json_t *reason_json(const struct view *view, const struct map_node *node,
                            enum node_health health)
 {
     const struct shares *shares = &view->event_log->shares;
     uint32_t target = shares->target[node->id];
     uint32_t awaited = shares->awaited[node->id];
+    json_t *fault = health == HEALTH_UP || health == HEALTH_DOWN ? fault_json(view, node) : NULL;
+    if (fault != NULL)
+        return fault;
     switch (health) {
     case HEALTH_FAILED:
         return json_string("it is in a drill: its replicas are offline until it is recovered");
@@ -130,7 +155,7 @@ static json_t *reason_json(const struct view *view, const struct map_node *node,
         return json_string(
             node->replaced
                 ? "it has been down for so long that other nodes have taken over its replicas"
-                : "it has stopped or is unreachable");
+                : down_reason_text(node->down_reason));
     case HEALTH_UNHEARD:
         return json_string("the responding node has not heard from it recently");
     case HEALTH_LEAVING:
@@ -161,6 +186,7 @@ static json_t *node_json(const struct view *view, const struct map_node *node)
     members_put_number(object, "slots_target", shares->target[node->id]);
     members_put_number(object, "slots_awaited", shares->awaited[node->id]);
     members_put_number(object, "slots_primary", shares->primary[node->id]);
+    node_health_put(object, view->health, view->map, node);
     return object;
 }
 
@@ -294,7 +320,8 @@ static const char *overall_state(const struct view *view, const struct tolerance
     if (!tolerance_is_served(tolerance))
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
-                   view->event_log->moves_left == 0 && view->status.unheard == 0;
+                   view->event_log->moves_left == 0 && view->status.unheard == 0 &&
+                   !health_has_faults(view->health, view->map);
     return healthy ? "healthy" : "degraded";
 }
 
@@ -314,6 +341,7 @@ json_t *cluster_state_to_json(const struct front *front)
 {
     struct view view = {.map = host_map(front->host),
                         .event_log = &front->event_log,
+                        .health = host_health(front->host),
                         .status = host_status(front->host)};
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};

@@ -21,6 +21,11 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
         return "it has not joined a cluster yet; check that a --join address is reachable";
     if (node->state == NODE_FAILED)
         return "it is in a drill; POST /recover/<node id> ends the drill";
+    if (node->down_reason == DOWN_BROKEN_LINK)
+        return "it is excluded because of a broken network link; it returns once it can reach all "
+               "nodes that are up";
+    if (node->down_reason == DOWN_SLOW_DISK)
+        return "it is excluded because its disk is slow; it returns once the disk has recovered";
     if (node->state == NODE_DOWN)
         return "the cluster has marked it as down; it returns once it can reach a quorum "
                "of voters";

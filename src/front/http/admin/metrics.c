@@ -67,6 +67,22 @@ static void add_node(struct buf *out, const struct node_status *status, const st
         exposition_add(out, values[i].name, values[i].kind, values[i].help, values[i].number);
 }
 
+static void add_health(struct buf *out, const struct health *health, const struct cluster_map *map,
+                       node_id self)
+{
+    const struct health_report *own = &health->members[self].report;
+    exposition_add(out, "brusio_disk_slow", EXPOSITION_GAUGE, "1 if this node's disk is slow.",
+                   own->has_slow_disk);
+    exposition_add(out, "brusio_disk_latency_seconds", EXPOSITION_GAUGE,
+                   "Time that a recent write needed to become durable on this node.",
+                   (double)own->disk_latency_us / 1e6);
+    exposition_add(out, "brusio_broken_links", EXPOSITION_GAUGE,
+                   "Running members with which this node cannot exchange messages.",
+                   node_set_count(health_broken_links(health, map, self)));
+    exposition_add(out, "brusio_cluster_version", EXPOSITION_GAUGE,
+                   "The newest protocol version that all members support.", map->level);
+}
+
 static void add_keyspaces(struct buf *out, const struct cluster_map *map)
 {
     struct exposition family;
@@ -162,8 +178,10 @@ void handle_metrics(struct exchange *exchange)
     add_requests(&out, host_request_stats(front->host));
     add_node(&out, &status, &shares);
     add_connections(&out, front);
-    if (map != NULL)
+    if (map != NULL) {
+        add_health(&out, host_health(front->host), map, status.self);
         add_keyspaces(&out, map);
+    }
     if (gossip != NULL)
         add_gossip(&out, gossip);
     if (front->measure != NULL)

@@ -1,5 +1,6 @@
 // Which nodes are in the cluster, how far moves are, and taking a node out of it.
 #include "base/address.h"
+#include "front/http/admin/node_health.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "core/map/shares.h"
@@ -77,9 +78,10 @@ static json_t *self_json(const struct node_status *status, const struct shares *
     return object;
 }
 
-static json_t *member_json(const struct cluster_map *map, const struct map_node *node,
+static json_t *member_json(const struct host *host, const struct map_node *node,
                            const struct shares *shares)
 {
+    const struct cluster_map *map = host_map(host);
     json_t *object = node_json(node);
     members_put(object, "http_address", address_to_json(node->http_address));
     members_put(object, "peer_address", address_to_json(node->peer_address));
@@ -91,6 +93,7 @@ static json_t *member_json(const struct cluster_map *map, const struct map_node 
     members_put_number(object, "slots_target", shares->target[node->id]);
     members_put_number(object, "slots_awaited", shares->awaited[node->id]);
     members_put_number(object, "slots_primary", shares->primary[node->id]);
+    node_health_put(object, host_health(host), map, node);
     return object;
 }
 
@@ -112,7 +115,7 @@ void handle_v1_nodes(struct exchange *exchange)
     members_put(answer, "answered_by", self_json(&status, &shares));
     members_put(answer, "nodes", nodes);
     for (unsigned i = 0; i < map->node_count; i++)
-        members_append(nodes, member_json(map, &map->nodes[i], &shares));
+        members_append(nodes, member_json(exchange->front->host, &map->nodes[i], &shares));
     put_reach(answer, exchange);
     exchange_answer(exchange, 200, answer);
 }
@@ -147,7 +150,7 @@ static void respond_removal(struct exchange *exchange, const struct reply *reply
     if (node != NULL) {
         struct shares shares;
         shares_count(&shares, map);
-        members_put(answer, "node", member_json(map, node, &shares));
+        members_put(answer, "node", member_json(exchange->front->host, node, &shares));
     }
     exchange_answer(exchange, 202, answer);
 }

@@ -1,5 +1,6 @@
 #include "front/http/server/front.h"
 
+#include "base/log.h"
 #include "front/entry/listener.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/stream.h"
@@ -46,11 +47,29 @@ bool front_has_new_map(const struct front *front)
     return map != NULL && map->epoch != front->event_log.epoch;
 }
 
+static void log_event(const struct cluster_event *event, const struct cluster_map *map)
+{
+    bool is_fault = event->kind == CLUSTER_EVENT_DOWN &&
+                    cluster_map_node(map, event->node)->down_reason != DOWN_STOPPED;
+    if (event->kind != CLUSTER_EVENT_STARTED)
+        log_line(is_fault ? LOG_WARNING : LOG_INFO, "epoch %llu: %s",
+                 (unsigned long long)map->epoch, event->text);
+}
+
 void front_look_at_map(struct front *front)
 {
-    if (front_has_new_map(front))
-        event_log_update(&front->event_log, host_map(front->host), host_status(front->host).self,
-                         front->clock.ops->wall_ms(front->clock.self));
+    if (!front_has_new_map(front))
+        return;
+    struct event_log *event_log = &front->event_log;
+    const struct cluster_map *map = host_map(front->host);
+    uint64_t number = event_log->last;
+    event_log_update(event_log, map, host_status(front->host).self,
+                     front->clock.ops->wall_ms(front->clock.self));
+    while (number < event_log->last) {
+        const struct cluster_event *event = event_log_get(event_log, ++number);
+        if (event != NULL)
+            log_event(event, map);
+    }
 }
 
 uint64_t front_now_us(const struct front *front)

@@ -1,0 +1,162 @@
+#include "core/map/exclusion.h"
+
+enum {
+    // The reports about a crashed node arrive within one heartbeat interval of each other. Until
+    // all have arrived, the crash looks like a broken link. This time scales with the lease length.
+    LINKS_STABLE_US = 400 * 1000,
+    COPIES_MIN = 2,      // a slow disk is never a reason to run with fewer in-sync replicas
+    SLOWER_TIMES_MIN = 4 // how much slower than other disks a disk must be to be excluded
+};
+
+// --- broken links
+
+// Returns the nodes that are the primary of some slot or are due to become one.
+static node_set primaries_of(const struct cluster_map *map)
+{
+    node_set primaries = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            primaries |= node_bit(map->keyspaces[i].sets[j].primary) |
+                         node_bit(map->keyspaces[i].sets[j].target_primary);
+    return primaries;
+}
+
+// Returns whether some slot would have no live in-sync replica without the node.
+static bool has_only_copy(const struct cluster_map *map, node_id id)
+{
+    node_set others = cluster_map_live(map) & ~node_bit(id);
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++) {
+            node_set in_sync = map->keyspaces[i].sets[j].in_sync;
+            if (node_set_has(in_sync, id) && (in_sync & others) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool reaches_quorum(const struct health *health, const struct cluster_map *map, node_id id)
+{
+    node_set reached = map->voters & ~health_unreachable(health, id);
+    return 2 * node_set_count(reached) > node_set_count(map->voters);
+}
+
+// Returns the live members that `id` cannot reach. Members without a quorum are left out: they
+// cannot serve, so no other member is excluded for their sake.
+static node_set conflicts_of(const struct health *health, const struct cluster_map *map, node_id id)
+{
+    node_set nodes = health_broken_links(health, map, id) & cluster_map_live(map);
+    for (node_id other = node_set_first(nodes); other != NODE_NONE;
+         other = node_set_after(nodes, other))
+        if (!reaches_quorum(health, map, other))
+            nodes &= ~node_bit(other);
+    return nodes;
+}
+
+// Chooses a member without a quorum, or else the member with the most broken links. Among equals,
+// it prefers one that is not a primary, and then the highest id, so that all voters choose the same
+// member.
+static node_id choose_for_links(const struct health *health, const struct cluster_map *map)
+{
+    node_set live = cluster_map_live(map) & health_running(health, map);
+    node_id chosen = NODE_NONE;
+    unsigned chosen_rank = 0;
+    for (node_id id = node_set_first(live); id != NODE_NONE; id = node_set_after(live, id)) {
+        node_set conflicts = conflicts_of(health, map, id);
+        if (!reaches_quorum(health, map, id))
+            conflicts = ~UINT64_C(0);
+        if (conflicts == 0)
+            continue;
+        node_set primaries = primaries_of(map);
+        unsigned rank = 2 * node_set_count(conflicts) + !node_set_has(primaries, id);
+        // Writes do not use a link between two nodes of which neither is a primary.
+        bool delays_writes = ((conflicts | node_bit(id)) & primaries) != 0;
+        if (delays_writes && rank >= chosen_rank && !has_only_copy(map, id)) {
+            chosen = id;
+            chosen_rank = rank;
+        }
+    }
+    return chosen;
+}
+
+static bool is_held_for_links(const struct health *health, const struct cluster_map *map,
+                              const struct map_node *node)
+{
+    // A link that fails in one direction is reported by only one of its ends, so a voter must have
+    // the reports of both ends to know that the link works again.
+    node_set ends = (cluster_map_live(map) & health_running(health, map)) | node_bit(node->id);
+    bool lacks_reports = node->down_reason == DOWN_BROKEN_LINK && (ends & ~health->reporting) != 0;
+    bool is_broken =
+        !reaches_quorum(health, map, node->id) || conflicts_of(health, map, node->id) != 0;
+    return (lacks_reports || is_broken) && !has_only_copy(map, node->id);
+}
+
+// --- slow disks
+
+// Returns whether every slot has enough live in-sync replicas without the node.
+static bool has_enough_copies_without(const struct cluster_map *map, node_id id)
+{
+    node_set others = cluster_map_live(map) & ~node_bit(id);
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct map_keyspace *keyspace = &map->keyspaces[i];
+        for (unsigned j = 0; j < keyspace->set_count; j++) {
+            unsigned copies = node_set_count(keyspace->sets[j].in_sync & others);
+            if (copies < COPIES_MIN || copies < keyspace->keyspace.min_in_sync)
+                return false;
+        }
+    }
+    return true;
+}
+
+// Returns whether most of the other live members have much faster disks. If they do not, the cause
+// is probably the load, and excluding a node would not help.
+static bool is_outlier(const struct health *health, const struct cluster_map *map, node_id id)
+{
+    node_set others = cluster_map_live(map) & ~node_bit(id);
+    node_set known = others & health->reporting;
+    uint64_t fast_us_max = health->members[id].report.disk_latency_us / SLOWER_TIMES_MIN;
+    unsigned faster = 0;
+    for (node_id other = node_set_first(known); other != NODE_NONE;
+         other = node_set_after(known, other))
+        faster += health->members[other].report.disk_latency_us <= fast_us_max;
+    return 2 * faster > node_set_count(others);
+}
+
+static node_id choose_for_disk(const struct health *health, const struct cluster_map *map)
+{
+    node_set slow = health_slow_disks(health) & cluster_map_live(map);
+    for (node_id id = node_set_first(slow); id != NODE_NONE; id = node_set_after(slow, id))
+        if (is_outlier(health, map, id) && has_enough_copies_without(map, id))
+            return id;
+    return NODE_NONE;
+}
+
+static bool is_held_for_disk(const struct health *health, const struct cluster_map *map,
+                             const struct map_node *node)
+{
+    bool is_slow = node_set_has(health_slow_disks(health), node->id);
+    bool is_held = node->down_reason == DOWN_SLOW_DISK
+                       ? is_slow || !node_set_has(health->reporting, node->id)
+                       : is_slow && is_outlier(health, map, node->id);
+    return is_held && has_enough_copies_without(map, node->id);
+}
+
+// --- both
+
+struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
+                                node_id self, uint64_t now_us)
+{
+    if (now_us < health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) ||
+        !reaches_quorum(health, map, self))
+        return (struct exclusion){.node = NODE_NONE};
+    node_id id = choose_for_links(health, map);
+    if (id != NODE_NONE)
+        return (struct exclusion){.node = id, .reason = DOWN_BROKEN_LINK};
+    return (struct exclusion){.node = choose_for_disk(health, map), .reason = DOWN_SLOW_DISK};
+}
+
+bool exclusion_holds(const struct health *health, const struct cluster_map *map,
+                     const struct map_node *node)
+{
+    return is_held_for_links(health, map, node) || is_held_for_disk(health, map, node);
+}

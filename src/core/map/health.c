@@ -1,0 +1,107 @@
+#include "core/map/health.h"
+
+// Earlier reports about this node id describe another process.
+static void forget(struct health *health, node_id id)
+{
+    health->members[id] = (struct member_health){0};
+    health->reporting &= ~node_bit(id);
+    for (node_id other = 1; other <= NODES_MAX; other++)
+        health->members[other].report.unheard &= ~node_bit(id);
+}
+
+void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us)
+{
+    for (node_id id = 1; id <= NODES_MAX; id++) {
+        const struct map_node *node = cluster_map_node(map, id);
+        struct member_health *member = &health->members[id];
+        if (node == NULL && member->store_id != 0) {
+            forget(health, id);
+        } else if (node != NULL && (member->store_id != node->store_id ||
+                                    member->incarnation != node->incarnation)) {
+            forget(health, id);
+            member->store_id = node->store_id;
+            member->incarnation = node->incarnation;
+            member->heard_us = now_us;
+        }
+    }
+}
+
+void health_on_heard(struct health *health, node_id member, uint64_t now_us)
+{
+    health->members[member].heard_us = now_us;
+}
+
+node_set health_unheard(const struct health *health, const struct cluster_map *map, node_id self,
+                        uint64_t now_us)
+{
+    node_set unheard = 0;
+    for (unsigned i = 0; i < map->node_count; i++) {
+        node_id id = map->nodes[i].id;
+        if (id != self && now_us > health->members[id].heard_us + map->lease_ms * UINT64_C(1000))
+            unheard |= node_bit(id);
+    }
+    return unheard;
+}
+
+void health_on_report(struct health *health, node_id member, const struct health_report *report,
+                      uint64_t now_us)
+{
+    struct member_health *known = &health->members[member];
+    if (known->report.unheard != report->unheard)
+        health->links_changed_us = now_us;
+    known->report = *report;
+    health->reporting |= node_bit(member);
+}
+
+void health_on_own_report(struct health *health, node_id self, const struct health_report *report,
+                          uint64_t now_us)
+{
+    health_on_report(health, self, report, now_us);
+    health->reporting &= ~report->unheard;
+}
+
+node_set health_running(const struct health *health, const struct cluster_map *map)
+{
+    node_set reporting = health->reporting;
+    node_set heard = 0;
+    for (node_id id = node_set_first(reporting); id != NODE_NONE;
+         id = node_set_after(reporting, id))
+        heard |= ~health->members[id].report.unheard;
+    return heard & cluster_map_members(map);
+}
+
+node_set health_unreachable(const struct health *health, node_id id)
+{
+    node_set reporting = health->reporting;
+    node_set nodes = node_set_has(reporting, id) ? health->members[id].report.unheard : 0;
+    for (node_id other = node_set_first(reporting); other != NODE_NONE;
+         other = node_set_after(reporting, other))
+        if (node_set_has(health->members[other].report.unheard, id))
+            nodes |= node_bit(other);
+    return nodes & ~node_bit(id);
+}
+
+node_set health_broken_links(const struct health *health, const struct cluster_map *map, node_id id)
+{
+    node_set running = health_running(health, map);
+    return node_set_has(running, id) ? health_unreachable(health, id) & running : 0;
+}
+
+node_set health_slow_disks(const struct health *health)
+{
+    node_set reporting = health->reporting;
+    node_set slow = 0;
+    for (node_id id = node_set_first(reporting); id != NODE_NONE;
+         id = node_set_after(reporting, id))
+        if (health->members[id].report.has_slow_disk)
+            slow |= node_bit(id);
+    return slow;
+}
+
+bool health_has_faults(const struct health *health, const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (health_broken_links(health, map, map->nodes[i].id) != 0)
+            return true;
+    return health_slow_disks(health) != 0;
+}

@@ -1,0 +1,52 @@
+#include "core/map/zones.h"
+
+#include "base/check.h"
+
+static node_set zone_of(const struct cluster_map *map, const struct map_node *node)
+{
+    node_set zone = node_bit(node->id);
+    for (unsigned i = 0; node->zone[0] != '\0' && i < map->node_count; i++)
+        if (strcmp(map->nodes[i].zone, node->zone) == 0)
+            zone |= node_bit(map->nodes[i].id);
+    return zone;
+}
+
+void zones_init(struct zones *zones, const struct cluster_map *map, node_set nodes)
+{
+    *zones = (struct zones){.nodes = nodes};
+    for (unsigned i = 0; i < map->node_count; i++)
+        zones->of[map->nodes[i].id] = zone_of(map, &map->nodes[i]) & nodes;
+}
+
+bool zones_are_used(const struct cluster_map *map)
+{
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].zone[0] != '\0')
+            return true;
+    return false;
+}
+
+unsigned zones_even_share(const struct zones *zones, unsigned count)
+{
+    CHECK(count <= node_set_count(zones->nodes));
+    unsigned share = 0;
+    for (node_set chosen = 0; node_set_count(chosen) < count; share++) {
+        // Choose one more node from each zone that has one left.
+        for (node_set left = zones->nodes & ~chosen; left != 0;) {
+            node_id id = node_set_first(left);
+            chosen |= node_bit(id);
+            left &= ~zones->of[id];
+        }
+    }
+    return share;
+}
+
+unsigned zones_largest_share(const struct zones *zones, node_set set)
+{
+    unsigned largest = 0;
+    for (node_id id = node_set_first(set); id != NODE_NONE; id = node_set_after(set, id)) {
+        unsigned share = node_set_count(set & zones->of[id]);
+        largest = share > largest ? share : largest;
+    }
+    return largest;
+}

@@ -1,0 +1,25 @@
+// Groups nodes by zone. A node without a zone counts as a zone of its own.
+#ifndef BRUSIO_CORE_MAP_ZONES_H
+#define BRUSIO_CORE_MAP_ZONES_H
+
+#include "model/cluster_map.h"
+
+struct zones {
+    node_set nodes;
+    node_set of[NODES_MAX + 1]; // by node id: those of `nodes` that are in the node's zone
+};
+
+// Groups `nodes`, which are members of `map`.
+void zones_init(struct zones *zones, const struct cluster_map *map, node_set nodes);
+
+// Returns whether any member of `map` has a zone.
+bool zones_are_used(const struct cluster_map *map);
+
+// Returns how many nodes the fullest zone contributes if `count` nodes are chosen as evenly as
+// possible across the zones. `count` must not exceed the number of nodes.
+unsigned zones_even_share(const struct zones *zones, unsigned count);
+
+// Returns the largest number of nodes of `set` that are in one zone.
+unsigned zones_largest_share(const struct zones *zones, node_set set);
+
+#endif

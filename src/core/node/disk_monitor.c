@@ -1,0 +1,65 @@
+#include "core/node/disk_monitor.h"
+
+enum {
+    PROBE_INTERVAL_US = 200 * 1000,
+    TICK_GAP_MAX_US = 250 * 1000, // a longer gap is a pause of the process, not a slow disk
+    RELAPSES_MAX = 5,
+    RELAPSE_MEMORY_US = 900 * 1000 * 1000
+};
+
+void disk_monitor_on_batch(struct disk_monitor *monitor, const struct effects *effects)
+{
+    if (monitor->token != 0)
+        return;
+    monitor->token = effects->tokens[EFFECT_DATA];
+    monitor->started_us = effects->now_us;
+}
+
+void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint64_t now_us)
+{
+    if (monitor->token == 0 || token < monitor->token)
+        return;
+    uint64_t latency_us = now_us - monitor->started_us;
+    monitor->token = 0;
+    monitor->was_last_slow = latency_us >= DISK_SLOW_LATENCY_US;
+    if (!monitor->was_last_slow)
+        monitor->slow_for_us = 0;
+    if (monitor->was_last_slow || !monitor->is_slow)
+        monitor->latency_us = latency_us;
+}
+
+static void judge(struct disk_monitor *monitor, uint64_t now_us)
+{
+    if (monitor->slow_for_us >= DISK_SLOW_AFTER_US) {
+        bool is_recent =
+            monitor->seen_slow_us != 0 && now_us < monitor->seen_slow_us + RELAPSE_MEMORY_US;
+        if (!is_recent)
+            monitor->relapses = 0;
+        else if (!monitor->is_slow && monitor->relapses < RELAPSES_MAX)
+            monitor->relapses++;
+        monitor->is_slow = true;
+        monitor->seen_slow_us = now_us;
+    } else if (monitor->slow_for_us == 0 &&
+               now_us >= monitor->seen_slow_us + (DISK_RECOVERY_US << monitor->relapses)) {
+        monitor->is_slow = false;
+    }
+}
+
+void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects)
+{
+    uint64_t now_us = effects->now_us;
+    uint64_t gap_us = now_us - monitor->ticked_us;
+    uint64_t waited_us = monitor->token != 0 ? now_us - monitor->started_us : 0;
+    monitor->ticked_us = now_us;
+    if (waited_us >= DISK_SLOW_LATENCY_US && waited_us > monitor->latency_us)
+        monitor->latency_us = waited_us;
+    if (monitor->was_last_slow || waited_us >= DISK_SLOW_LATENCY_US)
+        monitor->slow_for_us += gap_us < TICK_GAP_MAX_US ? gap_us : TICK_GAP_MAX_US;
+    judge(monitor, now_us);
+    if (!monitor->is_slow && !monitor->was_last_slow)
+        return;
+    // A new token makes the host submit a batch.
+    if (monitor->token == 0 && now_us >= monitor->started_us + PROBE_INTERVAL_US)
+        effects_token(effects, EFFECT_DATA);
+    effects_wake(effects, now_us + PROBE_INTERVAL_US);
+}

@@ -1,0 +1,39 @@
+// Measures how long the data store takes to make a write durable, and decides whether the disk is
+// slow (rule 51).
+//
+// It times one write batch at a time. While the disk is slow or suspected, it also starts batches
+// of its own, so that it notices a recovery on a node that receives no writes.
+#ifndef BRUSIO_CORE_NODE_DISK_MONITOR_H
+#define BRUSIO_CORE_NODE_DISK_MONITOR_H
+
+#include "core/effect/effects.h"
+
+// A disk is slow once every batch has taken DISK_SLOW_LATENCY_US or more for DISK_SLOW_AFTER_US.
+#define DISK_SLOW_LATENCY_US (200 * UINT64_C(1000))
+#define DISK_SLOW_AFTER_US (2000 * UINT64_C(1000))
+// It then counts as slow until it has been fast for this long. The time doubles with each relapse.
+#define DISK_RECOVERY_US (10000 * UINT64_C(1000))
+
+struct disk_monitor {
+    bool is_slow;
+    // The latency of the last timed batch. While `is_slow` is set, that of the last slow batch.
+    uint64_t latency_us;
+    uint64_t token;        // of the batch that is being timed; 0 if there is none
+    uint64_t started_us;   // when the last timed batch was submitted
+    bool was_last_slow;    // the last timed batch was slow
+    uint64_t slow_for_us;  // for how long all batches have been slow
+    uint64_t seen_slow_us; // when `slow_for_us` was last at DISK_SLOW_AFTER_US or more
+    uint64_t ticked_us;
+    unsigned relapses;
+};
+
+// Call this when a write batch of the data store is submitted.
+void disk_monitor_on_batch(struct disk_monitor *monitor, const struct effects *effects);
+
+// Call this when the writes up to `token` have become durable.
+void disk_monitor_on_durable(struct disk_monitor *monitor, uint64_t token, uint64_t now_us);
+
+// Call this several times per second.
+void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects);
+
+#endif

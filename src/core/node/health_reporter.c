@@ -1,0 +1,80 @@
+#include "core/node/health_reporter.h"
+
+// Both times scale with the lease length.
+enum { REPORT_INTERVAL_US = 1000 * 1000, REPEAT_INTERVAL_US = 200 * 1000 };
+
+// The version is shown in terminals and pages, so one that is not short printable ASCII is dropped.
+static void copy_version(struct health_report *report, struct slice version)
+{
+    if (version.length == 0 || version.length > PROGRAM_VERSION_BYTES_MAX)
+        return;
+    for (size_t i = 0; i < version.length; i++)
+        if (version.bytes[i] <= ' ' || version.bytes[i] > '~')
+            return;
+    memcpy(report->version, version.bytes, version.length);
+}
+
+void health_reporter_init(struct health_reporter *reporter, const struct agreement *agreement,
+                          struct health *health, const char *version)
+{
+    *reporter = (struct health_reporter){.agreement = agreement, .health = health};
+    if (version != NULL)
+        copy_version(&reporter->own, slice_of_text(version));
+}
+
+void health_reporter_on_message(struct health_reporter *reporter, node_id from,
+                                const struct message_health *message, uint64_t now_us)
+{
+    struct health_report report = {.unheard = message->unheard & ~node_bit(from),
+                                   .disk_latency_us = message->disk_latency_us,
+                                   .has_slow_disk = message->has_slow_disk};
+    copy_version(&report, message->version);
+    health_on_report(reporter->health, from, &report, now_us);
+}
+
+static void send_report(struct health_reporter *reporter, struct effects *effects)
+{
+    const struct health_report *own = &reporter->own;
+    struct message message = {.kind = MESSAGE_HEALTH,
+                              .health = {.unheard = own->unheard,
+                                         .disk_latency_us = own->disk_latency_us,
+                                         .has_slow_disk = own->has_slow_disk,
+                                         .version = slice_of_text(own->version)}};
+    agreement_send_all(reporter->agreement, effects, cluster_map_members(&reporter->agreement->map),
+                       &message);
+    reporter->sent_us = effects->now_us;
+}
+
+void health_reporter_tick(struct health_reporter *reporter, struct effects *effects)
+{
+    const struct cluster_map *map = &reporter->agreement->map;
+    struct health_report *own = &reporter->own;
+    uint64_t now_us = effects->now_us;
+    if (!agreement_is_named(reporter->agreement))
+        return;
+    node_id self = agreement_self(reporter->agreement);
+    node_set unheard = health_unheard(reporter->health, map, self, now_us);
+    disk_monitor_tick(&reporter->disk, effects);
+    bool has_changed = reporter->changed_us == 0 || unheard != own->unheard ||
+                       reporter->disk.is_slow != own->has_slow_disk;
+    if (has_changed)
+        reporter->changed_us = now_us;
+    own->unheard = unheard;
+    own->disk_latency_us = reporter->disk.latency_us;
+    own->has_slow_disk = reporter->disk.is_slow;
+    health_on_own_report(reporter->health, self, own, now_us);
+    bool repeats = now_us < reporter->changed_us + cluster_map_paced_us(map, REPORT_INTERVAL_US);
+    uint64_t interval_us =
+        cluster_map_paced_us(map, repeats ? REPEAT_INTERVAL_US : REPORT_INTERVAL_US);
+    if (has_changed || now_us >= reporter->sent_us + interval_us)
+        send_report(reporter, effects);
+}
+
+node_set health_reporter_unreachable(const struct health_reporter *reporter)
+{
+    const struct cluster_map *map = &reporter->agreement->map;
+    node_id self = agreement_self(reporter->agreement);
+    return node_set_has(cluster_map_in_state(map, NODE_DOWN), self)
+               ? health_unreachable(reporter->health, self)
+               : 0;
+}

@@ -1,0 +1,13 @@
+// The JSON fields that describe a member's zone, version and faults.
+#ifndef BRUSIO_FRONT_HTTP_ADMIN_NODE_HEALTH_H
+#define BRUSIO_FRONT_HTTP_ADMIN_NODE_HEALTH_H
+
+#include "core/map/health.h"
+
+#include <jansson.h>
+
+// Adds the fields of `node`, a member of `map`, to `object`. All pointers are borrowed.
+void node_health_put(json_t *object, const struct health *health, const struct cluster_map *map,
+                     const struct map_node *node);
+
+#endif

@@ -1,0 +1,20 @@
+#include "model/zone.h"
+
+static bool is_allowed(uint8_t byte)
+{
+    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
+           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
+}
+
+bool zone_copy(char to[ZONE_BYTES_MAX + 1], struct slice from)
+{
+    if (from.length > ZONE_BYTES_MAX)
+        return false;
+    for (size_t i = 0; i < from.length; i++)
+        if (!is_allowed(from.bytes[i]))
+            return false;
+    for (size_t i = 0; i < from.length; i++)
+        to[i] = (char)from.bytes[i];
+    to[from.length] = '\0';
+    return true;
+}

@@ -1,0 +1,57 @@
+#include "prog/brusiod/health_watch.h"
+
+#include "base/log.h"
+
+enum { CHECK_INTERVAL_MS = 500 };
+
+static void log_disks(struct health_watch *watch, const struct health *health)
+{
+    node_set slow = health_slow_disks(health);
+    node_set changed = (slow ^ watch->slow_disks) & health->reporting;
+    watch->slow_disks ^= changed;
+    for (node_id id = node_set_first(changed); id != NODE_NONE; id = node_set_after(changed, id)) {
+        if (node_set_has(slow, id))
+            log_line(LOG_WARNING,
+                     "node %u has a slow disk: a write takes %llu ms to become durable; check "
+                     "the disk and what else uses it",
+                     id, (unsigned long long)(health->members[id].report.disk_latency_us / 1000));
+        else
+            log_line(LOG_INFO, "the disk of node %u is no longer slow", id);
+    }
+}
+
+// A link is logged when two checks in a row find it broken, because a crashed node looks like a
+// broken link until all reports about it have arrived.
+static void log_links(struct health_watch *watch, const struct health *health,
+                      const struct cluster_map *map, node_id id)
+{
+    node_set running = health_running(health, map);
+    node_set broken = health_broken_links(health, map, id);
+    for (node_id other = node_set_after(running, id); other != NODE_NONE;
+         other = node_set_after(running, other)) {
+        bool is_logged = node_set_has(watch->logged_links[id], other);
+        if (!is_logged && node_set_has(broken & watch->seen_links[id], other)) {
+            log_line(LOG_WARNING,
+                     "the network link between nodes %u and %u is broken, although both are "
+                     "running; check the firewalls and routes between them",
+                     id, other);
+            watch->logged_links[id] |= node_bit(other);
+        } else if (is_logged && !node_set_has(broken, other) &&
+                   node_set_has(health->reporting, id) && node_set_has(health->reporting, other)) {
+            log_line(LOG_INFO, "the network link between nodes %u and %u works again", id, other);
+            watch->logged_links[id] &= ~node_bit(other);
+        }
+    }
+    watch->seen_links[id] = broken;
+}
+
+void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms)
+{
+    const struct cluster_map *map = host_map(host);
+    if (map == NULL || now_ms < watch->check_ms)
+        return;
+    watch->check_ms = now_ms + CHECK_INTERVAL_MS;
+    log_disks(watch, host_health(host));
+    for (unsigned i = 0; i < map->node_count; i++)
+        log_links(watch, host_health(host), map, map->nodes[i].id);
+}

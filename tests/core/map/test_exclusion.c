@@ -1,0 +1,124 @@
+#include "core/map/exclusion.h"
+#include "map_fixture.h"
+#include "testing.h"
+
+enum { REPORT_US = 1000 * 1000, LATER_US = 2 * REPORT_US, FAST_US = 1000, SLOW_US = 500 * 1000 };
+
+static struct cluster_map map;
+static struct health health;
+
+// All nodes are voters and in-sync replicas, node 1 is the primary, and all have reported.
+static void begin(unsigned nodes)
+{
+    struct replica_set set = fixture_settled(fixture_nodes(nodes));
+    cluster_map_init(&map);
+    fixture_map(&map, nodes, nodes);
+    fixture_add_keyspace(&map, &set);
+    health = (struct health){0};
+    health_on_map(&health, &map, 1);
+    for (node_id id = 1; id <= nodes; id++)
+        health_on_report(&health, id, &(struct health_report){.disk_latency_us = FAST_US}, 1);
+}
+
+static void report_unheard(node_id reporter, node_set unheard)
+{
+    health_on_report(&health, reporter, &(struct health_report){.unheard = unheard}, REPORT_US);
+}
+
+static void report_slow(node_id reporter)
+{
+    const struct health_report report = {.disk_latency_us = SLOW_US, .has_slow_disk = true};
+    health_on_report(&health, reporter, &report, REPORT_US);
+}
+
+static node_id excluded(void)
+{
+    return exclusion_next(&health, &map, 2, LATER_US).node;
+}
+
+static void mark_down(node_id id, enum down_reason reason)
+{
+    map.nodes[id - 1].state = NODE_DOWN;
+    map.nodes[id - 1].down_reason = reason;
+}
+
+static bool holds(node_id id)
+{
+    return exclusion_holds(&health, &map, cluster_map_node(&map, id));
+}
+
+TEST(test_exclusion__keeps_the_replica_out_until_its_link_to_the_primary_works)
+{
+    begin(3);
+    report_unheard(1, node_bit(3));
+    assert_int_equal(exclusion_next(&health, &map, 2, REPORT_US + 1).node, NODE_NONE);
+    assert_int_equal(excluded(), 3);
+    mark_down(3, DOWN_BROKEN_LINK);
+    assert_int_equal(excluded(), NODE_NONE);
+    assert_true(holds(3));
+    report_unheard(1, 0);
+    assert_false(holds(3));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__ignores_a_link_that_writes_do_not_use)
+{
+    begin(5);
+    report_unheard(3, node_bit(4));
+    assert_int_equal(excluded(), NODE_NONE);
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__prefers_the_node_with_the_most_broken_links)
+{
+    begin(5);
+    report_unheard(1, node_bit(3) | node_bit(4));
+    assert_int_equal(excluded(), 1);
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__does_not_mistake_a_crash_for_broken_links)
+{
+    begin(3);
+    report_unheard(3, node_bit(1));
+    health_on_own_report(&health, 2, &(struct health_report){.unheard = node_bit(1)}, REPORT_US);
+    assert_int_equal(excluded(), NODE_NONE);
+    assert_false(health_has_faults(&health, &map));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__never_takes_the_only_copy_of_a_slot)
+{
+    begin(3);
+    struct replica_set alone = fixture_settled(node_bit(3));
+    fixture_set_slot(&map, 0, 7, &alone);
+    report_unheard(1, node_bit(3));
+    assert_int_equal(excluded(), 1);
+    mark_down(3, DOWN_BROKEN_LINK);
+    assert_false(holds(3));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__takes_a_slow_disk_out_only_while_enough_copies_remain)
+{
+    begin(3);
+    report_slow(3);
+    map.keyspaces[0].keyspace.min_in_sync = 3;
+    assert_int_equal(excluded(), NODE_NONE);
+    map.keyspaces[0].keyspace.min_in_sync = 1;
+    assert_int_equal(excluded(), 3);
+    mark_down(3, DOWN_SLOW_DISK);
+    assert_true(holds(3));
+    mark_down(1, DOWN_SILENT);
+    assert_false(holds(3));
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__keeps_all_nodes_if_most_disks_are_slow)
+{
+    begin(3);
+    report_slow(2);
+    report_slow(3);
+    assert_int_equal(excluded(), NODE_NONE);
+    cluster_map_release(&map);
+}
