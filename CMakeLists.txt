@@ -132,7 +132,7 @@ brusio_folder(core_node src/core/node core_strong core_command core_gossip)
 brusio_folder(host src/host core_node)
 brusio_folder(json src/json base PkgConfig::JANSSON)
 brusio_folder(app_annotations src/app/annotations core_causal json)
-target_link_libraries(app_annotations PRIVATE PkgConfig::IDN)
+target_link_libraries(app_annotations PRIVATE PkgConfig::IDN ${UNISTRING})
 brusio_folder(app_annotations_files src/app/annotations/files app_annotations)
 target_link_libraries(app_annotations_files PRIVATE PkgConfig::GUMBO)
 brusio_folder(app_annotations_amule src/app/annotations/amule app_annotations)
@@ -171,7 +171,7 @@ add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_files.c
           -P ${CMAKE_SOURCE_DIR}/src/front/page/embed.cmake
   DEPENDS ${page_files} VERBATIM)
 target_sources(front_http_admin PRIVATE ${CMAKE_BINARY_DIR}/page_files.c)
-brusio_folder(app_annotations_http src/app/annotations/http front_http app_annotations)
+brusio_folder(app_annotations_http src/app/annotations/http front_http app_annotations_files)
 
 brusio_folder(cli_util src/cli/util core_reconcile json)
 brusio_folder(cli_keyfile src/cli/keyfile cli_util)

@@ -84,9 +84,7 @@ static enum err set_needle(struct annotation_query *query, struct slice value,
         return errmsg_set(problem, ERR_INVALID, "q is empty: leave it out");
     if (!text_is_clean(value, "\n\t", &at, &reason))
         return errmsg_set(problem, ERR_INVALID, "q is invalid at byte %zu: %s", at, reason);
-    for (size_t i = 0; i < value.length; i++)
-        query->needle[i] = text_lower(value.bytes[i]);
-    query->needle_length = value.length;
+    annotation_search_parse(value, &query->search);
     return ERR_OK;
 }
 
@@ -319,26 +317,6 @@ struct slice annotation_query_author(const struct annotation_query *query)
     return slice_of(query->author, is_given(query, SETTING_AUTHOR) ? ANNOTATION_AUTHOR_BYTES : 0);
 }
 
-static bool holds(struct slice text, struct slice needle)
-{
-    for (size_t at = 0; at + needle.length <= text.length; at++) {
-        size_t same = 0;
-        while (same < needle.length && text_lower(text.bytes[at + same]) == needle.bytes[same])
-            same++;
-        if (same == needle.length)
-            return true;
-    }
-    return false;
-}
-
-static bool says(const struct annotation *annotation, struct slice needle)
-{
-    bool found = holds(annotation->text, needle);
-    for (unsigned i = 0; i < annotation->tag_count && !found; i++)
-        found = holds(annotation->tags[i], needle);
-    return found;
-}
-
 static bool is_about(const struct annotation_query *query, const struct annotation *annotation)
 {
     size_t found = link_keys_find(&query->keys, &annotation->keys);
@@ -357,12 +335,11 @@ bool annotation_query_matches(const struct annotation_query *query,
                               const struct annotation *annotation)
 {
     struct slice channel = annotation_query_channel(query);
-    struct slice needle = slice_of(query->needle, query->needle_length);
     return (channel.length == 0 || slice_equal(channel, annotation->channel)) &&
            is_about(query, annotation) &&
            (!is_given(query, SETTING_ANSWERED) || answers(annotation, query->answered)) &&
            (!is_given(query, SETTING_SINCE) || annotation->modified_ms > query->since_ms) &&
-           (needle.length == 0 || says(annotation, needle)) &&
+           annotation_search_matches(&query->search, annotation) &&
            (!is_given(query, SETTING_AUTHOR) || holds_for_speaker(query, annotation, is_asked_for));
 }
 

@@ -10,8 +10,7 @@
 //     author      those of one author, 32 hexadecimal digits
 //     answers_to  those in answer to one author, but for the author's own
 //     since       those that changed after this time, by their authors' clocks
-//     q           those with this text, or with a tag that holds it; the case of A to Z does not
-//                 count
+//     q           those that contain all of these words (annotation_search.h)
 //     muted       "show": those of muted authors too
 //     conflicts   "only": those with versions in conflict (annotation_selection.h judges that)
 //     sort        "time" (of the last change; default), "created", or "rating" (then time)
@@ -21,16 +20,14 @@
 //
 // Invariants
 //  1. Each is given at most once.
-//
-// It folds the case of ASCII only, and finds bytes, not words: "E" finds "e" but not "é".
 #ifndef BRUSIO_APP_ANNOTATIONS_ANNOTATION_QUERY_H
 #define BRUSIO_APP_ANNOTATIONS_ANNOTATION_QUERY_H
 
-#include "app/annotations/annotation.h"
+#include "app/annotations/annotation_search.h"
 
 #define ANNOTATION_LIMIT_MAX 1000u
 #define ANNOTATION_LIMIT_DEFAULT 100u
-#define ANNOTATION_NEEDLE_BYTES_MAX 256u
+#define ANNOTATION_NEEDLE_BYTES_MAX ANNOTATION_SEARCH_BYTES_MAX
 #define ANNOTATION_MUTES_MAX 1000u
 // The text of a cursor.
 #define ANNOTATION_CURSOR_BYTES_MAX (2 * (ANNOTATION_KEY_BYTES + ANNOTATION_CHANNEL_BYTES_MAX + 16))
@@ -63,8 +60,7 @@ struct annotation_query {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
     uint8_t answered[ANNOTATION_AUTHOR_BYTES];
     uint64_t since_ms;
-    size_t needle_length;
-    uint8_t needle[ANNOTATION_NEEDLE_BYTES_MAX]; // in lower case
+    struct annotation_search search;
     bool shows_muted;
     bool only_conflicts;
     enum annotation_sort sort;

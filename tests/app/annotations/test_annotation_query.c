@@ -133,13 +133,20 @@ TEST(test_annotation_query__matches)
     expect_match("q", "o!\n\t", true);
     expect_match("q", "D\xc3\xa9j\xc3\xa0", true);
     expect_match("q", "d\xc3\xa9J\xc3\xa0", true);
-    // Only the case of A to Z is folded.
-    expect_match("q", "d\xc3\x89j\xc3\xa0", false);
+    expect_match("q", "d\xc3\x89j\xc3\x80", true);
+    expect_match("q", "deja", false);
     expect_match("q", "noir", true);
     expect_match("q", "RIVEDERE", true);
     // In the text or in one tag, not across.
     expect_match("q", "noirda", false);
-    expect_match("q", "avi", false);
+    // Words match in any order and in any field, including the link's file name.
+    expect_match("q", "vu  AVI noir bello", true);
+    expect_match("q", "vu avi rosa", false);
+    expect_match("q", "a%20b", true);
+    // Quotes keep words together.
+    expect_match("q", "\"a b.avi\" \"da riv", true);
+    expect_match("q", "\"rivedere da\"", false);
+    expect_match("q", "\"noir da\"", false);
     expect_match("sort", "time", true);
 }
 

@@ -1,0 +1,31 @@
+// Text search in annotations.
+//
+// A search consists of terms. Whitespace separates terms, except between double quotes. An
+// annotation matches if each term occurs in its text, in one of its tags or in its link. A link is
+// searched both as written and percent-decoded, so that file names are found.
+//
+// Letter case is ignored in all scripts. A term also matches inside a longer word. Accents are
+// significant: "e" does not find "é".
+#ifndef BRUSIO_APP_ANNOTATIONS_ANNOTATION_SEARCH_H
+#define BRUSIO_APP_ANNOTATIONS_ANNOTATION_SEARCH_H
+
+#include "app/annotations/annotation.h"
+
+#define ANNOTATION_SEARCH_BYTES_MAX 256u
+// The lowercase form of a letter can be longer in UTF-8, but not by this factor.
+#define ANNOTATION_SEARCH_GROWTH 2u
+
+// A zeroed search has no terms and matches every annotation.
+struct annotation_search {
+    // The terms in lower case, each followed by a NUL byte.
+    uint8_t terms[ANNOTATION_SEARCH_GROWTH * ANNOTATION_SEARCH_BYTES_MAX + 1];
+    size_t length;
+};
+
+// `text` must be UTF-8 of at most ANNOTATION_SEARCH_BYTES_MAX bytes.
+void annotation_search_parse(struct slice text, struct annotation_search *out);
+
+bool annotation_search_matches(const struct annotation_search *search,
+                               const struct annotation *annotation);
+
+#endif
