@@ -46,6 +46,20 @@ class EventStreamsTest(cluster.ClusterTest):
             self.assertIn(b"event: annotation", read_until(reader, json.dumps(written["id"]).encode()))
         self.expect(client.write("key", "value"), 200)
 
+    def test_a_scoped_token_receives_cluster_events_but_no_annotations(self) -> None:
+        client = self.cluster.client(1)
+        token = {"name": "scoped", "role": "read", "keyspaces": ["default"]}
+        scoped = follow(client.port, self.expect(client.post("/v1/tokens", token), 201).json()["token"])
+        unscoped = follow(client.port, client.token)
+        for reader in scoped, unscoped:
+            self.addCleanup(reader.close)
+            self.assertIn(b" 200 ", read_until(reader, b"event: cluster").splitlines()[0])
+        note = {"channel": "secret", "link": "https://example.org/", "text": "not for everyone"}
+        self.expect(client.post("/v1/annotations", note), 201)
+        read_until(unscoped, b"event: annotation")
+        self.expect(client.post("/v1/keyspaces", {"name": "afterwards"}), 201)
+        self.assertNotIn(b"event: annotation", read_until(scoped, b"afterwards"))
+
 
 class WatchTest(cluster.ClusterTest):
     NODES = 3

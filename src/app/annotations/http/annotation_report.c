@@ -4,6 +4,7 @@
 #include "app/annotations/author_name.h"
 #include "app/annotations/http/annotation_change.h"
 #include "app/annotations/http/annotation_mutes.h"
+#include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
 #include "front/http/server/front.h"
 #include "json/members.h"
@@ -174,5 +175,14 @@ static void end(void *context)
         free_report(report);
 }
 
+static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
+{
+    const struct optimistic_keyspace *family = cluster_map_optimistic_named(
+        host_map(exchange->front->host), slice_of_text(ANNOTATION_FAMILY));
+    (void)topic;
+    return !permit_is_limited(&exchange->access.permit) ||
+           (family != NULL && access_has_all_of(&exchange->access, family->id));
+}
+
 const struct reporter annotation_reporter = {
-    .begin = begin, .is_due = is_due, .run = run, .end = end};
+    .begin = begin, .is_due = is_due, .run = run, .end = end, .is_visible = is_visible};

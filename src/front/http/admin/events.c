@@ -7,11 +7,14 @@
 //     event: annotation   data: the annotation that changed (annotation_report.h)
 //     event: lagged       data: {}; events were missed, so the client must reload its data
 //
+// A stream omits the events that its token could not read through other routes.
+//
 // event_id.h describes the event ids.
 #include "base/check.h"
 #include "front/http/admin/cluster_publisher.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/reporter.h"
 #include "front/http/server/stream.h"
 #include "front/http/server/target.h"
 
@@ -40,21 +43,32 @@ static bool is_ready(const struct exchange *exchange)
     return subscriber->lagged || subscriber->last_sent < exchange->front->event_buffer.last;
 }
 
+static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
+{
+    const struct reporter *reporter = exchange->front->reporter;
+    if (strcmp(topic->name, "cluster") == 0 || strcmp(topic->name, "event") == 0 ||
+        strcmp(topic->name, "lagged") == 0)
+        return true;
+    return reporter == NULL || reporter->is_visible(exchange, topic);
+}
+
 static void fill(struct exchange *exchange)
 {
     struct subscriber *subscriber = exchange->work;
     struct buf *out = stream_out(exchange);
+    const struct event_buffer *buffer = &exchange->front->event_buffer;
     struct slice text;
     if (subscriber->lagged)
         send_lagged(exchange);
     while (out->length < STREAM_BYTES) {
-        enum err error =
-            event_buffer_after(&exchange->front->event_buffer, subscriber->last_sent, &text);
+        enum err error = event_buffer_after(buffer, subscriber->last_sent, &text);
         if (error == ERR_TOO_LARGE)
             send_lagged(exchange);
         if (error != ERR_OK)
             return;
-        event_id_append(out, &subscriber->run, ++subscriber->last_sent);
+        if (!is_visible(exchange, event_buffer_topic(buffer, ++subscriber->last_sent)))
+            continue;
+        event_id_append(out, &subscriber->run, subscriber->last_sent);
         buf_append_slice(out, text);
     }
 }

@@ -1,6 +1,8 @@
 // Lists, creates and revokes named tokens. The cluster stores only a token's hash, so the token
 // appears only in the response that creates it. Restoring a backup recreates tokens from their
 // hashes.
+#include "front/http/admin/permits.h"
+
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -27,11 +29,8 @@ static const char *keyspace_name(const struct cluster_map *map, uint32_t id)
     return strong != NULL ? strong->keyspace.name : optimistic != NULL ? optimistic->name : NULL;
 }
 
-static void put_permit(json_t *object, const struct cluster_map *map, const struct permit *permit)
+void permits_put_scope(json_t *object, const struct cluster_map *map, const struct permit *permit)
 {
-    members_put(object, "name", json_string(permit->name));
-    members_put(object, "role", json_string(role_name(permit->role)));
-    members_put(object, "made", members_new_time(permit->made_ms));
     if (permit->keyspace_count > 0) {
         json_t *names = json_array();
         for (unsigned i = 0; i < permit->keyspace_count; i++) {
@@ -43,6 +42,14 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
     }
     if (permit->prefix_bytes > 0)
         members_put(object, "prefix", members_new_string("", permit_prefix(permit)));
+}
+
+static void put_permit(json_t *object, const struct cluster_map *map, const struct permit *permit)
+{
+    members_put(object, "name", json_string(permit->name));
+    members_put(object, "role", json_string(role_name(permit->role)));
+    members_put(object, "made", members_new_time(permit->made_ms));
+    permits_put_scope(object, map, permit);
 }
 
 static json_t *hash_json(const struct permit *permit)

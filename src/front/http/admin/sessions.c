@@ -1,4 +1,5 @@
 // Signs a browser in and out. Signing in exchanges a token for a session cookie.
+#include "front/http/admin/permits.h"
 #include "front/http/server/browser_session.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
@@ -19,6 +20,8 @@ void handle_session(struct exchange *exchange)
                     members_new_time(browser_session_begin(exchange, map, &access)));
         members_put(answer, "name", json_string(access_name(&access)));
         members_put(answer, "role", json_string(role_name(access.permit.role)));
+        members_put(answer, "roaming", json_boolean(host_status(exchange->front->host).roams));
+        permits_put_scope(answer, map, &access.permit);
     }
     exchange_answer(exchange, 200, answer);
 }

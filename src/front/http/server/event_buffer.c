@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "json/members.h"
 
+#include <stdio.h>
+
 static void drop_oldest(struct event_buffer *buffer)
 {
     struct buf *oldest = &buffer->events[(buffer->last - buffer->kept + 1) % EVENT_BUFFER_MAX];
@@ -22,6 +24,10 @@ void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *dat
     if (buffer->kept == EVENT_BUFFER_MAX)
         drop_oldest(buffer);
     struct buf *event = &buffer->events[++buffer->last % EVENT_BUFFER_MAX];
+    struct event_topic *topic = &buffer->topics[buffer->last % EVENT_BUFFER_MAX];
+    const char *channel = json_string_value(json_object_get(data, "channel"));
+    topic->name = name;
+    snprintf(topic->channel, sizeof topic->channel, "%s", channel != NULL ? channel : "");
     buffer->kept++;
     buf_init(event, EVENT_BUFFER_BYTES_MAX);
     buf_append_format(event, "event: %s\ndata: ", name);
@@ -41,4 +47,10 @@ enum err event_buffer_after(const struct event_buffer *buffer, uint64_t after, s
         return ERR_TOO_LARGE;
     *text = buf_slice(&buffer->events[(after + 1) % EVENT_BUFFER_MAX]);
     return ERR_OK;
+}
+
+const struct event_topic *event_buffer_topic(const struct event_buffer *buffer, uint64_t number)
+{
+    CHECK(number <= buffer->last && buffer->last - number < buffer->kept);
+    return &buffer->topics[number % EVENT_BUFFER_MAX];
 }

@@ -11,23 +11,31 @@
 #define BRUSIO_FRONT_HTTP_SERVER_EVENT_BUFFER_H
 
 #include "base/buf.h"
+#include "model/keyspace.h"
 
 #include <jansson.h>
 
 #define EVENT_BUFFER_MAX 1024u
 #define EVENT_BUFFER_BYTES_MAX (1u << 20)
 
+// What an event is about. It determines who may receive the event.
+struct event_topic {
+    const char *name;                          // the event's type; a string literal
+    char channel[KEYSPACE_NAME_BYTES_MAX + 1]; // the field "channel" of its data, or empty
+};
+
 // A zeroed value is empty. Free it with event_buffer_release.
 struct event_buffer {
     struct buf events[EVENT_BUFFER_MAX]; // indexed by number modulo EVENT_BUFFER_MAX
-    uint64_t kept;                       // number of buffered events
+    struct event_topic topics[EVENT_BUFFER_MAX];
+    uint64_t kept; // number of buffered events
     uint64_t last;
     size_t bytes;
 };
 
 void event_buffer_release(struct event_buffer *buffer);
 
-// Adds an event. Takes ownership of `data`.
+// Adds an event. `name` must be a string literal. Takes ownership of `data`.
 void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *data);
 
 // Returns the "event:" and "data:" lines of the event that follows number `after`. The text is
@@ -35,5 +43,8 @@ void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *dat
 // ERR_TOO_LARGE if it has already been dropped.
 WARN_UNUSED enum err event_buffer_after(const struct event_buffer *buffer, uint64_t after,
                                         struct slice *text);
+
+// Returns the topic of the buffered event with this number.
+const struct event_topic *event_buffer_topic(const struct event_buffer *buffer, uint64_t number);
 
 #endif

@@ -8,6 +8,8 @@
 
 #include <stdbool.h>
 
+struct event_topic;
+struct exchange;
 struct front;
 
 struct reporter {
@@ -16,6 +18,8 @@ struct reporter {
     void (*run)(void *report); // publishes a batch of new events
     // replies from the node's host (host.h) may still arrive after this call
     void (*end)(void *report);
+    // Returns whether the client of a stream may receive one of the application's events.
+    bool (*is_visible)(const struct exchange *exchange, const struct event_topic *topic);
 };
 
 #endif
