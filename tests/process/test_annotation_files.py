@@ -32,6 +32,29 @@ class Files(unittest.TestCase):
     def notes(self) -> Any:
         return self.annotate("ls")["annotations"]
 
+    def test_the_routes_for_the_web_page_match_the_commands(self) -> None:
+        client = self.network.client(1)
+        path = "/v1/annotation-files?channel=c"
+        converted = client.ask("POST", path, TABLE.format("first").encode()).json()
+        self.assertEqual(converted["report"]["unused_fields"], {"mood": 1})
+        self.assertEqual(self.notes(), [])
+        item = {"@context": "http://www.w3.org/ns/anno.jsonld", **converted["items"][0]}
+        self.assertEqual(client.post("/v1/annotations/import", item).json()["created"], 1)
+        self.assertEqual(self.import_table("first")["unchanged"], 1)
+
+        [edited] = client.ask("POST", path, TABLE.format("second").encode()).json()["items"]
+        self.assertEqual(client.post("/v1/annotations/import", {**item, **edited}).json()["replaced"], 1)
+        file = self.network.path("c.csv")
+        self.annotate("export", "c", "--file", file)
+        with open(file, "rb") as stream:
+            self.assertEqual(client.ask("GET", path + "&format=csv").body, stream.read())
+
+        many = "".join(f"https://example.org/{number}\n" for number in range(20001)).encode()
+        for status, method, query, body in ((400, "POST", "", b"no links here"), (400, "POST", "", b""),
+                                            (400, "POST", "&dates=never", b"https://example.org/"),
+                                            (413, "POST", "", many), (400, "GET", "&format=pdf", None)):
+            self.assertEqual(client.ask(method, path + query, body).status, status, query)
+
     def test_a_dry_run_predicts_the_import_and_changes_nothing(self) -> None:
         keyspaces = self.network.client(1).ask("GET", "/v1/keyspaces").json()
         predicted = self.import_table("first", "--dry-run")

@@ -1,5 +1,6 @@
 #include "app/annotations/http/annotation_routes.h"
 
+#include "app/annotations/http/annotation_files.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_report.h"
 #include "app/annotations/http/annotation_target.h"
@@ -42,6 +43,14 @@ static const struct route routes[] = {
      .body = BODY_FIELDS,
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_annotation_restore}},
+    {.path = "/v1/annotation-files",
+     .changer = ROLE_WRITE,
+     .keyspace = ANNOTATION_FAMILY,
+     .untagged = true,
+     .body = BODY_VALUE,
+     .allow = "GET, POST",
+     .handlers = {[METHOD_GET] = handle_annotation_file_export,
+                  [METHOD_POST] = handle_annotation_file_convert}},
     {.path = "/atom",
      .open = true, // the access key in the feed's URL authorizes the request
      .allow = "GET, HEAD",
