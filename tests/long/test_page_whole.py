@@ -29,6 +29,12 @@ class Page(unittest.TestCase):
     def test_keys(self) -> None:
         self.served.run("keys.mjs")
 
+    def test_access(self) -> None:
+        self.served.run("access.mjs")
+
+    def test_files(self) -> None:
+        self.served.run("files.mjs")
+
     def test_roaming(self) -> None:
         self.served.run("roaming.mjs")
 

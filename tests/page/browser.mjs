@@ -4,6 +4,7 @@
 // peers last, and BRUSIO_TOKEN holds the root token.
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
+import { after } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
 const { chromium } = createRequire(new URL("../../tools/npm/", import.meta.url))("playwright-core");
@@ -36,11 +37,14 @@ async function describe(page, requests) {
     return `the page at ${page.url()} shows:\n${shown}\n${requests()}`;
 }
 
-/** Opens `address` in a new browser and calls `use`. Fails if the page throws or sends a request to another host. */
+// Starting Chromium is slow, so the tests of one script share it. Each page has its own cookies, storage and workers.
+const browser = await chromium.launch({ executablePath: process.env.BRUSIO_CHROMIUM, args: ARGUMENTS });
+after(() => browser.close());
+
+/** Opens `address` in a new profile and calls `use`. Fails if the page throws or sends a request to another host. */
 export async function withPage(address, use, options = {}) {
-    const browser = await chromium.launch({ executablePath: process.env.BRUSIO_CHROMIUM, args: ARGUMENTS });
+    const context = await browser.newContext(options);
     try {
-        const context = await browser.newContext(options);
         context.setDefaultTimeout(WAIT_MS);
         const page = await context.newPage();
         const requests = trackRequests(page);
@@ -59,7 +63,7 @@ export async function withPage(address, use, options = {}) {
         });
         assert.deepEqual(faults, []);
     } finally {
-        await browser.close();
+        await context.close();
     }
 }
 

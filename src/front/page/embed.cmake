@@ -15,7 +15,7 @@ list(SORT names)
 # Preloading lets the browser fetch all modules of the first view in parallel, before it has parsed their imports.
 set(modules ${names})
 list(FILTER modules INCLUDE REGEX "\\.js$")
-list(FILTER modules EXCLUDE REGEX "^(cluster|keys)/|^start|uplot|live-worker")
+list(FILTER modules EXCLUDE REGEX "^(cluster|files|keys|people)/|^start|uplot|live-worker")
 list(TRANSFORM modules REPLACE "(.+)" "<link rel=\"modulepreload\" href=\"page/\\1\">")
 list(JOIN modules "\n" modules)
 file(READ ${PAGE}/index.html index)
@@ -32,10 +32,10 @@ foreach(name ${names})
   if(name STREQUAL "index.html")
     set(plain ${OUT}.index.html)
   elseif(ending STREQUAL "js" AND NOT name MATCHES "^vendor/")
-    # Browsers do not need comments and type annotations. Lines that hold only a comment are emptied rather than
-    # removed, so that line numbers in stack traces match the source.
+    # Browsers do not need comments, type annotations and indentation. Lines that hold only a comment are emptied
+    # rather than removed, so that line numbers in stack traces match the source.
     set(plain ${OUT}.${number}.js)
-    execute_process(COMMAND sed -E [[s#^ *(//.*|/\*\*|/\*\* .*\*/|\* .*|\*/)$##]] ${PAGE}/${name}
+    execute_process(COMMAND sed -E [[s#^ *(//.*|/\*\*|/\*\* .*\*/|\* .*|\*/)?$##; s#^ +##]] ${PAGE}/${name}
                     OUTPUT_FILE ${plain} COMMAND_ERROR_IS_FATAL ANY)
   endif()
   set(packed ${OUT}.${number}.gz)

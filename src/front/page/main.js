@@ -1,4 +1,6 @@
 // The entry point. Renders the sign-in form, or the header and the view that the URL selects.
+/** @import {Access} from "./base/access.js" */
+import { AccessContext, accessOf } from "./base/access.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
 import { OfflineBanner } from "./base/offline.js";
@@ -6,35 +8,54 @@ import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
 import { Links } from "./links/links.js";
 
-const VIEWS = [
-    { name: "links", title: "Links", View: Links },
-    { name: "cluster", title: "Cluster", View: lazy(async () => (await import("./cluster/cluster.js")).Cluster) },
-    { name: "keys", title: "Keys", View: lazy(async () => (await import("./keys/keys.js")).Keys) },
-];
+const People = lazy(async () => (await import("./people/people.js")).People);
+const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster);
+const Keys = lazy(async () => (await import("./keys/keys.js")).Keys);
+const Accept = lazy(async () => (await import("./people/accept.js")).Accept);
 
-function Page() {
-    const route = useRoute();
-    const session = useSession();
-    const view = VIEWS.find((each) => each.name === route[0]) ?? VIEWS[0];
+/** @param {Access} access */
+function viewsOf(access) {
+    return [
+        { name: "links", title: "Links", View: Links, isShown: access.hasAnnotations },
+        { name: "people", title: "People", View: People, isShown: access.canManagePeople },
+        { name: "cluster", title: "Cluster", View: Cluster, isShown: !access.isPerson },
+        { name: "keys", title: "Keys", View: Keys, isShown: !access.isPerson },
+    ].filter((view) => view.isShown);
+}
+
+/** @param {{route: string[], access: Access, signOut: () => void}} props */
+function SignedIn({ route, access, signOut }) {
+    const views = viewsOf(access);
+    const view = views.find((each) => each.name === route[0]) ?? views[0];
     useEffect(() => {
         document.title = `${view.title} · Brusio`;
-    }, [view]);
-    useScrollReset(route, session.signedIn);
-    if (session.signedIn === null) return html`<${Connecting} error=${session.error} />`;
-    if (!session.signedIn) return html`<${SignIn} onSignedIn=${session.onSignedIn} />`;
-    const tabs = VIEWS.map(
+    }, [view.title]);
+    const tabs = views.map(
         ({ name, title }) =>
             html`<a href=${hrefOf(name)} aria-current=${name === view.name ? "page" : undefined}>${title}</a>`,
     );
-    return html`
+    return html`<${AccessContext.Provider} value=${access}>
         <a class="skip" href="#content" onClick=${skipToContent}>Skip to content</a>
         <header>
             <strong class="brand">Brusio</strong>
             <nav aria-label="Main">${tabs}</nav>
-            <button type="button" class="plain" onClick=${session.signOut}>Sign out</button>
+            <span class="quiet user"><span class="hidden">Signed in as </span>${access.name} (${access.role})</span>
+            <button type="button" class="plain" onClick=${signOut}>Sign out</button>
         </header>
         <${OfflineBanner} />
-        <main id="content" tabindex="-1"><${view.View} route=${route.slice(1)} /></main>`;
+        <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
+    <//>`;
+}
+
+function Page() {
+    const route = useRoute();
+    const { session, error, signOut, onSignedIn } = useSession();
+    useScrollReset(route, session?.signed_in ?? null);
+    if (session === null) return html`<${Connecting} error=${error} />`;
+    if (route[0].startsWith("invite="))
+        return html`<main class="narrow"><${Accept} key=${route[0]} session=${session} onSignedIn=${onSignedIn} /></main>`;
+    if (!session.signed_in) return html`<${SignIn} onSignedIn=${onSignedIn} />`;
+    return html`<${SignedIn} key=${session.person?.id ?? session.name} route=${route} access=${accessOf(session)} signOut=${signOut} />`;
 }
 
 /**

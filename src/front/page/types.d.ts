@@ -23,12 +23,27 @@ type ListingPage<Name extends string, Item> = Record<Name, Item[]> & { cursor: s
 /** The events of /v1/events, by type. "lagged" means that events may have been missed. */
 interface ServerEvents {
     annotation: { id: string; channel: string; link: string | null };
+    author: object;
     cluster: ClusterState;
+    /** The page generates this event when the stream opens or fails. */
+    connection: { isOpen: boolean };
     event: ClusterEvent;
     lagged: object;
+    moderation: { channel: string };
 }
 
 type ServerEventListener = (type: keyof ServerEvents, data: unknown) => void;
+
+/** All fields but `signed_in` are absent while the browser is signed out. `person` is present only for a guest. */
+interface Session {
+    signed_in: boolean;
+    name?: string;
+    role?: string;
+    roaming?: boolean;
+    keyspaces?: string[];
+    prefix?: string;
+    person?: { id: string; name: string };
+}
 
 // --- cluster
 
@@ -48,6 +63,11 @@ interface ClusterNode {
     http_address: string;
     peer_address: string;
     voter: boolean;
+    zone: string | null;
+    version: string | null;
+    down_reason: string | null;
+    slow_disk: boolean;
+    slots_primary: number;
     slots_in_sync: number;
     slots_target: number;
     slots_awaited: number;
@@ -65,6 +85,14 @@ interface ClusterEvent {
     number: number;
     time: string;
     sentence: string;
+}
+
+interface NamedToken {
+    name: string;
+    role: string;
+    made: string;
+    keyspaces?: string[];
+    prefix?: string;
 }
 
 interface Placement {
@@ -162,6 +190,39 @@ type AnnotationList = ListingPage<"annotations", Annotation> & { total: number; 
 interface ChannelList {
     author: string | null;
     author_name?: string | null;
-    channels: { name: string; annotations: number }[];
+    channels: { name: string; annotations: number; role: ChannelRole }[];
     nearby?: string[];
+}
+
+/** A Web Annotation collection that embeds its first page, or one page of a collection. */
+interface AnnotationDocument {
+    id: string;
+    first?: AnnotationDocument;
+    items?: object[];
+    next?: string;
+}
+
+// --- people
+
+type ChannelRole = "read" | "write" | "moderate";
+
+interface Invitation {
+    id: string;
+    channels: string[];
+    role: ChannelRole;
+    name: string | null;
+    expires: string;
+}
+
+interface Person {
+    id: string;
+    name: string;
+    revoked: boolean;
+    channels: { name: string; role: ChannelRole }[];
+    credentials: { id: string; kind: "token" | "device"; created: string }[];
+}
+
+interface ModerationList {
+    bans: { author: string; author_name: string | null }[];
+    hidden: { id: string; author_name: string | null }[];
 }

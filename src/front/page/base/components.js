@@ -108,6 +108,46 @@ export function ActionButton({ action, children, ...attributes }) {
 }
 
 /**
+ * A read-only field with a button that copies its value.
+ * @param {{label: string, value: string}} props
+ */
+export function CopyField({ label, value }) {
+    const field = useRef(/** @type {HTMLInputElement | null} */ (null));
+    const [copied, setCopied] = useState("");
+    const copy = async () => {
+        field.current?.select();
+        // Browsers offer the clipboard API only on HTTPS and on localhost.
+        if (navigator.clipboard) await navigator.clipboard.writeText(value);
+        else if (!document.execCommand("copy")) return;
+        setCopied(value);
+    };
+    return html`<div class="row fields">
+        <label>${label} <input class="mono" ref=${field} readonly value=${value} onFocus=${(event) => event.currentTarget.select()} /></label>
+        <${ActionButton} action=${copy} aria-live="polite">${copied === value ? "Copied" : "Copy"}<//>
+    </div>`;
+}
+
+/**
+ * A drop-down list. `options` maps each value to its label.
+ * @param {{label: string, options: Record<string, string>, initial?: string}} props
+ */
+export function Select({ label, options, initial, ...attributes }) {
+    return html`<label>${label} <select ...${attributes}>
+        ${Object.entries(options).map(([value, text]) => html`<option key=${value} value=${value} defaultSelected=${value === initial}>${text}</option>`)}
+    </select></label>`;
+}
+
+/**
+ * A group of check boxes that share the form field `name`.
+ * @param {{legend: string, name: string, values: string[], initial?: string}} props
+ */
+export function CheckBoxes({ legend, name, values, initial }) {
+    return html`<fieldset class="choice"><legend>${legend}</legend>
+        ${values.map((value) => html`<label key=${value}><input type="checkbox" name=${name} value=${value} defaultChecked=${value === initial} /> ${value}</label>`)}
+    </fieldset>`;
+}
+
+/**
  * `verb` is the label of the confirmation button.
  * @typedef {{title: string, verb: string, danger?: boolean, action: () => Promise<unknown>, onClose: () => void,
  *     children: Children}} ConfirmProps
@@ -138,4 +178,15 @@ export function Confirm({ title, children, verb, danger, disabled = false, actio
             </p>
         <//>
     </dialog>`;
+}
+
+/**
+ * A button for a destructive action, which runs after the user has confirmed it in a dialog. `label` is the text of the
+ * button, and `name` is its accessible name if the text alone is ambiguous.
+ * @param {Omit<ConfirmProps, "onClose"> & {label?: string, name?: string}} props
+ */
+export function ConfirmButton({ label, name, children, ...dialog }) {
+    const [isOpen, setOpen] = useState(false);
+    return html`<button type="button" class="plain" aria-label=${name} onClick=${() => setOpen(true)}>${label ?? dialog.verb}</button>
+        ${isOpen && html`<${Confirm} ...${dialog} danger onClose=${() => setOpen(false)}>${children}<//>`}`;
 }

@@ -5,14 +5,14 @@ import { html, useEffect, useState } from "./library.js";
 const PREFETCH_DELAY_MS = 500;
 const LOAD_ERROR = new Error("This view failed to load. Reload the page, or open another node's page.");
 
-/** @typedef {(props: ViewProps) => Children} View */
-
 /**
  * Returns a component that renders the view once `load` has fetched it.
- * @param {() => Promise<View>} load
- * @returns {View}
+ * @template {object} Props
+ * @param {() => Promise<(props: Props) => Children>} load
+ * @returns {(props: Props) => Children}
  */
 export function lazy(load) {
+    /** @typedef {(props: Props) => Children} View */
     /** @type {Promise<View> | null} */
     let loading = null;
     /** @type {View | null} */

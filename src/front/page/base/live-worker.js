@@ -5,22 +5,29 @@ import { openEventStream } from "./stream.js";
 const ports = new Set();
 
 /**
- * The latest cluster state, which is sent to each tab that connects.
- * @type {unknown}
+ * The latest "cluster" and "connection" events, which are sent to each tab that connects.
+ * @type {Map<string, unknown>}
  */
-let cluster = null;
+const latest = new Map();
 
-openEventStream((type, data) => {
-    if (type === "cluster") cluster = data;
+const reconnect = openEventStream((type, data) => {
+    if (type === "cluster" || type === "connection") latest.set(type, data);
     for (const port of ports) port.postMessage({ type, data });
 });
 
 self.addEventListener("connect", (event) => {
     const [port] = /** @type {MessageEvent} */ (event).ports;
     ports.add(port);
-    port.addEventListener("message", () => ports.delete(port)); // A tab sends a message only when it closes.
+    port.addEventListener("message", ({ data }) => {
+        if (data === "close") {
+            ports.delete(port);
+        } else {
+            latest.clear();
+            reconnect();
+        }
+    });
     port.start();
-    if (cluster) port.postMessage({ type: "cluster", data: cluster });
+    for (const [type, data] of latest) port.postMessage({ type, data });
     // "lagged" makes the tab fetch its data again, because it may have missed events before it connected.
     port.postMessage({ type: "lagged", data: {} });
 });

@@ -5,26 +5,33 @@ import { urlOf } from "./url.js";
 
 /** @type {Set<ServerEventListener>} */
 const listeners = new Set();
-let isConnected = false;
+
+/** @type {(() => void) | null} */
+let reconnect = null;
 
 /** @type {ServerEventListener} */
 const dispatch = (type, data) => {
     for (const listener of listeners) listener(type, data);
 };
 
-/** Connects to the shared worker. In a browser without shared workers, each tab opens its own event stream. */
+/**
+ * Connects to the shared worker. In a browser without shared workers, each tab opens its own event stream. Returns a
+ * function that reopens the stream.
+ */
 function connect() {
-    if (isConnected) return;
-    isConnected = true;
-    if (!("SharedWorker" in window)) {
-        openEventStream(dispatch);
-        return;
-    }
+    if (!("SharedWorker" in window)) return openEventStream(dispatch);
     const { port } = new SharedWorker(urlOf("/page/base/live-worker.js"), { type: "module", name: "brusio" });
     port.addEventListener("message", ({ data }) => dispatch(data.type, data.data));
     port.start();
     addEventListener("pagehide", () => port.postMessage("close"));
     addEventListener("pageshow", (event) => event.persisted && location.reload());
+    return () => port.postMessage("reconnect");
+}
+
+/** Call this after signing in or out. The node filters a stream by the session in which the stream was opened. */
+export function restartEvents() {
+    reconnect ??= connect();
+    reconnect();
 }
 
 /**
@@ -42,9 +49,20 @@ export function useEvent(type, listener) {
             if (received === type) latest.current(/** @type {ServerEvents[Type]} */ (data));
         };
         listeners.add(filter);
-        connect();
+        reconnect ??= connect();
         return () => {
             listeners.delete(filter);
         };
     }, [type]);
+}
+
+/**
+ * Calls `listener` whenever the set of visible annotations or their authors' names may have changed.
+ * @param {() => void} listener
+ */
+export function useAnnotationChanges(listener) {
+    useEvent("annotation", listener);
+    useEvent("author", listener);
+    useEvent("moderation", listener);
+    useEvent("lagged", listener);
 }

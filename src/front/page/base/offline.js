@@ -1,4 +1,5 @@
-// A banner that warns of stale data when the node that serves the page stops responding.
+// A banner that warns of stale data when the node that serves the page stops responding or its event stream fails.
+import { getJson } from "./api.js";
 import { html, useEffect, useRef, useState } from "./library.js";
 import { useEvent } from "./live.js";
 import { urlOf } from "./url.js";
@@ -32,10 +33,32 @@ function useOfflineSince() {
     return since;
 }
 
+/** Returns the time at which the event stream failed, once it has stayed closed for a while, and null otherwise. */
+function useInterruptedSince() {
+    const [isOpen, setOpen] = useState(true);
+    const [since, setSince] = useState(/** @type {Date | null} */ (null));
+    useEvent("connection", (connection) => setOpen(connection.isOpen));
+    useEffect(() => {
+        setSince(null);
+        if (isOpen) return undefined;
+        const failed = new Date();
+        const timer = setTimeout(async () => {
+            setSince(failed);
+            // The stream also ends when the token is revoked. Any request then leads to the sign-in form.
+            await getJson("/v1/channels").catch(() => {});
+        }, PROBE_INTERVAL_MS);
+        return () => clearTimeout(timer);
+    }, [isOpen]);
+    return since;
+}
+
 export function OfflineBanner() {
     const since = useOfflineSince();
+    const interrupted = useInterruptedSince();
     const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
     useEvent("cluster", (cluster) => setNodes(cluster.nodes));
+    if (!since && interrupted)
+        return html`<p class="offline" role="alert">Live updates are interrupted. The page shows data from ${interrupted.toLocaleTimeString()}.</p>`;
     if (!since) return null;
     const links = nodes
         .filter((node) => node.state === "up" && node.http_address !== location.host)

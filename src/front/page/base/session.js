@@ -3,12 +3,14 @@ import { getJson, onSignedOut, request } from "./api.js";
 import { Form, fieldOf, Pending } from "./components.js";
 import { drafts } from "./drafts.js";
 import { html, useEffect, useState } from "./library.js";
+import { restartEvents } from "./live.js";
 import { decodeSegment } from "./route.js";
 
 const RETRY_MS = 1000;
+const SIGNED_OUT = { signed_in: false };
 
 /** @param {string} token */
-const signIn = (token) => request("POST", "/v1/session", { json: { token } });
+const signIn = (token) => request("POST", "/v1/session", { json: { token } }).then(restartEvents);
 
 /**
  * Takes the token from a "#token=..." fragment, as printed by `make run`, and removes it from the URL. The token stays
@@ -25,41 +27,34 @@ function takeUrlToken() {
 let urlToken = takeUrlToken();
 
 /**
- * Signs in with the token from the URL, if there is one. Returns whether the browser has a session.
- * @returns {Promise<boolean>}
+ * Signs in with the token from the URL, if there is one. Returns the state of the browser's session.
+ * @returns {Promise<Session>}
  */
 async function checkSession() {
-    if (urlToken === null) {
-        /** @type {{signed_in: boolean}} */
-        const session = await getJson("/v1/session");
-        return session.signed_in;
-    }
-    const isAccepted = await signIn(urlToken).then(
-        () => true,
-        (error) => {
+    if (urlToken !== null) {
+        // If the node rejects the token, the cookie of an earlier session may still be valid.
+        await signIn(urlToken).catch((error) => {
             if (error.status !== 401) throw error;
-            return false;
-        },
-    );
-    urlToken = null;
-    history.replaceState(null, "");
-    // If the node rejected the token, check whether the cookie of an earlier session is still valid.
-    return isAccepted || checkSession();
+        });
+        urlToken = null;
+        history.replaceState(null, "");
+    }
+    return getJson("/v1/session");
 }
 
-/** Tracks the session. `signedIn` is null until the node has responded. */
+/** Tracks the session. `session` is null until the node has responded. */
 export function useSession() {
-    const [signedIn, setSignedIn] = useState(/** @type {boolean | null} */ (null));
+    const [session, setSession] = useState(/** @type {Session | null} */ (null));
     const [error, setError] = useState(/** @type {Error | null} */ (null));
     useEffect(() => {
-        onSignedOut(() => setSignedIn(false));
+        onSignedOut(() => setSession(SIGNED_OUT));
         let timer = 0;
         // A node returns an error while it is starting, so the check is retried.
         const check = () => {
             checkSession().then(
-                (hasSession) => {
+                (checked) => {
                     setError(null);
-                    setSignedIn(hasSession);
+                    setSession(checked);
                 },
                 (thrown) => {
                     setError(thrown);
@@ -85,21 +80,22 @@ export function useSession() {
         if (drafts.size > 0 && !confirm("Sign out and discard your unsaved changes?")) return;
         await request("DELETE", "/v1/session");
         drafts.clear();
-        setSignedIn(false);
+        restartEvents();
+        setSession(SIGNED_OUT);
     };
-    return { signedIn, error, signOut, onSignedIn: () => setSignedIn(true) };
+    return { session, error, signOut, onSignedIn: () => checkSession().then(setSession) };
 }
 
-/** @param {{onSignedIn: () => void}} props */
+/** @param {{onSignedIn: () => Promise<void>}} props */
 export function SignIn({ onSignedIn }) {
     /** @param {FormData} data */
     const submit = async (data) => {
         await signIn(fieldOf(data, "token").trim());
-        onSignedIn();
+        await onSignedIn();
     };
     return html`<main class="narrow">
         <h1>Sign in to Brusio</h1>
-        <p>Enter a token for this cluster. This browser will stay signed in.</p>
+        <p>Enter a token for this cluster, or open your invitation link. This browser will stay signed in.</p>
         <${Form} submit=${submit}>
             <label>Token <input name="token" type="password" required autofocus autocomplete="current-password" /></label>
             <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation.</p>

@@ -1,5 +1,6 @@
-// The Cluster view: a health summary, the keyspaces, the nodes, metrics and recent events.
+// The Cluster view: a health summary, the keyspaces, the nodes, tokens, metrics and recent events.
 /** @import {Resource} from "../base/api.js" */
+import { useAccess } from "../base/access.js";
 import { useResource } from "../base/api.js";
 import { Pending } from "../base/components.js";
 import { html, useState } from "../base/library.js";
@@ -11,6 +12,7 @@ import { Metrics } from "./metrics.js";
 import { Nodes } from "./nodes.js";
 import { Ring } from "./ring.js";
 import { Roaming } from "./roaming.js";
+import { Tokens } from "./tokens.js";
 
 const SEVERITIES = { healthy: "good", degraded: "caution", critical: "bad", cut_off: "bad" };
 
@@ -34,6 +36,7 @@ function MoveProgress({ progress }) {
 
 export function Cluster() {
     const { cluster, error, reload } = useCluster();
+    const { isAdmin } = useAccess();
     if (!cluster) return html`<${Pending} error=${error} retry=${reload} />`;
     if (cluster.answered_by === null) return html`<${Roaming} nodes=${cluster.nodes} />`;
     return html`
@@ -44,7 +47,7 @@ export function Cluster() {
         <${Keyspaces} cluster=${cluster} />
         <h2>Nodes</h2>
         <div class="columns"><div><${Nodes} cluster=${cluster} /></div><${Ring} nodes=${cluster.nodes} /></div>
-        <${Join} nodes=${cluster.nodes} />
+        ${isAdmin && html`<${Join} nodes=${cluster.nodes} /><${Tokens} keyspaces=${cluster.keyspaces} />`}
         <${Metrics} />
         <h2>Recent events</h2>
         <${Events} />`;

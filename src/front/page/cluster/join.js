@@ -5,6 +5,7 @@ import { html, useState } from "../base/library.js";
 const HTTP_PORT = 5000;
 const PEER_PORT = 5100;
 
+const SECRETS = "--token-file token --key-file key";
 const LOOPBACK = /^(127\.|localhost:|\[::1\])/;
 
 /**
@@ -16,8 +17,7 @@ function joinCommand(listen, member) {
     // Offset both ports from their defaults by the same amount, so that two nodes on one host get different HTTP ports.
     const shifted = Number(port) - PEER_PORT + HTTP_PORT;
     const httpPort = shifted > 0 ? shifted : HTTP_PORT;
-    return `brusiod --data brusio-data --http ${host}:${httpPort} --listen ${host}:${port} \\
-    --token-file token --key-file key --join ${member}`;
+    return `brusiod --data brusio-data --http ${host}:${httpPort} --listen ${host}:${port} ${SECRETS} --join ${member}`;
 }
 
 /** @param {{nodes: ClusterNode[]}} props */

@@ -1,6 +1,7 @@
 // The keyspace cards, which show each keyspace's failure tolerance, and the dialog that changes which nodes store a
 // keyspace.
 /** @import {Resource} from "../base/api.js" */
+import { useAccess } from "../base/access.js";
 import { request, useResource } from "../base/api.js";
 import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
@@ -31,6 +32,7 @@ function DrillNotice({ keyspace, nodes }) {
 /** @param {{keyspace: KeyspaceHealth, nodes: ClusterNode[], onEdit: () => void}} props */
 function KeyspaceCard({ keyspace, nodes, onEdit }) {
     const { name, mode, served, may_fail: failures, reason } = keyspace;
+    const { isAdmin } = useAccess();
     const severity = failures === 0 ? "caution" : "good";
     // `reason` is "N of M copies in sync; <failure tolerance>". Drop the second part, because the card already shows
     // the tolerance. If the tolerance is 0, keep that part, because it explains the cause.
@@ -40,7 +42,7 @@ function KeyspaceCard({ keyspace, nodes, onEdit }) {
         <p class=${`tolerance sentence ${served ? severity : "bad"}`}>${served ? tolerance(failures) : "not fully available"}</p>
         <p class="sentence">${details}.</p>
         <${DrillNotice} keyspace=${keyspace} nodes=${nodes} />
-        ${mode === "strong" && html`<p><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button></p>`}
+        ${mode === "strong" && isAdmin && html`<p><button type="button" aria-label=${`Change placement of ${name}`} onClick=${onEdit}>Change placement</button></p>`}
     </li>`;
 }
 

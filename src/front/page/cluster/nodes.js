@@ -1,5 +1,7 @@
 // The node cards. Each shows a node's state, with buttons to simulate a failure, recover the node or remove it.
+import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
+import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";
 
@@ -30,19 +32,34 @@ function RestartHint({ id }) {
     return html`<p class="quiet">Restart the node, and it will catch up automatically. After <code>make run</code>, use <code>build/brusio --dir run cluster restart ${id}</code>.</p>`;
 }
 
+/** @param {{node: ClusterNode}} props */
+function Facts({ node }) {
+    return html`<dl class="facts">
+        <dt>Primary for</dt><dd>${count(node.slots_primary, "slot")}</dd>
+        <dt>Voter</dt><dd>${node.voter ? "yes" : "no"}</dd>
+        ${node.zone && html`<dt>Zone</dt><dd>${node.zone}</dd>`}
+        <dt>Version</dt><dd>${node.version ?? "unknown"}</dd>
+    </dl>`;
+}
+
 /** @param {{node: ClusterNode, servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
 function NodeCard({ node, servesPage, onSelect }) {
     const { node_id: id, slots_target: target, slots_awaited: awaited } = node;
     const { label, severity, actions } = STATES[node.state];
-    const buttons = actions.map(
+    const { isAdmin, canDrill } = useAccess();
+    const allowed = actions.filter((action) => (action === "remove" ? isAdmin : canDrill));
+    // A node that was excluded for a slow disk or a broken link is still running.
+    const isStopped = node.state === "down" && !["slow_disk", "broken_link"].includes(node.down_reason ?? "");
+    const buttons = allowed.map(
         (action) => html`<button type="button" key=${action} aria-label=${`${ACTIONS[action].label} ${id}`}
             onClick=${() => onSelect({ action, id })}>${ACTIONS[action].verb}</button>`,
     );
     return html`<li class="card">
-        <h3>Node ${id} <span class=${`state ${severity}`}>${label}</span></h3>
+        <h3>Node ${id} <span class=${`state ${severity}`}>${label}</span>${node.slow_disk && html` <span class="state caution">slow disk</span>`}</h3>
         <p class="sentence">${node.reason}.</p>
-        ${node.state === "down" && html`<${RestartHint} id=${id} />`}
+        ${isStopped && html`<${RestartHint} id=${id} />`}
         ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
+        <${Facts} node=${node} />
         <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${servesPage && " (this page)"}</p>
         <p class="row">${buttons}</p>
     </li>`;

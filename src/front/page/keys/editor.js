@@ -1,4 +1,5 @@
 // The editor for one key. Saving and deleting are conditional on the version that the user has seen.
+import { useAccess } from "../base/access.js";
 import { ActionButton, Confirm, ErrorMessage, Form, fieldOf, Pending } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
 import { count, RelativeTime, size } from "../base/format.js";
@@ -74,6 +75,7 @@ function ValueField({ bytes, draftId, onFormatChange }) {
         return draft ? inputOf(draft) : display(bytes);
     });
     const [error, setError] = useState(/** @type {Error | null} */ (null));
+    const { canWrite } = useAccess();
     /** @param {string} format */
     const switchTo = (format) => {
         try {
@@ -94,19 +96,20 @@ function ValueField({ bytes, draftId, onFormatChange }) {
     return html`
         <fieldset class="choice" onInput=${(event) => event.stopPropagation()}><legend>Format</legend>${choices}</fieldset>
         <${ErrorMessage} error=${error} />
-        <label>Value <textarea name="value" class="mono" rows="10" spellcheck=${false} value=${input.text}
+        <label>Value <textarea name="value" class="mono" rows="10" spellcheck=${false} readonly=${!canWrite} value=${input.text}
             onInput=${(event) => setInput({ ...input, text: event.currentTarget.value })}></textarea></label>`;
 }
 
 /** @param {{record: LoadedRecord, keep: (version: ValueVersion) => Promise<void>}} props */
 function Conflicts({ record, keep }) {
+    const { canWrite } = useAccess();
     if (record.conflicts.length === 0) return null;
     const versions = [record, ...record.conflicts].map(
         (version) => html`<li class="card"><pre>${display(version.bytes).text}</pre>
-            <${ActionButton} action=${() => keep(version)}>Keep this version<//></li>`,
+            ${canWrite && html`<${ActionButton} action=${() => keep(version)}>Keep this version<//>`}</li>`,
     );
     return html`<section class="versions">
-        <p>This key has <strong>${count(versions.length, "conflicting version")}</strong>. Keep one, or save a new value to replace them all.</p>
+        <p>This key has <strong>${count(versions.length, "conflicting version")}</strong>.${canWrite && " Keep one, or save a new value to replace them all."}</p>
         <ul class="cards">${versions}</ul>
     </section>`;
 }
@@ -124,6 +127,7 @@ function CurrentValue({ record }) {
 /** @param {EditorProps & {record: LoadedRecord, reload: () => void}} props */
 function EditForm({ keyspace, name, record, reload, onChanged }) {
     const draftId = `key ${keyspace.name} ${name}`;
+    const { canWrite } = useAccess();
     const [isDeleting, setDeleting] = useState(false);
     const [isSaved, setSaved] = useState(false);
     const [reverts, setReverts] = useState(0);
@@ -170,6 +174,9 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         navigate("keys", keyspace.name);
     };
     const status = isSaved ? "Saved." : draftEtag !== undefined && "Your unsaved changes were restored.";
+    const buttons = html`<button class="primary">Save</button>
+        <button type="button" onClick=${revert}>Revert</button>
+        <button type="button" onClick=${() => setDeleting(true)}>Delete</button>`;
     return html`
         <p class="quiet">${size(record.bytes.length)}${record.state && ` · ${record.state}`}
             ${record.expires && html` · expires <${RelativeTime} time=${record.expires} />`}</p>
@@ -177,11 +184,9 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         <${Form} key=${`${record.etag} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>
             <input type="hidden" name="etag" value=${draftEtag ?? record.etag} />
             <${ValueField} bytes=${record.bytes} draftId=${draftId} onFormatChange=${() => setSaved(false)} />
-            <${ExpiryField} expires=${record.expires} />
+            ${canWrite && html`<${ExpiryField} expires=${record.expires} />`}
             ${newer && html`<${CurrentValue} record=${newer} />`}
-            <p class="row"><button class="primary">Save</button>
-                <button type="button" onClick=${revert}>Revert</button>
-                <button type="button" onClick=${() => setDeleting(true)}>Delete</button>
+            <p class="row">${canWrite && buttons}
                 <a href=${urlOf(pathOf(keyspace, name))} download=${keyName(name)}>Download</a>
                 <span role="status">${status}</span></p>
         <//>
@@ -234,6 +239,7 @@ const EMPTY = new Uint8Array();
  */
 export function NewKey({ keyspace, onChanged }) {
     const draftId = `new key ${keyspace.name}`;
+    const { prefix } = useAccess();
     /** @param {FormData} data */
     const submit = async (data) => {
         const key = percentEncode(fromText(fieldOf(data, "key")));
@@ -247,7 +253,7 @@ export function NewKey({ keyspace, onChanged }) {
     };
     return html`<${Panel} title=${`New key in ${keyspace.name}`}>
         <${Form} draftId=${draftId} submit=${submit}>
-            <label>Key <input name="key" required autofocus autocomplete="off" /></label>
+            <label>Key <input name="key" required autofocus autocomplete="off" defaultValue=${prefix} /></label>
             <${ValueField} bytes=${EMPTY} draftId=${draftId} />
             <${ExpiryField} />
             <p class="row"><button class="primary">Save</button><button type="button" onClick=${cancel}>Cancel</button></p>

@@ -1,5 +1,6 @@
 // The Keys view: a keyspace selector, the list of keys and the editor.
 /** @import {Listing, Resource} from "../base/api.js" */
+import { useAccess } from "../base/access.js";
 import { getJson, useListing, useResource, withQuery } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
 import { size } from "../base/format.js";
@@ -30,7 +31,8 @@ async function editableKeyspaces(keyspaces) {
     return editable;
 }
 
-function useKeyspaces() {
+/** @param {string[]} [scope] the keyspaces to which the token is limited */
+function useKeyspaces(scope) {
     /** @type {Resource<{keyspaces: Keyspace[]}>} */
     const { value, error, reload } = useResource("/v1/keyspaces");
     /** @type {Resource<PeerList>} */
@@ -41,7 +43,7 @@ function useKeyspaces() {
         if (!value || !self) return;
         // A node without an id is not a cluster member. It serves only optimistic (eventually consistent) keyspaces.
         const served = value.keyspaces.filter((keyspace) => self.node_id !== null || keyspace.mode === "optimistic");
-        editableKeyspaces(served).then(
+        editableKeyspaces(served.filter(({ name }) => scope?.includes(name) ?? true)).then(
             (keyspaces) => setResult({ keyspaces }),
             (thrown) => setResult({ error: thrown }),
         );
@@ -78,13 +80,14 @@ function KeyList({ keyspace, prefix, selected, revision }) {
  * @param {ViewProps} props
  */
 export function Keys({ route: [keyspaceName, name] }) {
-    const { keyspaces, error, reload } = useKeyspaces();
-    const [prefix, setPrefix] = useState("");
+    const access = useAccess();
+    const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
+    const [prefix, setPrefix] = useState(access.prefix);
     const [revision, setRevision] = useState(0);
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const keyspace = keyspaces.find((each) => each.name === keyspaceName) ?? keyspaces[0];
     if (!keyspace)
-        return html`<h1>Keys</h1><p>This node has no keyspaces that you can edit. A roaming peer stores only optimistic keyspaces. To browse strong keyspaces, open a member's page.</p>`;
+        return html`<h1>Keys</h1><p>This node has no keyspaces that you can browse.${!access.isMember && " A roaming peer stores only optimistic keyspaces. To browse strong keyspaces, open a member's page."}</p>`;
     const onChanged = () => setRevision((old) => old + 1);
     return html`
         <h1>Keys</h1>
@@ -92,7 +95,7 @@ export function Keys({ route: [keyspaceName, name] }) {
             <label>Keyspace <select value=${keyspace.name} onChange=${(event) => navigate("keys", event.currentTarget.value)}>
                 ${keyspaces.map((each) => html`<option key=${each.name}>${each.name}</option>`)}</select></label>
             <label>Prefix <input value=${prefix} onInput=${(event) => setPrefix(event.currentTarget.value)} /></label>
-            <a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>
+            ${access.canWrite && html`<a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>`}
         </div>
         <div class="columns even">
             <div><${KeyList} keyspace=${keyspace} prefix=${prefix} selected=${name} revision=${revision} /></div>

@@ -1,4 +1,5 @@
 // The channel list: the channels that this node stores, followed by those that only its peers store.
+import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
 import { ActionButton, Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
@@ -15,7 +16,8 @@ export const CHANNEL_NAME = {
 
 /** @param {{selected: string | null}} props */
 export function Channels({ selected }) {
-    const { channels, nearby, reload } = useLinksContext();
+    const { channels, nearby, canPost, reload } = useLinksContext();
+    const { canWrite } = useAccess();
     /** @param {string} name */
     const subscribe = (name) => request("POST", "/v1/channels", { json: { name } }).then(reload);
     /** @param {FormData} data */
@@ -29,16 +31,20 @@ export function Channels({ selected }) {
                 <a href=${hrefOf("links", "channel", name)} aria-current=${selected === name ? "page" : undefined}>${name}</a>
                 <small>${annotations}</small></li>`,
             )}
-            ${nearby.map(
+            ${(canWrite ? nearby : []).map(
                 (name) => html`<li key=${name}>${name}
                 <${ActionButton} class="plain" action=${() => subscribe(name)}>Subscribe<//></li>`,
             )}
         </ul>
-        <details><summary>New channel</summary>
+        ${canPost && html`<p><a href=${hrefOf("links", "import")}>Import a file</a></p>`}
+        ${
+            canWrite &&
+            html`<details><summary>New channel</summary>
             <${Form} submit=${submit}>
                 <label>Name <input name="name" ...${CHANNEL_NAME} /></label>
                 <p><button>Create</button></p>
             <//>
-        </details>
+        </details>`
+        }
     </nav>`;
 }

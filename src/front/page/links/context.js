@@ -1,15 +1,17 @@
 // State that the whole Links view shares: the user's author id and name, the channels and the unread notes.
 /** @import {Resource} from "../base/api.js" */
+import { useAccess } from "../base/access.js";
 import { useResource } from "../base/api.js";
 import { Pending } from "../base/components.js";
 import { createContext, html, useContext, useMemo } from "../base/library.js";
-import { useEvent } from "../base/live.js";
+import { useAnnotationChanges } from "../base/live.js";
 import { useUnread } from "./unread.js";
 
 /**
- * `nearby` lists the channels that other nodes store but this node has not subscribed to.
+ * `nearby` lists the channels that other nodes store but this node has not subscribed to. `writable` lists the existing
+ * channels that the user can write to, and `canPost` is also true if the user can create a channel.
  * @typedef {{me: string | null, myName?: string | null, channels: ChannelList["channels"], nearby: string[],
- *     reload: () => void} & ReturnType<typeof useUnread>} LinksState
+ *     writable: string[], canPost: boolean, roleIn: (channel: string) => ChannelRole, reload: () => void} & ReturnType<typeof useUnread>} LinksState
  */
 
 const LinksContext = createContext(/** @type {LinksState | null} */ (null));
@@ -21,14 +23,20 @@ export const useLinksContext = () => /** @type {LinksState} */ (useContext(Links
 export function LinksProvider({ children }) {
     /** @type {Resource<ChannelList>} */
     const { value, error, reload } = useResource("/v1/channels");
+    const { canWrite } = useAccess();
     const { unread, markRead } = useUnread(value?.author);
     /** @type {LinksState | null} */
     const state = useMemo(() => {
         if (!value) return null;
         const { author: me, author_name: myName, channels, nearby = [] } = value;
-        return { me, myName, channels, nearby, unread, markRead, reload };
-    }, [value, unread, markRead, reload]);
-    useEvent("annotation", ({ channel }) => state?.channels.every((each) => each.name !== channel) && reload());
+        const roles = new Map(channels.map(({ name, role }) => [name, role]));
+        /** @param {string} channel */
+        const roleIn = (channel) => roles.get(channel) ?? (canWrite ? "write" : "read");
+        const writable = [...roles.keys()].filter((name) => roleIn(name) !== "read").sort();
+        const canPost = canWrite || writable.length > 0;
+        return { me, myName, channels, nearby, writable, canPost, roleIn, unread, markRead, reload };
+    }, [value, canWrite, unread, markRead, reload]);
+    useAnnotationChanges(reload);
     if (!state) return html`<${Pending} error=${error} retry=${reload} />`;
     return html`<${LinksContext.Provider} value=${state}>${children}<//>`;
 }

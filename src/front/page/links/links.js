@@ -1,17 +1,24 @@
 // The Links view, for reading and writing annotations. The code in this folder calls an annotation a note.
 /** @import {Resource} from "../base/api.js" */
+import { useAccess } from "../base/access.js";
 import { request, useResource, withQuery } from "../base/api.js";
 import { ActionButton, Pending } from "../base/components.js";
+import { lazy } from "../base/lazy.js";
 import { html, useLayoutEffect, useRef } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { Author } from "./author.js";
 import { Bookmarklet } from "./bookmarklet.js";
+import { Channel } from "./channel.js";
 import { Channels } from "./channels.js";
 import { LinksProvider, useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
 import { NameForm } from "./name.js";
 import { NoteList, Notes } from "./notes.js";
 import { Thread } from "./thread.js";
+
+const Import = lazy(async () => (await import("../files/import.js")).Import);
+const Export = lazy(async () => (await import("../files/export.js")).Export);
+const Moderation = lazy(async () => (await import("../people/moderation.js")).Moderation);
 
 const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
 
@@ -85,14 +92,15 @@ function Replies() {
 
 /** @param {{author: string}} props */
 function Profile({ author }) {
-    const { me, myName } = useLinksContext();
+    const { me, myName, canPost } = useLinksContext();
+    const { canWrite } = useAccess();
     /** @type {Resource<AnnotationList>} */
     const { value } = useResource(withQuery("/v1/annotations", { author, muted: "show", limit: 1 }));
     const name = author === me ? myName : value?.annotations[0]?.author_name;
     return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
-        ${author === me ? html`<${NameForm} />` : html`<${MuteButton} author=${author} />`}
+        ${author === me ? canPost && html`<${NameForm} />` : canWrite && html`<${MuteButton} author=${author} />`}
         <${Notes} filter=${{ author, muted: "show" }} empty="This node has no annotations by this author." />`;
 }
 
@@ -102,22 +110,27 @@ function Profile({ author }) {
  */
 const TABS = {
     thread: (link) => html`<${Thread} key=${link} link=${link} />`,
-    channel: (channel) =>
-        html`<h1>${channel}</h1><${Feed} filter=${{ channel }} /><${Notes} filter=${{ channel }} empty="This channel has no annotations yet." />`,
+    channel: (name) => html`<${Channel} name=${name} />`,
+    import: (channel) => html`<${Import} key=${channel} channel=${channel} />`,
+    export: (channel) => html`<${Export} channel=${channel} />`,
+    moderation: (channel) => html`<${Moderation} channel=${channel} />`,
     unread: () => html`<${Unread} />`,
     answers: () => html`<${Replies} />`,
     muted: () => html`<${MutedAuthors} />`,
     author: (author) => html`<${Profile} author=${author} />`,
     search: (q) =>
-        html`<h1>Results for “${q}”</h1><${Notes} filter=${{ q }} empty="No annotation contains this in its text or tags." />`,
+        html`<h1>Results for “${q}”</h1><${Notes} filter=${{ q }} empty="No annotation contains all of these words in its text, tags or link." />`,
 };
 
+const CHANNEL_TABS = ["channel", "import", "export", "moderation"];
+
 const newest = () =>
-    html`<h1>Newest annotations</h1><${Notes} filter=${{}} empty="There are no annotations yet. Paste a link above to write one, or subscribe to a channel." />`;
+    html`<h1>Newest annotations</h1><${Notes} filter=${{}} empty="There are no annotations yet. Paste a link above to see or write its annotations." />`;
 
 /** @param {{selected?: string}} props */
 function TabBar({ selected }) {
     const { me, myName, unread } = useLinksContext();
+    const { isPerson } = useAccess();
     // `replies_to` is the parent note's id, which starts with the id of the parent's author.
     const replies = unread.filter((note) => me && note.replies_to?.startsWith(me)).length;
     /**
@@ -130,7 +143,7 @@ function TabBar({ selected }) {
         ${link("Newest")}
         ${link(unread.length > 0 ? `Unread (${unread.length})` : "Unread", "unread")}
         ${link(replies > 0 ? `Replies to you (${replies})` : "Replies to you", "answers")}
-        ${link("Muted", "muted")}
+        ${!isPerson && link("Muted", "muted")}
         ${me && html`<li><${Author} author=${me} name=${myName} isMe /></li>`}
     </ul></nav>`;
 }
@@ -144,7 +157,7 @@ export function Links({ route: [tab, ...rest] }) {
         <div class="columns">
             <div>${(TABS[tab] ?? newest)(argument)}</div>
             <div class="sidebar">
-                <${Channels} selected=${tab === "channel" ? argument : null} />
+                <${Channels} selected=${CHANNEL_TABS.includes(tab) ? argument : null} />
                 <${Bookmarklet} />
             </div>
         </div>

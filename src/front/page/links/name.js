@@ -16,7 +16,7 @@ export function NameForm() {
         await (name === "" ? request("DELETE", PATH) : request("PUT", PATH, { json: { name } }));
         reload();
     };
-    return html`<${Form} class="row" submit=${submit}>
+    return html`<${Form} class="row fields" draftId="display name" submit=${submit}>
         <label>Your display name <input name="name" maxlength="64" autocomplete="nickname" defaultValue=${myName ?? ""} /></label>
         <button class="primary">Save</button>
     <//>`;

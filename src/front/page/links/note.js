@@ -1,10 +1,11 @@
 // One note in a thread, with its actions.
+import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { ActionButton, Confirm } from "../base/components.js";
+import { ActionButton, ConfirmButton } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
-import { Author } from "./author.js";
+import { Author, shortId } from "./author.js";
 import { Content } from "./content.js";
 import { useLinksContext } from "./context.js";
 import { Versions } from "./versions.js";
@@ -29,20 +30,27 @@ function Origin({ note }) {
 
 /** @param {NoteProps & {onEdit: () => void}} props */
 function OwnerActions({ note, onChanged, onEdit }) {
-    const [isDeleting, setDeleting] = useState(false);
-    const remove = async () => {
-        await request("DELETE", `/v1/annotations/${note.id}?channel=${note.channel}`);
-        onChanged();
-    };
+    const remove = () => request("DELETE", `/v1/annotations/${note.id}?channel=${note.channel}`).then(onChanged);
     return html`
         <button type="button" class="plain" onClick=${onEdit}>Edit</button>
-        <button type="button" class="plain" onClick=${() => setDeleting(true)}>Delete</button>
-        ${
-            isDeleting &&
-            html`<${Confirm} title="Delete your annotation?" verb="Delete" danger action=${remove} onClose=${() => setDeleting(false)}>
+        <${ConfirmButton} title="Delete your annotation?" verb="Delete" action=${remove}>
             <p>The annotation will be permanently deleted from every node. Replies to it will remain.</p>
-        <//>`
-        }`;
+        <//>`;
+}
+
+/** @param {NoteProps} props */
+function ModeratorActions({ note, onChanged }) {
+    const { channel } = note;
+    const author = note.author_name || shortId(note.author);
+    /** @param {string} subject */
+    const put = (subject) => request("PUT", `/v1/moderation/${channel}/${subject}`).then(onChanged);
+    return html`
+        <${ConfirmButton} title="Hide this annotation?" verb="Hide" action=${() => put(`hidden/${note.id}`)}>
+            <p>The annotation will be hidden from everyone in ${channel}. You can undo this on the channel's moderation page.</p>
+        <//>
+        <${ConfirmButton} title=${`Ban ${author}?`} verb="Ban" action=${() => put(`bans/${note.author}`)}>
+            <p>All annotations by ${author} will be hidden from everyone in ${channel}. A banned guest also loses access to the channel. You can undo this on the channel's moderation page.</p>
+        <//>`;
 }
 
 /** @param {NoteProps} props */
@@ -56,7 +64,9 @@ function MuteAction({ note, onChanged }) {
  * @param {NoteProps & {children: Children}} props
  */
 export function Note({ note, onChanged, children }) {
-    const { me } = useLinksContext();
+    const { me, roleIn } = useLinksContext();
+    const { canWrite, isMember } = useAccess();
+    const role = roleIn(note.channel);
     const [openForm, setOpenForm] = useState(() => formWithDraft(note));
     const isMine = note.author === me;
     const onClose = () => setOpenForm(null);
@@ -72,11 +82,13 @@ export function Note({ note, onChanged, children }) {
                 <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a></p>
             ${openForm === "edit" ? html`<${EditForm} ...${{ note, onSaved, onClose }} />` : html`<${Content} note=${note} />`}
             <${Origin} note=${note} />
-            <${Versions} note=${note} isMine=${isMine} onChanged=${onChanged} />
-            <p class="row">
-                <button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>
-                ${isMine ? html`<${OwnerActions} note=${note} onChanged=${onChanged} onEdit=${() => setOpenForm("edit")} />` : html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
-            </p>
+            <${Versions} note=${note} isMine=${isMine && role !== "read"} onChanged=${onChanged} />
+            <div class="row">
+                ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
+                ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onChanged=${onChanged} onEdit=${() => setOpenForm("edit")} />`}
+                ${canWrite && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
+                ${role === "moderate" && isMember && !isMine && html`<${ModeratorActions} note=${note} onChanged=${onChanged} />`}
+            </div>
             ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onSaved, onClose }} />`}
         </article>
         ${children}

@@ -4,7 +4,7 @@ import { useListing, withQuery } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
-import { useEvent } from "../base/live.js";
+import { useAnnotationChanges } from "../base/live.js";
 import { hrefOf } from "../base/route.js";
 import { nameOf } from "./address.js";
 import { Author } from "./author.js";
@@ -50,12 +50,11 @@ export function Notes({ filter, empty }) {
         reload();
     };
     const onChange = () => (isFirstPage ? refresh() : setStale(true));
-    useEvent("annotation", onChange);
-    useEvent("lagged", onChange);
+    useAnnotationChanges(onChange);
     if (!items) return html`<${Pending} error=${error} retry=${reload} />`;
     return html`
         ${isStale && html`<p class="more" role="status"><button type="button" onClick=${refresh}>Show new annotations</button></p>`}
-        ${items.length === 0 && html`<p>${empty}</p>`}
+        ${items.length === 0 && !loadMore && html`<p>${empty}</p>`}
         <${NoteList} notes=${items} />
         <${ErrorMessage} error=${error} />
         <${ShowMore} load=${loadMore} />`;

@@ -5,6 +5,7 @@ import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
 import { count } from "../base/format.js";
 import { html, useEffect, useMemo, useRef, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
+import { hrefOf } from "../base/route.js";
 import { ExternalLink, nameOf } from "./address.js";
 import { isWarning } from "./content.js";
 import { useLinksContext } from "./context.js";
@@ -100,6 +101,20 @@ function usePollUntilStable(notes, reload) {
     }, [notes]);
 }
 
+// Input such as "raft.pdf" or "example.org" can be a link without a scheme, a file name or a part of other links.
+const MAY_BE_SEARCH = /^[^:]{1,64}$/;
+
+/**
+ * Offers a text search for the input, if that search has results.
+ * @param {{text: string}} props
+ */
+function Matches({ text }) {
+    /** @type {Resource<AnnotationList>} */
+    const { value } = useResource(withQuery("/v1/annotations", { q: text, limit: 1 }));
+    if (!value || (value.total === 0 && !value.cursor)) return null;
+    return html`<p><a href=${hrefOf("links", "search", text)}>Show the annotations that contain “${text}”</a></p>`;
+}
+
 /** @type {Annotation[]} */
 const NO_NOTES = [];
 
@@ -114,9 +129,11 @@ export function Thread({ link }) {
     const { roots, replies } = useMemo(() => buildTree([...notes].reverse()), [notes]);
     const parsed = notes[0]?.link ?? { original: link, identity: link, name: null };
     useEvent("annotation", (change) => mayAffect(change, notes) && reload());
+    useEvent("author", reload);
+    useEvent("moderation", reload);
     useEvent("lagged", reload);
     usePollUntilStable(notes, reload);
-    const { markRead } = useLinksContext();
+    const { canPost, markRead } = useLinksContext();
     useEffect(() => markRead(notes), [notes, markRead]);
     useEffect(() => {
         document.title = `${nameOf(parsed)} · Brusio`;
@@ -131,6 +148,6 @@ export function Thread({ link }) {
         </ol>
         <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
         <${MutedNotice} hidden=${value.muted} onShow=${() => setMuted("show")} />
-        <h2>Add an annotation</h2>
-        <${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`;
+        ${value.total === 0 && MAY_BE_SEARCH.test(link) && html`<${Matches} text=${link} />`}
+        ${canPost && html`<h2>Add an annotation</h2><${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`}`;
 }

@@ -3,7 +3,7 @@
 /** @import {Resource} from "../base/api.js" */
 import { useResource } from "../base/api.js";
 import { useCallback, useEffect, useMemo, useState } from "../base/library.js";
-import { useEvent } from "../base/live.js";
+import { useAnnotationChanges } from "../base/live.js";
 
 const TRACKED_NOTES = 200;
 const STORAGE_KEY = "brusio read";
@@ -52,8 +52,7 @@ export function useUnread(me) {
         return () => removeEventListener("storage", onStorage);
     }, []);
 
-    useEvent("annotation", reload);
-    useEvent("lagged", reload);
+    useAnnotationChanges(reload);
 
     const unread = useMemo(
         () =>

@@ -1,6 +1,7 @@
 // The forms for writing a note, replying to a note and editing a note.
+import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { Form, fieldOf } from "../base/components.js";
+import { Form, fieldOf, Select } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
 import { html, useId } from "../base/library.js";
 import { CHANNEL_NAME } from "./channels.js";
@@ -47,13 +48,17 @@ function ContentFields({ note, autofocus }) {
 }
 
 /**
- * The input for a new note's channel. It defaults to `channel`, or else to the channel that the user last wrote to.
+ * The input for a new note's channel. It defaults to `channel`, or else to the channel that the user last wrote to. A
+ * guest cannot create channels, and so chooses from a list.
  * @param {{channel?: string}} props
  */
-function ChannelField({ channel }) {
-    const { channels } = useLinksContext();
+export function ChannelField({ channel }) {
+    const { channels, writable } = useLinksContext();
+    const { canWrite } = useAccess();
     const id = useId();
     const initial = channel || localStorage.getItem(LAST_CHANNEL_KEY) || DEFAULT_CHANNEL;
+    if (!canWrite)
+        return html`<${Select} label="Channel" name="channel" initial=${initial} options=${Object.fromEntries(writable.map((name) => [name, name]))} />`;
     return html`<label>Channel
         <input name="channel" list=${id} defaultValue=${initial} ...${CHANNEL_NAME}
             title=${`${CHANNEL_NAME.title} A new name creates a channel.`} />

@@ -1,0 +1,155 @@
+// Imports a file into a channel. The node converts other programs' formats, and the page uploads the resulting
+// annotations in batches.
+import { request, withQuery } from "../base/api.js";
+import { Form, fieldOf, Select } from "../base/components.js";
+import { count } from "../base/format.js";
+import { html, useState } from "../base/library.js";
+import { hrefOf } from "../base/route.js";
+import { ChannelField } from "../links/write.js";
+import { collectionOf, itemsOf } from "./collection.js";
+
+const BATCH_BYTES_MAX = 900 * 1024;
+const FILE_BYTES_MAX = 8 << 20;
+const CHANNEL_URN = "urn:brusio:channel:";
+const DATE_ORDERS = { "": "Detect from the file", "day-first": "Day first", "month-first": "Month first" };
+
+/**
+ * @typedef {Record<"created" | "replaced" | "unchanged" | "foreign" | "unproven", number>} Totals
+ * @typedef {{count: number, first: string[]}} Lines
+ * @typedef {{left_out: Lines, private: Lines, warnings: Lines, unused_fields: Record<string, number>}} Report
+ */
+
+/**
+ * Returns the items of the file if Brusio exported it from this channel, and undefined otherwise. Such items are
+ * uploaded unchanged, so that they keep their authors and signatures.
+ * @param {File} file
+ * @param {string} channel
+ */
+async function exportedItems(file, channel) {
+    try {
+        /** @type {AnnotationDocument} */
+        const document = JSON.parse(await file.text());
+        return document.id === CHANNEL_URN + channel ? itemsOf(document) : undefined;
+    } catch {
+        return undefined; // The node recognizes the other formats, and explains syntax errors.
+    }
+}
+
+/**
+ * @param {File} file
+ * @param {Query} options
+ * @returns {Promise<{items: object[], report?: Report}>}
+ */
+async function convert(file, options) {
+    if (file.size > FILE_BYTES_MAX)
+        throw new Error("The file is larger than 8 MiB. Import it with the command “brusio annotate import”.");
+    try {
+        return await (await request("POST", withQuery("/v1/annotation-files", options), { body: file })).json();
+    } catch (error) {
+        throw new Error(
+            error.message.replace(/: pass --dates.*/, ". Choose the order of day and month under Options."),
+        );
+    }
+}
+
+/** @param {object[]} items */
+function* batchesOf(items) {
+    const encoder = new TextEncoder();
+    let start = 0;
+    let bytes = 0;
+    for (const [index, item] of items.entries()) {
+        const size = encoder.encode(JSON.stringify(item)).length + 1;
+        if (bytes + size > BATCH_BYTES_MAX && index > start) {
+            yield items.slice(start, index);
+            start = index;
+            bytes = 0;
+        }
+        bytes += size;
+    }
+    if (start < items.length) yield items.slice(start);
+}
+
+/**
+ * @param {string} channel
+ * @param {object[]} items
+ * @param {(fraction: number) => void} onProgress
+ */
+async function upload(channel, items, onProgress) {
+    /** @type {Totals} */
+    const totals = { created: 0, replaced: 0, unchanged: 0, foreign: 0, unproven: 0 };
+    let done = 0;
+    for (const batch of batchesOf(items)) {
+        onProgress(done / items.length);
+        const json = collectionOf("urn:brusio:import", batch);
+        const response = await request("POST", withQuery("/v1/annotations/import", { channel }), { json }).catch(
+            (error) => {
+                if (done === 0) throw error;
+                throw new Error(
+                    `${error.message} (after ${count(done, "annotation")}; import the file again for the rest)`,
+                );
+            },
+        );
+        const counts = await response.json();
+        for (const name of /** @type {(keyof Totals)[]} */ (Object.keys(totals))) totals[name] += counts[name];
+        done += batch.length;
+    }
+    return totals;
+}
+
+/** @param {{lines?: Lines, noun: string, rest?: string}} props */
+function Details({ lines, noun, rest = "" }) {
+    if (!lines?.count) return null;
+    return html`<details><summary>${count(lines.count, noun)} ${rest}</summary>
+        <ul>${lines.first.map((line) => html`<li class="sentence">${line}</li>`)}</ul></details>`;
+}
+
+/** @typedef {{channel: string, totals: Totals, report?: Report}} Outcome */
+
+/** @param {Outcome} props */
+function Summary({ channel, totals, report }) {
+    const { created, replaced, unchanged, foreign, unproven } = totals;
+    const unused = Object.keys(report?.unused_fields ?? {});
+    return html`<div class="card" role="status">
+        <p>Imported ${count(created + replaced + unchanged, "annotation")} into <a href=${hrefOf("links", "channel", channel)}>${channel}</a>: ${created} new, ${replaced} updated, ${unchanged} unchanged.</p>
+        ${foreign > 0 && html`<p>Skipped ${count(foreign, "annotation")} by other authors. To copy them as yours, import the file into another channel.</p>`}
+        ${unproven > 0 && html`<p class="warning">Skipped ${count(unproven, "annotation")} with an invalid signature.</p>`}
+        <${Details} lines=${report?.left_out} noun="item" rest="could not be imported" />
+        <${Details} lines=${report?.private} noun="private item" rest="skipped" />
+        <${Details} lines=${report?.warnings} noun="warning" />
+        ${unused.length > 0 && html`<p class="quiet">Fields that were not imported: ${unused.join(", ")}</p>`}
+    </div>`;
+}
+
+/** @param {{channel: string}} props */
+export function Import({ channel: initial }) {
+    const [progress, setProgress] = useState(/** @type {number | null} */ (null));
+    const [outcome, setOutcome] = useState(/** @type {Outcome | null} */ (null));
+    /** @param {FormData} data */
+    const submit = async (data) => {
+        const file = /** @type {File} */ (data.get("file"));
+        const channel = fieldOf(data, "channel");
+        setOutcome(null);
+        setProgress(0);
+        try {
+            const exported = await exportedItems(file, channel);
+            const options = { channel, dates: fieldOf(data, "dates"), private: fieldOf(data, "private") };
+            const { items, report } = exported ? { items: exported, report: undefined } : await convert(file, options);
+            setOutcome({ channel, report, totals: await upload(channel, items, setProgress) });
+        } finally {
+            setProgress(null);
+        }
+    };
+    return html`<h1>Import annotations</h1>
+        <p>Choose a browser's bookmark file, a table with a column of links, a list of links, an eMule collection, or an export from Brusio, Hypothesis, Pinboard or a similar program. Importing a file twice creates no duplicates.</p>
+        <${Form} class="card" submit=${submit}>
+            <label>File <input type="file" name="file" required /></label>
+            <${ChannelField} channel=${initial} />
+            <details><summary>Options</summary>
+                <${Select} label="Dates such as 01/02/2026" name="dates" options=${DATE_ORDERS} />
+                <label><input type="checkbox" name="private" value="true" /> Also publish private items to all readers of the channel</label>
+            </details>
+            <p><button class="primary">Import</button></p>
+            ${progress !== null && html`<progress value=${progress} aria-label="Import progress" />`}
+        <//>
+        ${outcome && html`<${Summary} ...${outcome} />`}`;
+}

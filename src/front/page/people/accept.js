@@ -1,0 +1,68 @@
+// The page that an invitation link opens. The link stays in the address bar until the invitation has been accepted.
+import { request } from "../base/api.js";
+import { CopyField, Form, fieldOf, Pending } from "../base/components.js";
+import { RelativeTime } from "../base/format.js";
+import { html, useEffect, useState } from "../base/library.js";
+import { restartEvents } from "../base/live.js";
+import { hrefOf } from "../base/route.js";
+import { ROLES } from "./roles.js";
+
+const NOT_FOUND = 404;
+
+/** @param {string} secret */
+function useInvitation(secret) {
+    const [state, setState] = useState(/** @type {{invitation?: Invitation, error?: Error & {status: number}}} */ ({}));
+    const load = () => {
+        request("POST", "/v1/invitation", { json: { secret } })
+            .then((response) => response.json())
+            .then(setState, (error) => setState({ error }));
+    };
+    useEffect(load, [secret]);
+    return { ...state, load };
+}
+
+/** @param {{token: string, channel: string}} props */
+function Welcome({ token, channel }) {
+    return html`<h1>Welcome to Brusio</h1>
+        <p>This browser is now signed in. Save your personal token, for example in a password manager. You need it to sign in again or on another device, and it is shown only once.</p>
+        <${CopyField} label="Your token" value=${token} />
+        <p><a class="button" href=${hrefOf("links", "channel", channel)}>Open ${channel}</a></p>`;
+}
+
+/** @param {{session: Session, onSignedIn: () => Promise<void>}} props */
+export function Accept({ session, onSignedIn }) {
+    const secret = new URLSearchParams(location.hash.slice(1)).get("invite") ?? "";
+    const { invitation, error, load } = useInvitation(secret);
+    const [token, setToken] = useState("");
+    if (error?.status === NOT_FOUND || error?.status === 400)
+        return html`<h1>This invitation is not valid</h1>
+            <p>It has expired, was cancelled or has already been used, or the link is incomplete. Ask for a new link.</p>
+            <p><a href=${hrefOf("links")}>${session.signed_in ? "Open Brusio" : "Sign in with a token"}</a></p>`;
+    if (!invitation) return html`<${Pending} error=${error} retry=${load} />`;
+    const [channel] = invitation.channels;
+    if (token) return html`<${Welcome} token=${token} channel=${channel} />`;
+    /** @param {FormData} data */
+    const submit = async (data) => {
+        const json = { secret, name: fieldOf(data, "name").trim() || undefined };
+        /** @type {{token?: string}} */
+        const accepted = await (await request("POST", "/v1/invitation/accept", { json })).json();
+        restartEvents();
+        if (accepted.token) setToken(accepted.token);
+        await onSignedIn();
+        if (!accepted.token) location.replace(hrefOf("links", "channel", channel));
+    };
+    return html`<h1>You are invited to ${invitation.channels.join(", ")}</h1>
+        <p>Brusio lets people share notes on links. Your access: ${ROLES[invitation.role].toLowerCase()}. This link works once, and expires <${RelativeTime} time=${invitation.expires} />.</p>
+        ${session.signed_in && !session.person && html`<p class="warning">This browser is signed in with a cluster token. If you accept the invitation here, you use it up and continue as a guest.</p>`}
+        <${Form} class="card" submit=${submit}>
+            ${
+                session.person
+                    ? html`<p>You are signed in as ${session.person.name}.</p>`
+                    : html`<label>Your name <input name="name" required maxlength="64" autofocus autocomplete="nickname" defaultValue=${invitation.name ?? ""} /></label>`
+            }
+            <p><button class="primary">Accept invitation</button></p>
+        <//>
+        <h2>Or keep your own copy</h2>
+        <p>With Brusio installed on your computer, you can also read and write offline. Run this command instead of accepting here.</p>
+        <${CopyField} label="Command" value=${`brusio join '${location.href.replaceAll("'", "%27")}'`} />`;
+}

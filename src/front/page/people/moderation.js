@@ -1,0 +1,39 @@
+// A channel's banned authors and hidden notes, each with a button that undoes the decision.
+/** @import {Resource} from "../base/api.js" */
+import { request, useResource } from "../base/api.js";
+import { ActionButton, Pending } from "../base/components.js";
+import { html } from "../base/library.js";
+import { useEvent } from "../base/live.js";
+import { hrefOf } from "../base/route.js";
+import { Author } from "../links/author.js";
+
+/** @param {{channel: string}} props */
+export function Moderation({ channel }) {
+    const path = `/v1/moderation/${encodeURIComponent(channel)}`;
+    /** @type {Resource<ModerationList>} */
+    const { value, error, reload } = useResource(path);
+    useEvent("moderation", reload);
+    useEvent("lagged", reload);
+    if (!value) return html`<${Pending} error=${error} retry=${reload} />`;
+    /** @param {string} subject */
+    const undo = (subject) => () => request("DELETE", `${path}/${subject}`).then(reload);
+    const bans = value.bans.map(
+        ({
+            author,
+            author_name: name,
+        }) => html`<li key=${author} class="row"><${Author} author=${author} name=${name} />
+            <${ActionButton} class="plain" action=${undo(`bans/${author}`)}>Lift ban<//></li>`,
+    );
+    // A note's id consists of its author's id, a hyphen and a number.
+    const hidden = value.hidden.map(({ id, author_name: name }) => {
+        const [author, number] = id.split("-");
+        return html`<li key=${id} class="row"><${Author} author=${author} name=${name} /><code class="quiet">${number}</code>
+            <${ActionButton} class="plain" action=${undo(`hidden/${id}`)}>Show again<//></li>`;
+    });
+    return html`<h1>Moderation of <a href=${hrefOf("links", "channel", channel)}>${channel}</a></h1>
+        <p>To hide an annotation or ban its author, open the annotation's link and use the buttons below the annotation.</p>
+        <h2>Banned authors</h2>
+        ${bans.length === 0 ? html`<p>Nobody is banned.</p>` : html`<ul class="rows" aria-label="Banned authors">${bans}</ul>`}
+        <h2>Hidden annotations</h2>
+        ${hidden.length === 0 ? html`<p>No annotation is hidden.</p>` : html`<ul class="rows" aria-label="Hidden annotations">${hidden}</ul>`}`;
+}

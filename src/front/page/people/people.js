@@ -1,0 +1,102 @@
+// The People view: invitations, and the guests with their channels and devices.
+/** @import {Listing, Resource} from "../base/api.js" */
+import { request, useListing, useResource } from "../base/api.js";
+import { ActionButton, ConfirmButton, ErrorMessage, Form, Pending, Select, ShowMore } from "../base/components.js";
+import { RelativeTime } from "../base/format.js";
+import { html, useEffect, useState } from "../base/library.js";
+import { Author } from "../links/author.js";
+import { InvitationLink, InviteForm, invite, OpenInvitations } from "./invitations.js";
+import { ROLES } from "./roles.js";
+
+// No event reports that an invitation was accepted, so the view polls.
+const REFRESH_MS = 5000;
+const CREDENTIALS = { token: "Browser sign-in", device: "Own node" };
+
+/** @typedef {{person: Person, channels: string[], onChanged: () => void}} GuestProps */
+
+/** @param {GuestProps} props */
+function AccessForm({ person, channels, onChanged }) {
+    const options = { "": "No access", ...ROLES };
+    /** @param {FormData} data */
+    const submit = async (data) => {
+        const json = { channels: { [String(data.get("channel"))]: data.get("role") || null } };
+        await request("PATCH", `/v1/people/${person.id}`, { json });
+        onChanged();
+    };
+    return html`<${Form} class="row fields" submit=${submit}>
+        <${Select} label="Channel" name="channel" options=${Object.fromEntries(channels.map((name) => [name, name]))} initial=${person.channels[0]?.name} />
+        <${Select} label="New access" name="role" options=${options} initial="write" />
+        <button>Change access</button>
+    <//>`;
+}
+
+/** @param {GuestProps} props */
+function Devices({ person, onChanged }) {
+    const [link, setLink] = useState("");
+    const [first] = person.channels;
+    const addDevice = async () =>
+        setLink(await invite({ person: person.id, channels: [first.name], role: first.role }));
+    const rows = person.credentials.map(
+        ({
+            id,
+            kind,
+            created,
+        }) => html`<li key=${id} class="row"><span>${CREDENTIALS[kind]}, added <${RelativeTime} time=${created} /></span>
+            <${ConfirmButton} title="Remove this device?" verb="Remove" action=${() => request("DELETE", `/v1/people/${person.id}/credentials/${id}`).then(onChanged)}>
+                <p>The device will lose access. ${person.name} can keep using other devices.</p>
+            <//></li>`,
+    );
+    return html`<ul aria-label="Devices">${rows}</ul>
+        ${first && html`<p><${ActionButton} action=${addDevice}>Create a link for another device<//></p>`}
+        ${link && html`<${InvitationLink} link=${link} />`}`;
+}
+
+/** @param {GuestProps} props */
+function Guest(props) {
+    const { person, onChanged } = props;
+    const [isOpen, setOpen] = useState(false);
+    const access = person.channels.map(({ name, role }) => `${name} (${role})`).join(", ") || "no channels";
+    const revoke = () => request("DELETE", `/v1/people/${person.id}`).then(onChanged);
+    const actions = html`<button type="button" class="plain" aria-label=${`Manage ${person.name}`} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>Manage</button>
+        <${ConfirmButton} name=${`Revoke ${person.name}`} title=${`Revoke ${person.name}?`} verb="Revoke" action=${revoke}>
+            <p>${person.name} will permanently lose access on all devices, but keeps any copy that is already there. Annotations that the cluster has confirmed stay visible. To hide them, also ban the author.</p>
+        <//>`;
+    return html`<li>
+        <div class="row"><${Author} author=${person.id} name=${person.name} />
+            ${person.revoked ? html`<span class="state bad">revoked</span>` : html`<span class="quiet">${access}</span>${actions}`}</div>
+        ${isOpen && !person.revoked && html`<div class="card"><${AccessForm} ...${props} /><${Devices} ...${props} /></div>`}
+    </li>`;
+}
+
+/**
+ * The route can name the channel that the invitation form preselects.
+ * @param {ViewProps} props
+ */
+export function People({ route: [selected] }) {
+    /** @type {Resource<ChannelList>} */
+    const channelList = useResource("/v1/channels");
+    /** @type {Resource<{invitations: Invitation[]}>} */
+    const invitations = useResource("/v1/invitations");
+    /** @type {Listing<Person>} */
+    const { items, error, loadMore, isFirstPage, reload } = useListing("/v1/people", "people");
+    useEffect(() => {
+        const timer = setInterval(() => {
+            if (document.hidden) return;
+            invitations.reload();
+            if (isFirstPage) reload();
+        }, REFRESH_MS);
+        return () => clearInterval(timer);
+    }, [isFirstPage]);
+    if (!channelList.value) return html`<${Pending} error=${channelList.error} retry=${channelList.reload} />`;
+    const channels = channelList.value.channels.map(({ name }) => name).sort();
+    return html`<h1>People</h1>
+        <p>A guest can use only the channels that you choose, and has no access to the rest of the cluster.</p>
+        <h2>Invite a guest</h2>
+        <${InviteForm} channels=${channels} selected=${selected} onCreated=${invitations.reload} />
+        <${OpenInvitations} resource=${invitations} />
+        <h2>Guests</h2>
+        ${items ? html`<${ErrorMessage} error=${error} />` : html`<${Pending} error=${error} retry=${reload} />`}
+        ${items?.length === 0 && !loadMore && html`<p>Nobody has accepted an invitation yet.</p>`}
+        <ul class="rows" aria-label="Guests">${items?.map((person) => html`<${Guest} key=${person.id} person=${person} channels=${channels} onChanged=${reload} />`)}</ul>
+        <${ShowMore} load=${loadMore} />`;
+}

@@ -1,0 +1,53 @@
+// Importing, searching and exporting annotations.
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import test from "node:test";
+import { button, nodes, withSession } from "./browser.mjs";
+
+const [here] = nodes;
+const TABLE = `url,title,date,mood
+https://example.org/Paxos%20Made%20Simple.pdf,A short paper,01/02/2026,happy
+,No link,,
+`;
+
+async function importFile(page, name, contents) {
+    await page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/plain", buffer: contents });
+    await button(page, "Import").click();
+}
+
+async function exportFile(page, format) {
+    await page.getByLabel("Format").selectOption(format);
+    const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Download").click()]);
+    assert.equal(download.suggestedFilename(), `papers.${format}`);
+    return readFile(await download.path());
+}
+
+test("a table is imported, found by its file name, exported and imported again", () =>
+    withSession(here, async (page) => {
+        await page.getByRole("link", { name: "Import a file" }).click();
+        await page.getByLabel("Channel", { exact: true }).fill("papers");
+        await importFile(page, "papers.csv", Buffer.from(TABLE));
+        await page.getByText("Choose the order of day and month").waitFor();
+        await page.getByText("Options", { exact: true }).click();
+        await page.getByLabel("Dates such as").selectOption("day-first");
+        await button(page, "Import").click();
+        await page.getByText("1 new, 0 updated, 0 unchanged").waitFor();
+        await page.getByText("1 item could not be imported").waitFor();
+        await page.getByText("Fields that were not imported: mood").waitFor();
+
+        await page.getByLabel("Paste a link").fill("simple.pdf");
+        await button(page, "Search").click();
+        await page.getByRole("link", { name: "Show the annotations that contain" }).click();
+        await page.getByText("A short paper").waitFor();
+
+        await page.getByRole("navigation", { name: "Channels" }).getByRole("link", { name: "papers" }).click();
+        await page.getByRole("link", { name: "Export" }).click();
+        const files = { json: await exportFile(page, "json"), csv: await exportFile(page, "csv") };
+        assert.match(String(await exportFile(page, "html")), /<A HREF="https:\/\/example.org\/Paxos/);
+        await page.goto(`${here}/#/links/import/papers`);
+        for (const [format, contents] of Object.entries(files)) {
+            await page.reload();
+            await importFile(page, `papers.${format}`, contents);
+            await page.getByText("0 new, 0 updated, 1 unchanged").waitFor();
+        }
+    }));
