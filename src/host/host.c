@@ -434,6 +434,15 @@ void host_on_survey(struct host *host, const struct net_survey *survey)
     run(host, &event);
 }
 
+bool host_call(struct host *host, node_call *call, void *context)
+{
+    struct node_event event = {.kind = NODE_EVENT_CALL, .call = call, .context = context};
+    if (host->node == NULL || host->failure != ERR_OK)
+        return false;
+    run(host, &event);
+    return true;
+}
+
 void host_on_wake(struct host *host)
 {
     struct node_event event = {.kind = NODE_EVENT_TICK};

@@ -48,6 +48,10 @@ void host_on_wake(struct host *host);
 void host_on_beacon(struct host *host, uint64_t store_id, struct slice address);
 void host_on_survey(struct host *host, const struct net_survey *survey);
 
+// Runs `call` as one step of the node, and carries out its effects. Returns false, without running
+// it, if the node has not started yet or has failed.
+bool host_call(struct host *host, node_call *call, void *context);
+
 // Asks the node to leave in good order: others take over before it goes. host_has_left tells when
 // they have; without a majority of voters they never do.
 void host_stop(struct host *host);

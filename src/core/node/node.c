@@ -544,6 +544,9 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         membership_on_beacon(&node->membership, effects, event->peer, event->address);
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
+    case NODE_EVENT_CALL:
+        peering_call(&node->peering, &node->agreement, effects, event);
+        break;
     case NODE_EVENT_SURVEY:
         bootstrap_on_survey(&node->bootstrap, event->survey);
         break;

@@ -55,6 +55,9 @@ struct node_config {
     space_fit *signed_fits;      // what signed keyspaces may hold; NULL: anything
     const struct space_labelling *signed_labelling; // what their keys are found by; NULL: nothing
     const struct signing_secret *author; // signs what users of this node write; NULL: nobody
+    // The person's number and the device's ID if this roaming peer is a guest (core/guest), else 0.
+    uint32_t guest_person;
+    uint64_t guest_device;
 };
 
 struct node_status {
@@ -75,6 +78,17 @@ struct node_status {
     uint64_t sync_bytes;
 };
 
+struct peering;
+
+// The parts of a node that the guest protocol (core/guest) works on during one step.
+struct node_parts {
+    struct peering *peering;
+    struct agreement *agreement;
+    struct effects *effects;
+};
+
+typedef void node_call(void *context, const struct node_parts *parts);
+
 enum node_event_kind {
     NODE_EVENT_TICK,
     NODE_EVENT_MESSAGE,
@@ -84,6 +98,7 @@ enum node_event_kind {
     NODE_EVENT_STOP,        // the process is about to end: leave in good order
     NODE_EVENT_DATA_FAILED, // the data store has failed: leave, and trust nothing of it
     NODE_EVENT_BEACON,      // another node says where it is, or somebody says it after it
+    NODE_EVENT_CALL,        // runs `call` as a step of this node
     NODE_EVENT_SURVEY       // the nodes that answer at a host name in `join_address`
 };
 
@@ -98,6 +113,8 @@ struct node_event {
     uint64_t handle;      // of a request, below NODE_HANDLE_MAX
     const struct request *request;
     const struct net_survey *survey;
+    node_call *call;
+    void *context; // for `call`
 };
 
 #define NODE_HANDLE_MAX (UINT64_C(1) << 62)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/gossip/control.h"
+#include "core/node/guest_requests.h"
 
 enum {
     NOTE_LOOK_US = 1000 * 1000,      // between looks at whom to remember
@@ -42,6 +43,7 @@ static struct replica_setting setting_of(const struct peering *peering,
                   .is_signed = optimistic->is_signed,
                   .fits = holds_notes ? peering->signed_fits : NULL,
                   .labelling = holds_notes ? peering->signed_labelling : NULL,
+                  .person = peering->guest_person,
                   .has_owner = optimistic->has_owner,
                   .owner = optimistic->owner},
         .rumor_k = optimistic->rumor_k,
@@ -91,16 +93,19 @@ static void note(struct peering *peering, uint32_t keyspace, struct slice channe
 }
 
 // A channel is kept across restarts.
-static enum err keep_channel(struct peering *peering, const struct optimistic_keyspace *optimistic,
-                             struct slice channel)
+enum err peering_keep_channel(struct peering *peering, const struct optimistic_keyspace *optimistic,
+                              struct slice channel, uint64_t id)
 {
     const struct replica *replica =
         replica_find_any_named(&peering->gossip, optimistic->id, channel);
+    if (replica != NULL && id != 0 && replica->space.id != id)
+        gossip_drop(&peering->gossip, replica->space.id);
     if (replica != NULL)
         return replica->leaving ? ERR_BUSY : ERR_OK;
     if (channel.length > 0 && !optimistic->has_owner && replica_channels_are_full(&peering->gossip))
         return ERR_FULL;
-    enum err error = keep(peering, optimistic, channel, id_of(peering, optimistic->id, channel));
+    enum err error =
+        keep(peering, optimistic, channel, id != 0 ? id : id_of(peering, optimistic->id, channel));
     if (error != ERR_OK)
         return error;
     note(peering, optimistic->id, channel, SUBSCRIPTION_KEPT);
@@ -183,7 +188,7 @@ static void on_channel(void *context, uint64_t id, uint32_t keyspace, struct sli
     if (!is_wanted(peering, optimistic, channel))
         return;
     // Without room for more, others keep it.
-    enum err error = keep_channel(peering, optimistic, channel);
+    enum err error = peering_keep_channel(peering, optimistic, channel, 0);
     (void)error;
 }
 
@@ -194,6 +199,8 @@ void peering_init(struct peering *peering, const struct node_config *config,
     peering->agreement = agreement;
     peering->data = data;
     peering->roams = config->roams;
+    peering->guest_person = config->guest_person;
+    peering->guest_device = config->guest_device;
     peering->wanted = config->keyspaces;
     peering->wanted_count = config->keyspace_count;
     peering->signed_fits = config->signed_fits;
@@ -446,7 +453,8 @@ static void tell_primaries(struct peering *peering)
 void peering_on_map(struct peering *peering, struct effects *effects)
 {
     begin(peering, effects);
-    meet_members(peering);
+    if (peering->guest_person == 0)
+        meet_members(peering);
     tell_primaries(peering);
     drop_deleted(peering);
     keep_all(peering);
@@ -493,6 +501,18 @@ void peering_on_durable(struct peering *peering, struct effects *effects, uint64
     gossip_on_durable(&peering->gossip, effects, token);
 }
 
+void peering_call(struct peering *peering, struct agreement *agreement, struct effects *effects,
+                  const struct node_event *event)
+{
+    const struct node_parts parts = {
+        .peering = peering, .agreement = agreement, .effects = effects};
+    begin(peering, effects);
+    tell_primaries(peering);
+    pace_begin_step(&peering->gossip, effects);
+    event->call(event->context, &parts);
+    effects_wake(effects, peering->gossip.wake_us);
+}
+
 // --- requests
 
 static void answer(struct effects *effects, uint64_t handle, enum err error)
@@ -533,10 +553,12 @@ static enum err change_kept(struct peering *peering, const struct optimistic_key
     if (is_channel != optimistic->is_family ||
         (is_channel && !keyspace_name_is_valid(request->channel)))
         return ERR_INVALID;
+    if (peering->guest_person != 0)
+        return guest_request_check(&peering->gossip, peering->guest_device, request);
     if (request->kind == REQUEST_UNSUBSCRIBE)
         return unsubscribe(peering, optimistic, request->channel);
     if (request->kind == REQUEST_SUBSCRIBE || (is_channel && request->kind == REQUEST_PUT))
-        return keep_channel(peering, optimistic, request->channel);
+        return peering_keep_channel(peering, optimistic, request->channel, 0);
     return ERR_OK;
 }
 

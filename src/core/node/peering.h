@@ -24,6 +24,8 @@ struct peering {
     const struct store *data;
     struct gossip gossip;
     bool roams;
+    uint32_t guest_person; // as in struct node_config
+    uint64_t guest_device;
     const char *const *wanted; // names that a roaming peer was told to keep; borrowed
     unsigned wanted_count;     // 0: all
     space_fit *signed_fits;
@@ -66,6 +68,16 @@ void peering_on_message(struct peering *peering, struct effects *effects, uint64
 void peering_on_beacon(struct peering *peering, struct effects *effects, uint64_t store_id,
                        struct slice address);
 void peering_on_durable(struct peering *peering, struct effects *effects, uint64_t token);
+
+// Runs the function of a NODE_EVENT_CALL.
+void peering_call(struct peering *peering, struct agreement *agreement, struct effects *effects,
+                  const struct node_event *event);
+// Starts replicating a channel, from within such a function. An `id` of 0 selects the channel's
+// current generation. Any other `id` is the space ID to use: a replica with a different ID is then
+// dropped first, and the result is ERR_BUSY until it is gone.
+WARN_UNUSED enum err peering_keep_channel(struct peering *peering,
+                                          const struct optimistic_keyspace *family,
+                                          struct slice channel, uint64_t id);
 
 // Whether the request is about an optimistic keyspace; then it is answered here.
 bool peering_request(struct peering *peering, struct effects *effects, uint64_t handle,

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/causal/origin_range.h"
 #include "core/space/space_labels.h"
 #include "core/space/space_records.h"
 #include "core/space/space_signers.h"
@@ -275,9 +276,12 @@ static void draw_origin(struct space *space)
         space->next = space->last_next;
         return;
     }
-    do
-        space->origin = rng_u64(&space->rng);
-    while (space->origin == 0 || is_named(space, space->origin));
+    uint32_t person = space->setting.person;
+    do {
+        uint64_t random = rng_u64(&space->rng);
+        space->origin = person != 0 ? origin_of_person(person, random) : random;
+    } while (space->origin == 0 || origin_person(space->origin) != person ||
+             is_named(space, space->origin));
     space->next = 1;
 }
 

@@ -1,0 +1,27 @@
+#include "core/node/guest_requests.h"
+
+#include "core/gossip/control.h"
+
+static bool may_write(const struct gossip *gossip, struct slice channel, uint64_t device)
+{
+    return control_access_of_device(control_find(gossip, channel), device).role >=
+           CHANNEL_ROLE_WRITE;
+}
+
+enum err guest_request_check(const struct gossip *gossip, uint64_t device,
+                             const struct request *request)
+{
+    switch (request->kind) {
+    case REQUEST_READ:
+    case REQUEST_LIST:
+    case REQUEST_SCAN:
+        return ERR_OK;
+    case REQUEST_PUT:
+    case REQUEST_DELETE:
+        return may_write(gossip, request->channel, device) ? ERR_OK : ERR_FORBIDDEN;
+    case REQUEST_SUBSCRIBE:
+        return control_find(gossip, request->channel) != NULL ? ERR_OK : ERR_FORBIDDEN;
+    default:
+        return ERR_FORBIDDEN;
+    }
+}
