@@ -266,6 +266,7 @@ static bool make_room(struct gossip *gossip)
         return true;
     for (struct list *at = gossip->carried.next; at != &gossip->carried; at = at->next) {
         struct carried *carried = LIST_ITEM(at, struct carried, link);
+        // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): end() unlinks an entry before it frees it.
         if (carried->is_paused && gossip->now_us - carried->paused_us >= ABANDONED_US) {
             end(gossip, carried);
             return true;
