@@ -109,4 +109,8 @@ void annotation_encode(struct buf *out, const struct annotation *annotation);
 WARN_UNUSED enum err annotation_decode(const struct annotation_id *id, struct slice value,
                                        struct annotation *out);
 
+// Returns the proof in an encoded annotation without decoding the rest, or no bytes if it has none.
+// The result points into `value`.
+struct slice annotation_value_proof(struct slice value);
+
 #endif

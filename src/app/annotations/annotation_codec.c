@@ -115,6 +115,17 @@ static enum err decode_proven(const struct annotation_id *id, struct cursor *in,
     return annotation_check_linked(out) == ERR_OK ? ERR_OK : ERR_INVALID;
 }
 
+struct slice annotation_value_proof(struct slice value)
+{
+    struct cursor in = cursor_of(value);
+    if (cursor_u8(&in) != VERSION_PROOF)
+        return slice_of(NULL, 0);
+    if ((cursor_u8(&in) & FLAG_REPLY) != 0)
+        cursor_bytes(&in, ANNOTATION_KEY_BYTES);
+    cursor_counted(&in);
+    return cursor_bytes(&in, cursor_left(&in));
+}
+
 enum err annotation_decode(const struct annotation_id *id, struct slice value,
                            struct annotation *out)
 {

@@ -124,10 +124,17 @@ static bool fits(const struct annotation_import *import, const struct annotation
     return does;
 }
 
-// Another's parent has another id in this cluster.
-static void move_parent(const struct annotation_id *own, struct annotation *out)
+static bool keeps_id(const struct annotation_import *import, const struct annotation_id *id)
 {
-    if (annotation_is_reply(out) && !is_of(&out->replies_to, own))
+    return import->signs_for != NULL && import->signs_for(import->context, id->author);
+}
+
+// Another's parent has another id in this cluster.
+static void move_parent(const struct annotation_import *import, const struct annotation_id *own,
+                        struct annotation *out)
+{
+    if (annotation_is_reply(out) && !is_of(&out->replies_to, own) &&
+        !keeps_id(import, &out->replies_to))
         out->replies_to = annotation_id_adopted(own->author, &out->replies_to);
 }
 
@@ -147,8 +154,11 @@ static enum annotation_claim claim_of_other(struct annotation_import *import, co
         return ANNOTATION_UNPROVEN;
     if (proof.space == here)
         return ANNOTATION_FOREIGN; // it was said here first
-    move_parent(own, out);
+    struct annotation_id original = out->id;
+    move_parent(import, own, out);
     adopt(import, own, out);
+    if (keeps_id(import, &original))
+        out->id = original;
     return fits(import, out) ? ANNOTATION_OURS : ANNOTATION_UNPROVEN;
 }
 
@@ -163,7 +173,7 @@ static void keep_proof(struct annotation_import *import, const json_t *item,
     if (first.length < import->proof.length)
         out->proof = first;
     if (proof.space != import->space_of(import->context, out->channel))
-        move_parent(own, out);
+        move_parent(import, own, out);
 }
 
 enum err annotation_import_read(struct annotation_import *import, size_t index,

@@ -25,6 +25,9 @@ struct annotation_import {
     bool has_older_members;
     // The space that a channel is here, as proofs name it; 0 if there is none yet.
     uint64_t (*space_of)(void *context, struct slice channel);
+    // Returns whether the importer can sign for this author. A proven annotation of such an author
+    // keeps its id. May be NULL.
+    bool (*signs_for)(void *context, const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
     void *context;
     struct annotation_id *ids; // owned; of the items, in order; after annotation_import_index
     size_t id_count;

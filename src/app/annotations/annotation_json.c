@@ -80,6 +80,16 @@ static json_t *signer_to_json(struct slice bytes)
     return is_signed ? annotation_author_to_json(&proof.id) : json_null();
 }
 
+// Returns whether a restore has stored the annotation under its original id, which makes it its
+// author's own note again.
+static bool is_restored_for_author(const struct annotation *annotation)
+{
+    struct annotation_proof proof;
+    return annotation->proof.length > 0 &&
+           annotation_proof_read(annotation->proof, &proof) == ERR_OK &&
+           annotation_id_equal(&proof.id, &annotation->id);
+}
+
 json_t *annotation_to_json(const struct annotation *annotation)
 {
     json_t *object = new_object();
@@ -97,9 +107,10 @@ json_t *annotation_to_json(const struct annotation *annotation)
     members_put(object, "replies_to",
                 annotation_is_reply(annotation) ? annotation_id_to_json("", &annotation->replies_to)
                                                 : json_null());
-    members_put(object, "via",
-                annotation->via.length > 0 ? members_new_string("", annotation->via) : json_null());
-    members_put(object, "signed_by", signer_to_json(annotation->proof));
+    bool is_own = is_restored_for_author(annotation);
+    bool has_via = annotation->via.length > 0 && !is_own;
+    members_put(object, "via", has_via ? members_new_string("", annotation->via) : json_null());
+    members_put(object, "signed_by", is_own ? json_null() : signer_to_json(annotation->proof));
     members_put(object, "created", members_new_time(annotation->created_ms));
     members_put(object, "modified", members_new_time(annotation->modified_ms));
     return object;

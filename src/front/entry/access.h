@@ -14,11 +14,15 @@
 
 // The prefix of every named token. It lets people and secret scanners recognize a leaked token.
 #define ACCESS_TOKEN_START "brusio_"
+#define ACCESS_PERSON_BYTES 16u
 
 // A zeroed value describes an unauthenticated client, which has no role and no scope.
 struct access {
     struct permit permit; // has an empty name for the root token
     uint64_t epoch;       // epoch of the last cluster map that contained the token
+    // Set for a personal token, which only the HTTP server accepts (front/http/server/personal.h).
+    bool is_personal;
+    uint8_t person[ACCESS_PERSON_BYTES];
 };
 
 // Returns the permissions of the root token.

@@ -10,6 +10,7 @@
 #include "front/http/admin/metrics_history.h"
 #include "front/entry/listener.h"
 #include "front/http/routes.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/stream.h"
 #include "front/http/server/upload.h"
 #include "front/http/server/worker.h"
@@ -56,6 +57,8 @@ enum {
 };
 
 struct http_server {
+    struct repair *repair;
+    uint64_t recheck_us; // when the personal tokens of open streams are checked next
     struct front front;
     struct MHD_Daemon *daemon;
     int fd; // of an epoll: readable when the library or the worker has something to do
@@ -376,6 +379,8 @@ static void end(struct http_server *server)
     if (server->daemon != NULL)
         MHD_stop_daemon(server->daemon);
     worker_free(server->front.worker);
+    registry_close(server->front.registry);
+    repair_close(server->repair);
     if (server->fd >= 0)
         close(server->fd);
 }
@@ -394,6 +399,9 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     front_init(&server->front, config->host, config->clock);
     set_limits(&server->front, config);
     server->front.added = config->routes;
+    server->front.registry = registry_open(config->host, config->clock);
+    server->repair = repair_open(server->front.registry, config->host, config->clock,
+                                 config->routes != NULL ? config->routes->read_name : NULL);
     server->front.is_secret = config->certificate_callback != NULL;
     server->front.callers.is_secret = server->front.is_secret;
     server->front.reporter = config->routes != NULL ? config->routes->reporter : NULL;
@@ -441,6 +449,11 @@ int http_server_fd(const struct http_server *server)
     return server->fd;
 }
 
+struct registry *http_server_registry(const struct http_server *server)
+{
+    return server->front.registry;
+}
+
 uint16_t http_server_port(const struct http_server *server)
 {
     return server->port;
@@ -451,16 +464,39 @@ static bool report_is_due(const struct front *front)
     return front->report != NULL && front->reporter->is_due(front->report);
 }
 
+// Personal tokens are revoked in the registry, without a new cluster map.
+static void recheck_streams(struct http_server *server)
+{
+    struct front *front = &server->front;
+    bool is_due = front->streams.count > 0 && front_now_us(front) >= server->recheck_us;
+    if (!is_due && !front_has_new_map(front))
+        return;
+    server->recheck_us = front_now_us(front) + PERSONAL_RECHECK_MS * UINT64_C(1000);
+    stream_end_revoked(front);
+}
+
+static uint64_t registry_timeout_ms(const struct http_server *server)
+{
+    uint64_t jobs_us = registry_due_us(server->front.registry);
+    uint64_t repair_us = repair_due_us(server->repair);
+    uint64_t due_us = jobs_us < repair_us ? jobs_us : repair_us;
+    if (due_us == UINT64_MAX)
+        return UINT64_MAX;
+    uint64_t now_us = front_now_us(&server->front);
+    return due_us <= now_us ? 0 : (due_us - now_us + 999) / 1000;
+}
+
 void http_server_run(struct http_server *server)
 {
     front_look_for_pause(&server->front);
-    if (front_has_new_map(&server->front))
-        stream_end_revoked(&server->front);
+    recheck_streams(server);
     front_look_at_map(&server->front);
     front_expire(&server->front);
     callers_expire(&server->front.callers);
     server->front.resumed = false;
     worker_collect(server->front.worker);
+    repair_run(server->repair);
+    registry_run(server->front.registry);
     intake_run(&server->front);
     exchange_run_turn(&server->front);
     if (cluster_publisher_is_due(&server->front))
@@ -480,6 +516,9 @@ uint64_t http_server_timeout_ms(struct http_server *server)
     uint64_t callers_ms = callers_expiry_ms(&server->front.callers);
     uint64_t streams_ms = stream_expiry_ms(&server->front);
     uint64_t history_ms = metrics_history_due_ms(&server->front);
+    uint64_t registry_ms = registry_timeout_ms(server);
+    if (registry_ms < expiry_ms)
+        expiry_ms = registry_ms;
     if (callers_ms < expiry_ms)
         expiry_ms = callers_ms;
     if (streams_ms < expiry_ms)
@@ -495,8 +534,9 @@ uint64_t http_server_timeout_ms(struct http_server *server)
 bool http_server_wants_run(struct http_server *server)
 {
     MHD_UNSIGNED_LONG_LONG library_ms = 0;
-    return server->front.resumed || !list_empty(&server->front.turns) ||
-           front_has_new_map(&server->front) || cluster_publisher_is_due(&server->front) ||
-           report_is_due(&server->front) || stream_any_is_ready(&server->front) ||
+    return server->front.resumed || registry_wants_run(server->front.registry) ||
+           !list_empty(&server->front.turns) || front_has_new_map(&server->front) ||
+           cluster_publisher_is_due(&server->front) || report_is_due(&server->front) ||
+           stream_any_is_ready(&server->front) ||
            (MHD_get_timeout(server->daemon, &library_ms) == MHD_YES && library_ms == 0);
 }

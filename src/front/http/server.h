@@ -28,6 +28,7 @@
 #define HTTP_CONNECTIONS_MAX 1024
 
 struct http_server;
+struct registry;
 struct routes;
 
 // Zero in a number takes the default.
@@ -76,6 +77,10 @@ void http_server_set_proxies(struct http_server *server, const struct trusted_pr
 
 // To be polled for readability; it stays the same.
 int http_server_fd(const struct http_server *server);
+
+// Returns the registry of people (registry/registry.h), which the server runs. It is valid until
+// the server is closed.
+struct registry *http_server_registry(const struct http_server *server);
 
 // The port that it listens on.
 uint16_t http_server_port(const struct http_server *server);

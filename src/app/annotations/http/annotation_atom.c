@@ -15,6 +15,7 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "front/http/server/forwarded.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -111,8 +112,10 @@ static void append_address(struct buf *out, const struct exchange *exchange,
 {
     buf_append_format(out, "/atom?%s=", subject->name);
     percent_append(out, value_of(subject));
-    if (exchange->access.permit.name[0] != '\0')
-        buf_append_format(out, "&for=%s", exchange->access.permit.name);
+    if (exchange->access.permit.name[0] != '\0') {
+        buf_append_format(out, "&for=");
+        personal_append_handle(out, &exchange->access);
+    }
     buf_append_format(out, "&key=");
     append_key(out, exchange, subject);
 }
@@ -144,7 +147,7 @@ static void append_title(struct buf *out, const struct exchange *exchange,
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
     buf_append_format(out, "%s", subject->title);
     json_t *name = annotation_author_parse(value_of(subject), author) == ERR_OK
-                       ? author_names_read(exchange, author)
+                       ? author_names_read(exchange, slice_of(NULL, 0), author)
                        : json_null();
     if (json_is_string(name))
         buf_append_slice(out, slice_of_json(name));
@@ -201,12 +204,10 @@ static void show(struct exchange *exchange, json_t *page)
 // permissions. Returns false if the token no longer exists.
 static bool take_permit(struct exchange *exchange)
 {
-    const struct cluster_map *map = host_map(exchange->front->host);
-    struct slice name = exchange_argument(exchange, "for");
-    const struct permit *permit = cluster_map_permit_named(map, name);
-    if (permit != NULL)
-        exchange->access = access_of_permit(map, permit);
-    return name.bytes == NULL || permit != NULL;
+    struct slice handle = exchange_argument(exchange, "for");
+    return handle.bytes == NULL ||
+           (personal_find_handle(exchange->front, handle, &exchange->access) == ERR_OK &&
+            (!exchange->access.is_personal || personal_load(exchange) == ERR_OK));
 }
 
 static bool check_key(struct exchange *exchange, const struct subject *subject)

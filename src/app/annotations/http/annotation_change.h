@@ -3,18 +3,22 @@
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_CHANGE_H
 
 #include "app/annotations/http/annotation_target.h"
+#include "core/gossip/control_record.h"
 #include "core/gossip/feed.h"
 
 // A change to an annotation or, if `is_name` is set, to an author's display name.
 struct annotation_change {
     bool is_name;
+    // CONTROL_NAME, CONTROL_HIDE, CONTROL_BAN or CONTROL_DELETION if a control record has changed,
+    // and otherwise CONTROL_NONE. A ban sets only the author in `id`, and a deletion sets no `id`.
+    enum control_kind control;
     uint32_t family;
     struct annotation_channel channel;
     struct annotation_id id;
 };
 
 // Decodes an entry of the node's change feed into `out`. Returns false if the change concerns
-// neither an annotation nor an author name.
+// neither an annotation, nor an author name, nor the visibility of annotations.
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 

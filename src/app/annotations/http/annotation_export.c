@@ -69,6 +69,8 @@ static void append_path(struct buf *out, const struct work *work, const struct p
     struct buf bytes;
     buf_append_slice(out, slice_of_text("/v1/annotations/export?channel="));
     buf_append(out, work->target.channel, work->target.channel_length);
+    if (work->scan.with_hidden)
+        buf_append_slice(out, slice_of_text("&hidden=true"));
     if (place->start > 0) {
         buf_init(&bytes, PLACE_BYTES);
         buf_append_u64_be(&bytes, place->start);
@@ -167,17 +169,30 @@ static bool take_cursor(struct exchange *exchange, struct place *out)
     return false;
 }
 
+static bool take_hidden(struct exchange *exchange, struct work *work)
+{
+    struct slice text = exchange_argument(exchange, "hidden");
+    work->scan.with_hidden = slice_equal(text, slice_of_text("true"));
+    if (work->scan.with_hidden)
+        return annotation_may_moderate(exchange,
+                                       slice_of(work->target.channel, work->target.channel_length));
+    if (text.bytes != NULL && !slice_equal(text, slice_of_text("false")))
+        exchange_fail(exchange, 400, "invalid", "the argument \"hidden\" must be true or false");
+    return !exchange_is_answered(exchange);
+}
+
 static bool take_arguments(struct exchange *exchange, struct work *work)
 {
-    static const char *const names[] = {"channel", "cursor"};
-    if (!annotation_arguments_only(exchange, names, 2) ||
+    static const char *const names[] = {"channel", "cursor", "hidden"};
+    if (!annotation_arguments_only(exchange, names, 3) ||
         !annotation_take_channel(exchange, &work->target) || !take_cursor(exchange, &work->from))
         return false;
     if (work->target.channel_length == 0) {
         exchange_fail(exchange, 400, "invalid", "the argument \"channel\" is missing");
         return false;
     }
-    return annotation_take_family(exchange,
+    return take_hidden(exchange, work) &&
+           annotation_take_family(exchange,
                                   slice_of(work->target.channel, work->target.channel_length),
                                   &work->target.family);
 }

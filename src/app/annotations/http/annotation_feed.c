@@ -5,6 +5,9 @@
 //     event: deleted      data: {"id": "...", "channel": "..."}
 //     event: lagged       data: {}: something was missed: read the lists again
 //
+// A note that a moderator hides is reported as deleted. A ban or the deletion of a channel affects
+// many notes, and is reported as `lagged`.
+//
 // Ids are "<node>.<run>-<number>": a reader that comes back with one in Last-Event-ID, as browsers
 // do, is told what it missed, or that it lagged: because this node was started again, or because
 // more changed meanwhile than the node remembers.
@@ -14,8 +17,10 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_target.h"
+#include "app/annotations/http/moderation.h"
 #include "base/check.h"
 #include "front/http/server/event_id.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/stream.h"
 #include "json/members.h"
 
@@ -79,9 +84,11 @@ static void respond_read(struct exchange *exchange, const struct reply *reply)
     struct annotation_entry entry;
     struct version_entry winner = {
         .stamp = reply->stamp, .is_stable = reply->is_stable, .value = reply->value};
-    if (reply->error == ERR_NOT_FOUND)
+    bool is_hidden = moderation_hides_read(
+        exchange->front->host, slice_of_text(work->change.channel.name), &work->change.id, reply);
+    if (reply->error == ERR_NOT_FOUND || (is_hidden && work->change.control == CONTROL_HIDE))
         tell_deleted(exchange);
-    else if (reply->error == ERR_OK &&
+    else if (reply->error == ERR_OK && !is_hidden &&
              annotation_entry_read(slice_of_text(work->change.channel.name), &work->change.id,
                                    &winner, reply->versions, &entry) == ERR_OK &&
              annotation_query_matches(&work->query, &entry.annotation) &&
@@ -116,7 +123,8 @@ static bool take_change(struct exchange *exchange, const struct feed_change *cha
     struct slice channel = annotation_query_channel(&work->query);
     work->told = change->number;
     if (!annotation_change_take(exchange->front->host, change, &work->change) ||
-        work->change.is_name)
+        work->change.is_name ||
+        personal_role(exchange, slice_of_text(work->change.channel.name)) == CHANNEL_ROLE_NONE)
         return false;
     return channel.length == 0 || slice_equal(channel, slice_of_text(work->change.channel.name));
 }
@@ -146,7 +154,9 @@ static void fill(struct exchange *exchange)
             return;
         if (!take_change(exchange, &change))
             continue;
-        if (work->query.shows_muted)
+        if (work->change.control == CONTROL_BAN || work->change.control == CONTROL_DELETION)
+            tell_lagged(exchange, work->told);
+        else if (work->query.shows_muted)
             ask_change(exchange);
         else
             annotation_mutes_ask(exchange, respond_mutes);

@@ -1,5 +1,6 @@
 #include "app/annotations/http/annotation_find.h"
 
+#include "app/annotations/http/moderation.h"
 #include "base/check.h"
 #include "front/http/server/entity_tag.h"
 
@@ -46,7 +47,11 @@ static void respond_look(struct exchange *exchange, const struct reply *reply)
 {
     struct annotation_find *find = exchange->work;
     struct annotation_entry entry;
-    if (reply->error == ERR_NOT_FOUND) {
+    struct slice channel = slice_of_text(find->channels.items[find->at].name);
+    // An author can still delete a note that is hidden.
+    bool is_hidden = exchange->method != METHOD_DELETE &&
+                     moderation_hides_read(exchange->front->host, channel, &find->target.id, reply);
+    if (reply->error == ERR_NOT_FOUND || is_hidden) {
         find->at++;
         look(exchange);
         return;
@@ -55,7 +60,6 @@ static void respond_look(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
         return;
     }
-    struct slice channel = slice_of_text(find->channels.items[find->at].name);
     struct version_entry winner = {
         .stamp = reply->stamp, .is_stable = reply->is_stable, .value = reply->value};
     enum err error =

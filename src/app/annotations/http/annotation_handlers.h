@@ -9,6 +9,12 @@
 void handle_channels(struct exchange *exchange);
 void handle_channel_subscribe(struct exchange *exchange);
 void handle_channel_unsubscribe(struct exchange *exchange);
+// Records whether this node's user has chosen the channel, and continues with `respond`.
+void channels_set_subscribed(struct exchange *exchange, struct slice channel, bool is_subscribed,
+                             exchange_respond *respond);
+
+// channel_deletion.c
+void handle_channel_delete(struct exchange *exchange);
 
 // annotation_list.c
 void handle_annotations(struct exchange *exchange);
@@ -42,5 +48,30 @@ void handle_author_name_delete(struct exchange *exchange);
 void handle_muted(struct exchange *exchange);
 void handle_mute(struct exchange *exchange);
 void handle_unmute(struct exchange *exchange);
+
+// moderation.c: bans and hidden notes.
+void handle_moderation(struct exchange *exchange);
+void handle_moderation_change(struct exchange *exchange);
+
+// people.c: people and their credentials.
+void handle_people(struct exchange *exchange);
+void handle_person_create(struct exchange *exchange);
+void handle_person(struct exchange *exchange);
+void handle_person_change(struct exchange *exchange);
+void handle_person_token_create(struct exchange *exchange);
+void handle_person_revoke(struct exchange *exchange);
+// Sets the name of the person who has sent the request to `exchange->key`, which must be valid.
+void handle_person_rename_self(struct exchange *exchange);
+
+// invitations.c
+void handle_invitations(struct exchange *exchange);
+void handle_invitation_create(struct exchange *exchange);
+void handle_invitation_cancel(struct exchange *exchange);
+void handle_invitation(struct exchange *exchange);
+void handle_invitation_accept(struct exchange *exchange);
+
+// registry_backup.c
+void handle_registry_export(struct exchange *exchange);
+void handle_registry_restore(struct exchange *exchange);
 
 #endif

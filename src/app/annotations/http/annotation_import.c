@@ -11,6 +11,7 @@
 #include "core/gossip/control.h"
 #include "front/http/server/offload.h"
 #include "json/members.h"
+#include "registry/registry.h"
 
 #include <stdlib.h>
 
@@ -29,12 +30,21 @@ struct item {
     struct stamp stored; // the version that a newer one replaces
 };
 
+// The result of looking up one of the document's authors in the registry.
+struct signer {
+    uint8_t author[ANNOTATION_AUTHOR_BYTES];
+    bool is_person;
+    struct signing_secret secret;
+};
+
 struct work {
     struct annotation_target target;
     struct annotation_import import;
     bool is_dry_run;
     json_t *fields;
     struct item *items;
+    struct signer *signers; // room for two per item: its author and its parent's
+    size_t signer_count;
     size_t at;
     size_t counts[FATE_COUNT];
     struct annotation annotation; // in hand
@@ -48,7 +58,35 @@ static void end_work(void *context)
     annotation_import_release(&work->import);
     json_decref(work->fields);
     free(work->items);
+    free(work->signers);
     free(work);
+}
+
+static const struct signer *find_signer(const struct work *work,
+                                        const uint8_t author[ANNOTATION_AUTHOR_BYTES])
+{
+    for (size_t i = 0; i < work->signer_count; i++)
+        if (memcmp(work->signers[i].author, author, ANNOTATION_AUTHOR_BYTES) == 0)
+            return &work->signers[i];
+    return NULL;
+}
+
+// An administrator restores the notes of people under their own author keys. The result is cached,
+// because items are read again within replies of the host, where the registry cannot be read.
+static bool signs_for(void *context, const uint8_t author[ANNOTATION_AUTHOR_BYTES])
+{
+    const struct exchange *exchange = context;
+    struct work *work = exchange->work;
+    const struct signer *known = find_signer(work, author);
+    struct person person;
+    if (known != NULL)
+        return known->is_person;
+    struct signer *signer = &work->signers[work->signer_count++];
+    memcpy(signer->author, author, ANNOTATION_AUTHOR_BYTES);
+    signer->is_person = registry_person(exchange->front->registry, author, &person) == ERR_OK;
+    if (signer->is_person)
+        signer->secret = person.secret;
+    return signer->is_person;
 }
 
 // Reads the item in hand again: it was good before.
@@ -134,6 +172,8 @@ static void write_one(struct exchange *exchange, const struct item *item)
     request.value = buf_slice(&value);
     request.condition = item->fate == FATE_NEW ? CONDITION_ABSENT : CONDITION_STAMP;
     request.expected = item->stored;
+    const struct signer *signer = find_signer(work, work->annotation.id.author);
+    request.author = signer != NULL && signer->is_person ? &signer->secret : NULL;
     exchange_ask(exchange, &request, respond_write);
     buf_release(&key);
     buf_release(&value);
@@ -293,6 +333,7 @@ static bool take_arguments(struct exchange *exchange, struct work *work)
     const struct cluster_map *map = host_map(exchange->front->host);
     work->import.has_older_members = map == NULL || !cluster_map_speaks(map, LEVEL_RESTORES);
     work->import.space_of = space_of;
+    work->import.signs_for = exchange->access.permit.role == ROLE_ADMIN ? signs_for : NULL;
     work->import.context = exchange;
     if (as.bytes == NULL || slice_equal(as, slice_of_text("own")))
         return true;
@@ -325,5 +366,6 @@ void handle_annotation_import(struct exchange *exchange)
     if (work->import.as_own)
         annotation_import_index(&work->import);
     work->items = memory_zeroed(work->import.items.count + 1, sizeof *work->items);
+    work->signers = memory_zeroed(2 * work->import.items.count + 1, sizeof *work->signers);
     exchange_later(exchange, read_some);
 }

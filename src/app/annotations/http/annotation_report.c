@@ -5,8 +5,11 @@
 #include "app/annotations/http/annotation_change.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_target.h"
+#include "app/annotations/http/moderation.h"
 #include "base/check.h"
+#include "core/gossip/control.h"
 #include "front/http/server/front.h"
+#include "front/http/server/personal.h"
 #include "json/members.h"
 
 #include <stdlib.h>
@@ -103,7 +106,9 @@ static void on_read(void *context, const struct reply *reply)
     else if (reply->error == ERR_OK &&
              annotation_entry_read(slice_of_text(change->channel.name), &change->id, &winner,
                                    slice_of(NULL, 0), &entry) == ERR_OK &&
-             !annotation_query_hides(&report->mutes, &entry.annotation))
+             !annotation_query_hides(&report->mutes, &entry.annotation) &&
+             !moderation_hides_read(report->front->host, entry.annotation.channel, &change->id,
+                                    reply))
         event_buffer_add(&report->front->event_buffer, "annotation",
                          event_json(report, &entry.annotation));
 }
@@ -125,6 +130,24 @@ static void ask_mutes(struct report *report)
 {
     struct request request = annotation_mutes_request();
     ask(report, &request, on_mutes);
+}
+
+// Reports a changed control record: a person's name, or a change of the notes that a channel shows.
+static void report_control(const struct report *report)
+{
+    const struct annotation_change *change = &report->change;
+    struct replica *control =
+        control_find(host_gossip(report->front->host), slice_of_text(change->channel.name));
+    struct slice author = slice_of(change->id.author, sizeof change->id.author);
+    struct control_record name;
+    json_t *event = json_pack("{ss}", "channel", change->channel.name);
+    if (change->is_name) {
+        bool has_name = control_read(control, CONTROL_NAME, author, &name) && name.name[0] != '\0';
+        members_put(event, "author", annotation_author_to_json(&change->id));
+        members_put(event, "author_name", has_name ? json_string(name.name) : json_null());
+    }
+    event_buffer_add(&report->front->event_buffer, change->is_name ? "author" : "moderation",
+                     event);
 }
 
 // --- the server's callbacks
@@ -162,8 +185,12 @@ static void run(void *context)
             return;
         }
         report->told = change.number;
-        if (annotation_change_take(report->front->host, &change, &report->change))
+        if (!annotation_change_take(report->front->host, &change, &report->change))
+            continue;
+        if (report->change.control == CONTROL_NONE)
             ask_mutes(report);
+        else
+            report_control(report);
     }
 }
 
@@ -179,7 +206,8 @@ static bool is_visible(const struct exchange *exchange, const struct event_topic
 {
     const struct optimistic_keyspace *family = cluster_map_optimistic_named(
         host_map(exchange->front->host), slice_of_text(ANNOTATION_FAMILY));
-    (void)topic;
+    if (exchange->access.is_personal)
+        return personal_role(exchange, slice_of_text(topic->channel)) != CHANNEL_ROLE_NONE;
     return !permit_is_limited(&exchange->access.permit) ||
            (family != NULL && access_has_all_of(&exchange->access, family->id));
 }

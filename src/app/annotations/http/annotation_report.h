@@ -7,6 +7,10 @@
 //     event: author
 //     data: {"author": "...", "author_name": "<the new name>"}
 //
+//     event: moderation
+//     data: {"channel": "films"}; a note was hidden, an author was banned, either was undone, or
+//           the channel was deleted
+//
 // Each change is read once, regardless of the number of subscribers. The event for a deleted
 // annotation has no link. Changes by muted authors are not reported.
 //

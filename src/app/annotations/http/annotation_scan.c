@@ -1,5 +1,6 @@
 #include "app/annotations/http/annotation_scan.h"
 
+#include "app/annotations/http/moderation.h"
 #include "base/check.h"
 
 #include <stdio.h>
@@ -30,6 +31,15 @@ static void next_channel(struct annotation_scan *scan)
     scan->cursor = (struct list_cursor){0};
 }
 
+static bool is_visible(const struct exchange *exchange, const struct scan_entry *scanned)
+{
+    const struct annotation_scan *scan = exchange->work;
+    struct cursor versions = cursor_of(scanned->versions);
+    struct version_entry winner;
+    return scan->with_hidden || !version_entry_next(&versions, &winner) ||
+           !moderation_hides(exchange->front->host, channel_of(scan), scanned->key, &winner);
+}
+
 static void respond(struct exchange *exchange, const struct reply *reply)
 {
     struct annotation_scan *scan = exchange->work;
@@ -40,7 +50,8 @@ static void respond(struct exchange *exchange, const struct reply *reply)
         return;
     }
     while (reply->error == ERR_OK && !scan->over && scan_entry_next(&in, &scanned))
-        scan->over = !scan->visit(exchange, channel_of(scan), &scanned);
+        scan->over =
+            is_visible(exchange, &scanned) && !scan->visit(exchange, channel_of(scan), &scanned);
     if (reply->error == ERR_NOT_FOUND || reply->cursor.slot >= SLOTS)
         next_channel(scan);
     else

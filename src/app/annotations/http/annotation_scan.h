@@ -4,6 +4,8 @@
 // Promise: unless the visitor ends it, every key that is there all the time is visited once; other
 // requests are answered in between. A channel that goes meanwhile is passed over.
 //
+// Hidden notes and the notes of banned authors are skipped (moderation.h).
+//
 // It is the first member of an exchange's work, which holds what the visitor gathers.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_SCAN_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_SCAN_H
@@ -26,6 +28,7 @@ struct annotation_scan {
     annotation_visit *visit;
     exchange_step *end; // called when it has ended
     bool over;
+    bool with_hidden;     // also visits the notes that moderators have hidden
     bool with_operations; // asks for the keys' operations, too
 };
 

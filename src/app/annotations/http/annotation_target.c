@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/percent.h"
 #include "front/http/server/offload.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
 
@@ -76,6 +77,10 @@ void annotation_family_make(struct exchange *exchange, exchange_step *then)
 bool annotation_author(struct exchange *exchange, struct signing_key *out)
 {
     const struct gossip *gossip = host_gossip(exchange->front->host);
+    if (exchange->person != NULL) {
+        *out = signing_key_of(&exchange->person->secret);
+        return true;
+    }
     if (gossip == NULL || gossip->author == NULL) {
         exchange_fail(exchange, 503, "unavailable",
                       "this node has no signing key yet: retry later");
@@ -83,6 +88,17 @@ bool annotation_author(struct exchange *exchange, struct signing_key *out)
     }
     *out = signing_key_of(gossip->author);
     return true;
+}
+
+bool annotation_may_moderate(struct exchange *exchange, struct slice channel)
+{
+    if (exchange->access.permit.role == ROLE_ADMIN ||
+        personal_role(exchange, channel) == CHANNEL_ROLE_MODERATE)
+        return true;
+    exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
+    exchange_fail(exchange, 403, "forbidden",
+                  "this request requires an admin token, or a person who moderates the channel");
+    return false;
 }
 
 // --- what the path, the query and the body say
@@ -292,6 +308,9 @@ void annotation_channels_gather(const struct exchange *exchange, uint32_t family
         if (replica->keyspace != family || replica->leaving ||
             annotation_check_channel(slice_of_text(replica->channel), NULL) != ERR_OK)
             continue;
+        if (exchange->access.is_personal &&
+            personal_role(exchange, slice_of_text(replica->channel)) == CHANNEL_ROLE_NONE)
+            continue;
         CHECK(out->count < gossip->replica_count);
         struct annotation_channel *item = &out->items[out->count++];
         snprintf(item->name, sizeof item->name, "%s", replica->channel);
@@ -323,7 +342,10 @@ bool annotation_take_family(struct exchange *exchange, struct slice channel, uin
     annotation_channels_gather(exchange, *family, &channels);
     bool kept = found && annotation_channels_have(&channels, channel);
     annotation_channels_release(&channels);
-    if (!kept)
+    if (!kept && exchange->access.is_personal)
+        exchange_fail(exchange, 404, "not_found",
+                      "you have no access to a channel of this name: see /v1/channels");
+    else if (!kept)
         exchange_fail(
             exchange, 404, "not_found",
             "this node does not have the channel: see /v1/channels, or subscribe with POST "

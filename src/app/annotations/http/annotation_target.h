@@ -12,7 +12,7 @@
 #include "front/http/server/fields.h"
 
 // The family of signed keyspaces whose channels hold annotations.
-#define ANNOTATION_FAMILY "annotations"
+#define ANNOTATION_FAMILY KEYSPACE_ANNOTATIONS
 // A body that describes one annotation: every byte of its texts as six characters, and the rest.
 #define ANNOTATION_BODY_BYTES_MAX (64u << 10)
 
@@ -31,8 +31,11 @@ bool annotation_family(struct exchange *exchange, uint32_t *family, bool *found)
 // Goes on with `then` once there is a family, which is made if there is none.
 void annotation_family_make(struct exchange *exchange, exchange_step *then);
 
-// Who writes here: the user of this node.
+// Returns the caller's author key: the person's for a personal token, and otherwise this node's.
 bool annotation_author(struct exchange *exchange, struct signing_key *out);
+
+// Checks that the caller is an administrator or a moderator of the channel.
+bool annotation_may_moderate(struct exchange *exchange, struct slice channel);
 
 // The id, of the text before anything else in the path.
 bool annotation_take_id(struct exchange *exchange, struct slice text, struct annotation_id *out);
@@ -63,7 +66,8 @@ void annotation_fail_write(struct exchange *exchange, const struct reply *reply)
 void annotation_answer_entry(struct exchange *exchange, unsigned status,
                              const struct annotation_entry *entry);
 
-// The names of the channels that are kept here, at most GOSSIP_REPLICAS_MAX.
+// The names of the channels that are kept here and that the caller may read, at most
+// GOSSIP_REPLICAS_MAX.
 struct annotation_channel {
     char name[KEYSPACE_NAME_BYTES_MAX + 1];
 };

@@ -5,6 +5,8 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
+#include "core/gossip/control.h"
+#include "front/http/server/personal.h"
 #include "json/members.h"
 
 #include <stdlib.h>
@@ -13,8 +15,9 @@
 
 // A pending read of one author's display name.
 struct reading {
-    json_t *name; // NULL if the author has no name
-    // Set by on_name or author_names_read, whichever finishes first. The other frees this struct.
+    struct control_record record; // its sequence number stays 0 if the author has no name
+    // Set by on_name or author_names_read_record, whichever finishes first. The other frees this
+    // struct.
     bool is_over;
 };
 
@@ -27,48 +30,85 @@ static void on_name(void *context, const struct reply *reply)
         return;
     }
     reading->is_over = true;
-    if (reply->error == ERR_OK && author_name_decode(reply->value, &name) == ERR_OK)
-        reading->name = members_new_string("", name);
+    if (reply->error == ERR_OK && author_name_decode(reply->value, &name) == ERR_OK) {
+        memcpy(reading->record.name, name.bytes, name.length);
+        reading->record.sequence = reply->stamp.counter;
+    }
 }
 
-// Returns true if this node stores the channel of display names. Then `*family` is the id of the
-// annotations keyspace.
-static bool keeps_names(const struct host *host, uint32_t *family)
+bool author_names_read_record(struct host *host, uint32_t family,
+                              const uint8_t author[ANNOTATION_AUTHOR_BYTES],
+                              struct control_record *out)
 {
-    const struct cluster_map *map = host_map(host);
-    const struct gossip *gossip = host_gossip(host);
-    const struct optimistic_keyspace *found =
-        map == NULL ? NULL : cluster_map_optimistic_named(map, slice_of_text(ANNOTATION_FAMILY));
-    if (found == NULL || gossip == NULL)
-        return false;
-    *family = found->id;
-    return replica_find_named(gossip, found->id, slice_of_text(AUTHOR_NAMES_CHANNEL)) != NULL;
-}
-
-json_t *author_names_read(const struct exchange *exchange,
-                          const uint8_t author[ANNOTATION_AUTHOR_BYTES])
-{
-    struct host *host = exchange->front->host;
     struct annotation_id id = author_name_id(author);
-    uint32_t family;
-    if (!keeps_names(host, &family))
-        return json_null();
-    struct buf key;
-    buf_init(&key, ANNOTATION_KEY_BYTES);
-    annotation_key_encode(&key, &id);
     struct request request = {.kind = REQUEST_READ,
                               .keyspace = family,
                               .channel = slice_of_text(AUTHOR_NAMES_CHANNEL),
-                              .key = buf_slice(&key)};
+                              .key = slice_of(&id, sizeof id)};
+    if (replica_find_named(host_gossip(host), family, request.channel) == NULL)
+        return false;
     struct reading *reading = memory_zeroed(1, sizeof *reading);
+    reading->record = control_record_of(CONTROL_NAME, slice_of(author, ANNOTATION_AUTHOR_BYTES));
     host_request(host, &request, on_name, reading);
-    buf_release(&key);
-    json_t *name = reading->name;
+    *out = reading->record;
     if (reading->is_over)
         free(reading);
     else
         reading->is_over = true;
-    return name != NULL ? name : json_null();
+    return out->sequence > 0;
+}
+
+// Only guests use the published name of an author who is not a person, because that copy outlives
+// the name's deletion. A guest's cluster map has no registry.
+static bool read_from(const struct exchange *exchange, struct replica *control, struct slice author,
+                      struct control_record *out)
+{
+    bool is_guest = cluster_map_keyspace_named(host_map(exchange->front->host),
+                                               slice_of_text(KEYSPACE_REGISTRY)) == NULL;
+    return (is_guest || control_read(control, CONTROL_GRANT, author, out)) &&
+           control_read(control, CONTROL_NAME, author, out);
+}
+
+// Looks for the author's name in the control channel of `channel`, or in all of them if it is
+// empty.
+static bool read_published(const struct exchange *exchange, struct slice channel,
+                           struct slice author, struct control_record *out)
+{
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    if (channel.length > 0)
+        return read_from(exchange, control_find(gossip, channel), author, out);
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        struct replica *control = LIST_ITEM(at, struct replica, link);
+        if (control->setting.space.has_owner &&
+            personal_role(exchange, slice_of_text(control->channel)) != CHANNEL_ROLE_NONE &&
+            read_from(exchange, control, author, out))
+            return true;
+    }
+    return false;
+}
+
+static json_t *name_to_json(const char *name)
+{
+    return name[0] != '\0' ? json_string(name) : json_null();
+}
+
+json_t *author_names_read(const struct exchange *exchange, struct slice channel,
+                          const uint8_t author[ANNOTATION_AUTHOR_BYTES])
+{
+    const struct cluster_map *map = host_map(exchange->front->host);
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    const struct optimistic_keyspace *family =
+        map == NULL ? NULL : cluster_map_optimistic_named(map, slice_of_text(ANNOTATION_FAMILY));
+    const struct person *person = exchange->person;
+    struct control_record record;
+    if (person != NULL && memcmp(person->id, author, sizeof person->id) == 0)
+        return name_to_json(person->name);
+    if (family == NULL || gossip == NULL)
+        return json_null();
+    bool has_name =
+        author_names_read_record(exchange->front->host, family->id, author, &record) ||
+        read_published(exchange, channel, slice_of(author, ANNOTATION_AUTHOR_BYTES), &record);
+    return has_name ? name_to_json(record.name) : json_null();
 }
 
 void author_names_put(const struct exchange *exchange, json_t *annotation)
@@ -77,7 +117,8 @@ void author_names_put(const struct exchange *exchange, json_t *annotation)
     const json_t *digits = json_object_get(annotation, "author");
     struct slice text = slice_of_json(digits);
     CHECK(annotation_author_parse(text, author) == ERR_OK);
-    members_put(annotation, "author_name", author_names_read(exchange, author));
+    members_put(annotation, "author_name",
+                author_names_read(exchange, members_slice(annotation, "channel"), author));
 }
 
 // --- the user's own name
@@ -91,7 +132,7 @@ static void answer_own(struct exchange *exchange)
     struct annotation_id me = annotation_id_of(&key, no_number);
     json_t *answer = exchange_success();
     members_put(answer, "author", annotation_author_to_json(&me));
-    members_put(answer, "author_name", author_names_read(exchange, me.author));
+    members_put(answer, "author_name", author_names_read(exchange, slice_of(NULL, 0), me.author));
     exchange_answer(exchange, 200, answer);
 }
 
@@ -112,6 +153,10 @@ static void write_own(struct exchange *exchange)
     uint32_t family;
     struct buf key;
     struct buf value;
+    if (exchange->person != NULL) {
+        handle_person_rename_self(exchange);
+        return;
+    }
     if (!annotation_take_family(exchange, slice_of(NULL, 0), &family) ||
         !annotation_author(exchange, &author))
         return;

@@ -3,6 +3,7 @@
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_target.h"
 #include "base/check.h"
+#include "front/http/server/personal.h"
 #include "json/members.h"
 
 #define MUTE_PREFIX "mute/"
@@ -15,19 +16,31 @@ struct request annotation_mutes_request(void)
         .kind = REQUEST_KEPT, .prefix = slice_of_text(MUTE_PREFIX), .limit = ANNOTATION_MUTES_MAX};
 }
 
+// Initializes `out` with the prefix of the caller's keys. Each person has a separate list.
+static void prefix_of(const struct exchange *exchange, struct buf *out)
+{
+    buf_init(out, KEY_BYTES_MAX);
+    personal_append_settings_prefix(out, exchange);
+    buf_append_slice(out, slice_of_text(MUTE_PREFIX));
+}
+
 void annotation_mutes_ask(struct exchange *exchange, exchange_respond *respond)
 {
     struct request request = annotation_mutes_request();
+    struct buf prefix;
+    prefix_of(exchange, &prefix);
+    request.prefix = buf_slice(&prefix);
     exchange_ask(exchange, &request, respond);
+    buf_release(&prefix);
 }
 
 // The author's digits in a key that is kept; no bytes when it is none.
 static struct slice digits_of(const struct scan_entry *kept)
 {
     uint8_t author[ANNOTATION_AUTHOR_BYTES];
-    if (kept->key.length != PREFIX_BYTES + DIGITS)
+    if (kept->key.length < PREFIX_BYTES + DIGITS)
         return slice_of(NULL, 0);
-    struct slice digits = slice_of(kept->key.bytes + PREFIX_BYTES, DIGITS);
+    struct slice digits = slice_of(kept->key.bytes + kept->key.length - DIGITS, DIGITS);
     return annotation_author_parse(digits, author) == ERR_OK ? digits : slice_of(NULL, 0);
 }
 
@@ -99,8 +112,7 @@ static void respond_kept(struct exchange *exchange, const struct reply *reply)
 static void keep(struct exchange *exchange, const char *value)
 {
     struct buf key;
-    buf_init(&key, PREFIX_BYTES + DIGITS);
-    buf_append_slice(&key, slice_of_text(MUTE_PREFIX));
+    prefix_of(exchange, &key);
     buf_append_slice(&key, exchange->key);
     struct request request = {
         .kind = REQUEST_KEEP, .key = buf_slice(&key), .value = slice_of_text(value)};

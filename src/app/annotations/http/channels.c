@@ -9,6 +9,7 @@
 #include "app/annotations/http/author_names.h"
 #include "base/check.h"
 #include "base/percent.h"
+#include "front/http/server/personal.h"
 #include "json/members.h"
 
 #include <stdlib.h>
@@ -50,7 +51,8 @@ static void put_author(const struct exchange *exchange, json_t *json)
         members_put(json, "author_name", json_null());
         return;
     }
-    struct signing_key key = signing_key_of(gossip->author);
+    struct signing_key key =
+        signing_key_of(exchange->person != NULL ? &exchange->person->secret : gossip->author);
     struct annotation_id id = annotation_id_of(&key, no_number);
     members_put(json, "author", annotation_author_to_json(&id));
     author_names_put(exchange, json);
@@ -65,7 +67,8 @@ static json_t *nearby_to_json(struct exchange *exchange, const struct annotation
     uint32_t keyspace;
     struct slice name;
     bool found;
-    if (gossip == NULL || !annotation_family(exchange, &family, &found) || !found)
+    if (gossip == NULL || exchange->access.is_personal ||
+        !annotation_family(exchange, &family, &found) || !found)
         return names;
     struct cursor in = cursor_of(buf_slice(&gossip->nearby));
     while (nearby_next(&in, &keyspace, &name))
@@ -86,8 +89,10 @@ static void answer(struct exchange *exchange)
     for (size_t i = 0; i < channels->count; i++) {
         struct slice name = slice_of_text(channels->items[i].name);
         json_t *item = annotation_tally_to_json(&listing->tallies[i], name);
-        bool chosen = annotation_channels_have(&listing->chosen, name);
+        bool chosen =
+            exchange->access.is_personal || annotation_channels_have(&listing->chosen, name);
         members_put(item, "subscribed", json_boolean(chosen));
+        members_put(item, "role", json_string(channel_role_name(personal_role(exchange, name))));
         members_append(items, item);
     }
     members_put(json, "nearby", nearby_to_json(exchange, channels));
@@ -161,20 +166,26 @@ void handle_channels(struct exchange *exchange)
     listing->chosen.items = memory_zeroed(GOSSIP_REPLICAS_MAX, sizeof *listing->chosen.items);
     exchange->work = listing;
     exchange->end_work = end_listing;
-    if (annotation_arguments_only(exchange, NULL, 0))
+    if (!annotation_arguments_only(exchange, NULL, 0))
+        return;
+    if (exchange->access.is_personal)
+        begin_scan(exchange);
+    else
         ask_chosen(exchange);
 }
 
 // --- choosing; the name is exchange->key, and the work a bool: the channel was kept before
 
-static void keep(struct exchange *exchange, const char *value, exchange_respond *respond)
+void channels_set_subscribed(struct exchange *exchange, struct slice channel, bool is_subscribed,
+                             exchange_respond *respond)
 {
     struct buf key;
     buf_init(&key, KEY_BYTES_MAX);
     buf_append_slice(&key, slice_of_text(CHOSEN_PREFIX));
-    buf_append_slice(&key, exchange->key);
-    struct request request = {
-        .kind = REQUEST_KEEP, .key = buf_slice(&key), .value = slice_of_text(value)};
+    buf_append_slice(&key, channel);
+    struct request request = {.kind = REQUEST_KEEP,
+                              .key = buf_slice(&key),
+                              .value = slice_of_text(is_subscribed ? "1" : "")};
     exchange_ask(exchange, &request, respond);
     buf_release(&key);
 }
@@ -215,7 +226,7 @@ static void respond_subscribe(struct exchange *exchange, const struct reply *rep
     if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else
-        keep(exchange, "1", respond_chosen_now);
+        channels_set_subscribed(exchange, exchange->key, true, respond_chosen_now);
 }
 
 // Who reads a channel wants to know the names of those who write there.
@@ -286,7 +297,7 @@ static void respond_forgotten(struct exchange *exchange, const struct reply *rep
 static void respond_unsubscribe(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_OK || reply->error == ERR_NOT_FOUND)
-        keep(exchange, "", respond_forgotten);
+        channels_set_subscribed(exchange, exchange->key, false, respond_forgotten);
     else if (reply->error == ERR_RETRY)
         exchange_fail(exchange, 409, "retry",
                       "cannot unsubscribe: this peer's writes have not reached a member of the "
@@ -303,7 +314,7 @@ static void unsubscribe(struct exchange *exchange, uint32_t family)
     if (host_status(exchange->front->host).roams)
         exchange_ask(exchange, &request, respond_unsubscribe);
     else
-        keep(exchange, "", respond_forgotten);
+        channels_set_subscribed(exchange, exchange->key, false, respond_forgotten);
 }
 
 void handle_channel_unsubscribe(struct exchange *exchange)

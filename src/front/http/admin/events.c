@@ -26,6 +26,14 @@ struct subscriber {
     bool lagged;
 };
 
+static void append_cluster_state(struct exchange *exchange)
+{
+    if (exchange->access.is_personal)
+        buf_append_u8(stream_out(exchange), '\n'); // ends the event, so that its id takes effect
+    else
+        cluster_publisher_append(exchange->front, stream_out(exchange));
+}
+
 static void send_lagged(struct exchange *exchange)
 {
     struct subscriber *subscriber = exchange->work;
@@ -34,7 +42,7 @@ static void send_lagged(struct exchange *exchange)
     subscriber->last_sent = exchange->front->event_buffer.last;
     event_id_append(out, &subscriber->run, subscriber->last_sent);
     buf_append_slice(out, slice_of_text("event: lagged\ndata: {}\n\n"));
-    cluster_publisher_append(exchange->front, out);
+    append_cluster_state(exchange);
 }
 
 static bool is_ready(const struct exchange *exchange)
@@ -46,8 +54,9 @@ static bool is_ready(const struct exchange *exchange)
 static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
 {
     const struct reporter *reporter = exchange->front->reporter;
-    if (strcmp(topic->name, "cluster") == 0 || strcmp(topic->name, "event") == 0 ||
-        strcmp(topic->name, "lagged") == 0)
+    if (strcmp(topic->name, "cluster") == 0 || strcmp(topic->name, "event") == 0)
+        return !exchange->access.is_personal;
+    if (strcmp(topic->name, "lagged") == 0)
         return true;
     return reporter == NULL || reporter->is_visible(exchange, topic);
 }
@@ -92,5 +101,5 @@ void handle_events(struct exchange *exchange)
     if (!stream_begin(exchange, &source))
         return;
     event_id_append(stream_out(exchange), &subscriber->run, subscriber->last_sent);
-    cluster_publisher_append(front, stream_out(exchange));
+    append_cluster_state(exchange);
 }

@@ -1,10 +1,24 @@
 // Signs a browser in and out. Signing in exchanges a token for a session cookie.
+#include "base/text.h"
 #include "front/http/admin/permits.h"
 #include "front/http/server/browser_session.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
+#include "registry/registry.h"
+
+static void put_person(json_t *answer, const struct person *person)
+{
+    struct buf id;
+    buf_init(&id, 2 * PERSON_ID_BYTES);
+    text_append_hex(&id, slice_of(person->id, PERSON_ID_BYTES));
+    members_put(
+        answer, "person",
+        json_pack("{so,ss}", "id", members_new_string("", buf_slice(&id)), "name", person->name));
+    buf_release(&id);
+}
 
 void handle_session(struct exchange *exchange)
 {
@@ -23,6 +37,10 @@ void handle_session(struct exchange *exchange)
         members_put(answer, "roaming", json_boolean(host_status(exchange->front->host).roams));
         permits_put_scope(answer, map, &access.permit);
     }
+    struct person person;
+    if (signed_in && access.is_personal &&
+        registry_person(exchange->front->registry, access.person, &person) == ERR_OK)
+        put_person(answer, &person);
     exchange_answer(exchange, 200, answer);
 }
 
@@ -60,7 +78,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
     const struct sockaddr *address = &client.any;
     uint64_t wait_us = login_limiter_wait_us(&front->login_limiter, address, front_now_us(front));
     struct access access;
-    enum err error = access_find(token, front->token, map, &access);
+    enum err error = personal_find_token(front, token, &access);
     if (wait_us > 0 && (error != ERR_OK || access.permit.name[0] == '\0')) {
         exchange_fail(exchange, 429, "slow_down",
                       "too many failed sign-in attempts from this address; retry in a few seconds");

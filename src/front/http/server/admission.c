@@ -2,6 +2,7 @@
 
 #include "front/http/server/bearer.h"
 #include "front/http/server/browser_session.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/router.h"
 
 #include <stdio.h>
@@ -30,7 +31,7 @@ static bool authenticate(struct exchange *exchange)
 {
     struct front *front = exchange->front;
     struct slice token = bearer_token(exchange_header(exchange, "Authorization"));
-    enum err error = access_find(token, front->token, host_map(front->host), &exchange->access);
+    enum err error = personal_find_token(front, token, &exchange->access);
     if (error == ERR_OK)
         return true;
     bool has_session = browser_session_is_valid(exchange, &exchange->access);
@@ -57,8 +58,22 @@ static enum role needed_role(const struct exchange *exchange)
     return route->reader != ROLE_NONE ? route->reader : ROLE_READ;
 }
 
+// Admits a personal token, and reads its person for the handler.
+static bool admits_person(struct exchange *exchange)
+{
+    if (!exchange->route->personal) {
+        exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
+        exchange_fail(exchange, 403, "forbidden",
+                      "a personal token gives access only to the notes in its channels");
+        return false;
+    }
+    return admission_recheck(exchange);
+}
+
 static bool has_role(struct exchange *exchange)
 {
+    if (exchange->access.is_personal && !admits_person(exchange))
+        return false;
     enum role needed = needed_role(exchange);
     enum role role = exchange->access.permit.role;
     char what[WHAT_BYTES];
@@ -143,6 +158,8 @@ void admission_check(struct exchange *exchange)
 bool admission_is_valid(struct exchange *exchange)
 {
     const struct front *front = exchange->front;
+    if (exchange->access.is_personal)
+        return personal_load(exchange) == ERR_OK;
     if (access_is_root(&exchange->access))
         return exchange->token_generation == front->token_generation;
     return access_is_valid(&exchange->access, host_map(front->host));

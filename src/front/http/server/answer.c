@@ -264,6 +264,10 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
     struct outcome outcome = outcome_of(error);
     if (error == ERR_UNAVAILABLE)
         fail_awaiting(exchange, reply->awaited, &outcome);
+    else if (error == ERR_FORBIDDEN && exchange->access.is_personal)
+        exchange_fail(exchange, outcome.status, name_of(error),
+                      "your role in this channel does not allow the request: /v1/channels lists "
+                      "your channels and roles");
     else if (error == ERR_FULL)
         fail_full(exchange, &outcome);
     else

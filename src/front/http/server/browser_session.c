@@ -3,6 +3,7 @@
 #include "base/mac.h"
 #include "base/text.h"
 #include "front/http/server/forwarded.h"
+#include "front/http/server/personal.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,9 +29,10 @@ static void name_of(const struct cluster_map *map, char name[NAME_BYTES])
     snprintf(name, NAME_BYTES, NAME_START "%08" PRIx64, map->cluster.high >> 32);
 }
 
-static void value_of(struct slice token, const struct cluster_map *map, const struct permit *permit,
+static void value_of(struct slice token, const struct cluster_map *map, const struct access *access,
                      uint64_t end_s, char value[VALUE_BYTES])
 {
+    const struct permit *permit = &access->permit;
     bool is_named = permit->name[0] != '\0';
     struct buf message;
     struct buf text;
@@ -43,7 +45,10 @@ static void value_of(struct slice token, const struct cluster_map *map, const st
     }
     struct mac mac = mac_of(token, buf_slice(&message));
     buf_init(&text, VALUE_BYTES);
-    buf_append_format(&text, "%" PRIu64 ".%s%s", end_s, permit->name, is_named ? "." : "");
+    buf_append_format(&text, "%" PRIu64 ".", end_s);
+    personal_append_handle(&text, access);
+    if (is_named)
+        buf_append_u8(&text, '.');
     text_append_hex(&text, slice_of(mac.bytes, MAC_BYTES));
     snprintf(value, VALUE_BYTES, "%.*s", (int)text.length, (const char *)text.bytes);
     buf_release(&text);
@@ -67,7 +72,7 @@ static uint64_t end_of(struct slice value)
 
 // Looks up the token that a session cookie claims to belong to. A cookie without a token name
 // claims the root token. The caller still has to verify the cookie's HMAC.
-static bool find_access(const struct cluster_map *map, struct slice value, struct access *out)
+static bool find_access(const struct front *front, struct slice value, struct access *out)
 {
     const uint8_t *first = memchr(value.bytes, '.', value.length);
     const uint8_t *last = memrchr(value.bytes, '.', value.length);
@@ -75,11 +80,8 @@ static bool find_access(const struct cluster_map *map, struct slice value, struc
         *out = access_of_root();
         return true;
     }
-    const struct permit *permit =
-        cluster_map_permit_named(map, slice_of(first + 1, (size_t)(last - first) - 1));
-    if (permit != NULL)
-        *out = access_of_permit(map, permit);
-    return permit != NULL;
+    return personal_find_handle(front, slice_of(first + 1, (size_t)(last - first) - 1), out) ==
+           ERR_OK;
 }
 
 bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
@@ -92,10 +94,14 @@ bool browser_session_is_valid(const struct exchange *exchange, struct access *ou
     name_of(map, name);
     struct slice given = exchange_cookie(exchange, name);
     uint64_t end_s = end_of(given);
-    if (end_s <= wall_s(exchange) || !find_access(map, given, out))
+    struct access claimed;
+    if (end_s <= wall_s(exchange) || !find_access(exchange->front, given, &claimed))
         return false;
-    value_of(exchange->front->token, map, &out->permit, end_s, expected);
-    return mac_text_equal(given, slice_of_text(expected));
+    value_of(exchange->front->token, map, &claimed, end_s, expected);
+    if (!mac_text_equal(given, slice_of_text(expected)))
+        return false;
+    *out = claimed;
+    return true;
 }
 
 bool browser_session_is_early(const struct exchange *exchange)
@@ -128,7 +134,7 @@ uint64_t browser_session_begin(struct exchange *exchange, const struct cluster_m
 {
     char value[VALUE_BYTES];
     uint64_t end_s = wall_s(exchange) + SESSION_S;
-    value_of(exchange->front->token, map, &access->permit, end_s, value);
+    value_of(exchange->front->token, map, access, end_s, value);
     set_cookie(exchange, map, value, SESSION_S);
     return end_s * 1000;
 }

@@ -2,14 +2,14 @@
 //
 // Guarantees
 //  1. Sessions are stateless. A cookie is valid at every node of the cluster, also after a restart,
-//     until it expires, the root token changes, or its named token is revoked.
+//     until it expires, the root token changes, or its own token is revoked.
 //  2. The cookie contains no token. A stolen cookie could still be replayed, or be used to guess a
 //     weak root token offline. The cookie is therefore HttpOnly and expires.
 //
 // Browsers share cookies between all ports of a host, so the cookie's name includes the cluster id:
 //
 //     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<HMAC>
-//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token name>.<HMAC>
+//     brusio-<cluster, 8 digits>=<expiry, Unix seconds>.<token handle (personal.h)>.<HMAC>
 //
 // The HMAC is keyed with the root token. It covers the cluster id and the expiry, and in the second
 // form also the named token's name and hash.

@@ -4,6 +4,7 @@
 #include "front/http/server/answer.h"
 #include "front/http/server/forwarded.h"
 #include "front/http/server/intake.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/stream.h"
 #include "json/members.h"
 
@@ -56,6 +57,7 @@ static void release(struct exchange *exchange)
     if (exchange->work != NULL)
         exchange->end_work(exchange->work);
     json_decref(exchange->parsed.fields);
+    free(exchange->person);
     unmake(exchange);
 }
 
@@ -336,7 +338,9 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
     exchange->asking = true;
     front_look_for_pause(exchange->front);
     struct request room;
-    const struct request *allowed = access_narrow(&exchange->access, request, &room);
+    const struct request *allowed = exchange->access.is_personal
+                                        ? personal_narrow(exchange, request, &room)
+                                        : access_narrow(&exchange->access, request, &room);
     if (allowed == NULL)
         refuse(exchange);
     else if (exchange->caller->is_outdated && exchange->stream == NULL)

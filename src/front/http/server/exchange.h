@@ -34,6 +34,7 @@
 
 struct MHD_Connection;
 struct exchange;
+struct person;
 struct route;
 struct stream;
 
@@ -88,6 +89,7 @@ struct exchange {
     const struct route *route;         // NULL when no path fits
     enum http_method method;           // METHOD_COUNT: one that no route has
     struct access access;              // of whoever asks
+    struct person *person;             // owned; NULL unless `access` is personal
     uint64_t token_generation;         // the front's, when the request was authenticated
     struct slice rest;   // what follows the route's prefix, still percent-encoded; borrowed
     bool has_length;     // it has a Content-Length

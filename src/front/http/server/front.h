@@ -31,6 +31,7 @@
 #define FRONT_POLL_MS 20u
 
 struct exchange;
+struct registry;
 struct routes;
 struct worker;
 
@@ -70,8 +71,9 @@ struct cluster_publisher {
 };
 
 struct front {
-    struct host *host;     // borrowed
-    struct worker *worker; // borrowed
+    struct host *host;         // borrowed
+    struct worker *worker;     // borrowed
+    struct registry *registry; // borrowed
     struct clock clock;
     uint64_t limit_us[PATIENCE_COUNT];
     struct list lines[PATIENCE_COUNT];

@@ -12,6 +12,7 @@
 
 #include "front/http/server/exchange.h"
 #include "front/http/server/reporter.h"
+#include "registry/repair.h"
 
 // How large the body of a PUT, POST or PATCH may be.
 enum body_rule {
@@ -39,6 +40,7 @@ struct route {
     // Of a token that counts for some keys only: all of this keyspace, or NULL for whatever the
     // handler asks the host for.
     const char *keyspace;
+    bool personal;  // accepts personal tokens; all other routes refuse them
     bool tells_all; // it shows something of all keyspaces: no such token will do
     // Who finds it; for all others there is no such path. NULL: everybody.
     bool (*is_for)(const struct exchange *exchange);
@@ -51,6 +53,7 @@ struct routes {
     const struct route *items;
     size_t count;
     const struct reporter *reporter; // of the application; NULL: it has nothing to tell
+    repair_name_reader *read_name;   // reads the application's display names; may be NULL
 };
 
 #endif

@@ -1,0 +1,65 @@
+// POST /v1/channels/<name>/delete: deletes a channel on every peer (rule R21).
+#include "app/annotations/http/annotation_handlers.h"
+#include "app/annotations/http/annotation_target.h"
+#include "app/annotations/http/person_json.h"
+#include "app/annotations/http/registry_call.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "json/members.h"
+
+#include <stdlib.h>
+
+// The response waits this long for the local replica to be removed. Until it is, the channel's name
+// cannot be used again on this node.
+enum { REMOVAL_WAIT_US = 5 * 1000 * 1000 };
+
+struct work {
+    struct channel_name channel;
+    uint32_t family;
+    uint64_t wait_until_us;
+};
+
+static void respond_forgotten(struct exchange *exchange, const struct reply *reply)
+{
+    const struct work *work = exchange->work;
+    (void)reply; // a leftover subscription only marks a later channel of this name as subscribed
+    json_t *answer = exchange_success();
+    members_put(answer, "name", json_string(work->channel.name));
+    members_put(answer, "deleted", json_true());
+    exchange_answer(exchange, 200, answer);
+}
+
+static void await_removal(struct exchange *exchange)
+{
+    const struct work *work = exchange->work;
+    struct slice channel = slice_of_text(work->channel.name);
+    const struct replica *replica =
+        replica_find_any_named(host_gossip(exchange->front->host), work->family, channel);
+    if (replica != NULL && replica->leaving && front_now_us(exchange->front) < work->wait_until_us)
+        exchange_poll(exchange, await_removal);
+    else
+        channels_set_subscribed(exchange, channel, false, respond_forgotten);
+}
+
+static void on_deleted(struct exchange *exchange)
+{
+    struct work *work = exchange->work;
+    log_line(LOG_INFO, "channel \"%s\" was deleted by \"%s\"", work->channel.name,
+             access_name(&exchange->access));
+    work->wait_until_us = front_now_us(exchange->front) + REMOVAL_WAIT_US;
+    await_removal(exchange);
+}
+
+void handle_channel_delete(struct exchange *exchange)
+{
+    struct work *work = memory_zeroed(1, sizeof *work);
+    struct errmsg problem;
+    exchange->work = work;
+    exchange->end_work = free;
+    enum err error = person_json_read_channel(exchange->rest, &work->channel, &problem);
+    if (error != ERR_OK)
+        annotation_fail(exchange, error, &problem);
+    else if (annotation_arguments_only(exchange, NULL, 0) &&
+             annotation_take_family(exchange, exchange->rest, &work->family))
+        registry_call_change(exchange, change_delete_channel, &work->channel, on_deleted);
+}

@@ -1,0 +1,20 @@
+// Creates the channels that an invitation or a grant names, so that the person finds them.
+//
+// A `struct channel_maker` must be the first member of the exchange's work.
+#ifndef BRUSIO_APP_ANNOTATIONS_HTTP_CHANNEL_MAKER_H
+#define BRUSIO_APP_ANNOTATIONS_HTTP_CHANNEL_MAKER_H
+
+#include "front/http/server/exchange.h"
+#include "registry/person.h"
+
+struct channel_maker {
+    const char *names[PERSON_GRANTS_MAX]; // borrowed
+    unsigned count;                       // of the channels that remain to be created
+    exchange_step *then;
+};
+
+// Creates the annotations keyspace and the channels in `names` if they do not exist. Continues with
+// `then`, or sends the error response.
+void channel_maker_run(struct exchange *exchange, exchange_step *then);
+
+#endif

@@ -1,0 +1,77 @@
+// The keys and values of the registry keyspace.
+//
+//     root                            the cluster's secrets (struct registry_root)
+//     count                           the number of people, as a varint
+//     revision                        rewritten by every change; only its version matters
+//     person/ID                       a person (person.h)
+//     device/ID                       the id of the person who owns the device
+//     invitation/ID                   an invitation (invitation.h)
+//     channel/NAME                    the channel's generation, as a varint; absent for 0
+//     moderation/NAME/KIND SUBJECT    the channel's generation, then a ban or hide record
+//
+// Ids, kinds and subjects are binary. Keys of any other form are ignored.
+#ifndef BRUSIO_REGISTRY_ENTRY_H
+#define BRUSIO_REGISTRY_ENTRY_H
+
+#include "registry/invitation.h"
+
+#define ENTRY_KEY_BYTES_MAX 128u
+#define ENTRY_VALUE_BYTES_MAX PERSON_BYTES_MAX
+
+enum entry_kind {
+    ENTRY_ROOT,
+    ENTRY_COUNT,
+    ENTRY_REVISION,
+    ENTRY_PERSON,
+    ENTRY_DEVICE,
+    ENTRY_INVITATION,
+    ENTRY_CHANNEL,
+    ENTRY_MODERATION,
+    ENTRY_UNKNOWN
+};
+
+struct entry_key {
+    size_t length;
+    uint8_t bytes[ENTRY_KEY_BYTES_MAX];
+};
+
+struct registry_root {
+    struct signing_secret control;   // signs control records
+    struct signing_secret authority; // signs the certificates of guests and members
+    uint8_t beacon_key[32];          // authenticates the beacons of guests
+};
+
+// A ban or a hide in one channel.
+struct moderation {
+    struct channel_name channel;
+    struct control_record record;
+};
+
+static inline struct slice entry_key_slice(const struct entry_key *key)
+{
+    return slice_of(key->bytes, key->length);
+}
+
+// Returns the text with which all keys of a kind begin.
+const char *entry_prefix(enum entry_kind kind);
+
+// Returns the prefix of `kind`, followed by `rest`.
+struct entry_key entry_key_of(enum entry_kind kind, struct slice rest);
+// Returns the key of a device or an invitation.
+struct entry_key entry_key_of_id(enum entry_kind kind, uint64_t id);
+struct entry_key entry_key_of_moderation(const struct moderation *moderation);
+
+// Returns the kind of a key, and sets `*rest` to the bytes after its prefix.
+enum entry_kind entry_kind_of(struct slice key, struct slice *rest);
+
+// The decoders accept any bytes, and return ERR_CORRUPT or ERR_VERSION if they cannot read them.
+// `rest` is the part of the key after its prefix.
+void registry_root_encode(struct buf *out, const struct registry_root *root);
+WARN_UNUSED enum err registry_root_decode(struct slice value, struct registry_root *out);
+void moderation_encode(struct buf *out, const struct moderation *moderation);
+WARN_UNUSED enum err moderation_decode(struct slice rest, struct slice value,
+                                       struct moderation *out);
+WARN_UNUSED enum err entry_decode_number(struct slice value, uint64_t *out);
+WARN_UNUSED enum err entry_decode_person(struct slice rest, struct slice value, struct person *out);
+
+#endif

@@ -1,0 +1,552 @@
+#include "registry/registry.h"
+
+#include "base/check.h"
+#include "registry/publisher.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+enum {
+    RETRY_US = 20 * 1000,
+    JOB_US = 20 * 1000 * 1000,    // a job is retried until this long after its submission
+    PUBLISH_US = 2 * 1000 * 1000, // after this long, publishing is left to the repair
+    STEPS_PER_RUN = 128,
+};
+
+struct job {
+    struct list link;
+    registry_change *change;
+    void *argument;
+    struct registry_page *page; // NULL unless the job is a listing
+    registry_done *done;
+    void *context;
+    uint64_t deadline_us;
+    bool may_have_committed;
+};
+
+// The next step of the first job.
+enum phase { PHASE_START, PHASE_DRAFT, PHASE_CONFIRM, PHASE_PUBLISH, PHASE_PUBLISHED };
+
+struct registry {
+    struct host *host;
+    struct clock clock;
+    struct list jobs;
+    unsigned job_count;
+    enum phase phase;
+    struct draft draft;
+    struct draft_item *fetching; // the item whose read is outstanding
+    unsigned listed_count;       // a listing's keys are the first items of the draft
+    uint16_t next_slot;          // with `next_key`, the cursor after those keys
+    struct entry_key next_key;
+    bool is_waiting;    // a request other than the publisher's has no reply yet
+    enum err error;     // the reply to that request
+    uint64_t resume_us; // the job pauses until then; 0 if it does not pause
+    uint64_t publish_deadline_us;
+    struct publisher publisher;
+    bool is_closed;
+};
+
+static uint64_t now_us(const struct registry *registry)
+{
+    return registry->clock.ops->now_us(registry->clock.self);
+}
+
+static struct job *first_job(const struct registry *registry)
+{
+    return list_empty(&registry->jobs) ? NULL : LIST_ITEM(registry->jobs.next, struct job, link);
+}
+
+static const struct map_keyspace *keyspace_of(const struct registry *registry)
+{
+    const struct cluster_map *map = host_map(registry->host);
+    return map == NULL ? NULL : cluster_map_keyspace_named(map, slice_of_text(KEYSPACE_REGISTRY));
+}
+
+void registry_random(void *out, size_t length)
+{
+    ssize_t filled;
+    do
+        filled = getrandom(out, length, 0);
+    while (filled < 0 && errno == EINTR);
+    CHECK(filled == (ssize_t)length);
+}
+
+// --- lookups in the local copy
+
+struct lookup {
+    bool is_over; // set by on_lookup or by look_up, whichever finishes first; the other frees this
+    enum err error;
+    struct stamp stamp;
+    struct buf *value;
+};
+
+static void on_lookup(void *context, const struct reply *reply)
+{
+    struct lookup *lookup = context;
+    if (lookup->is_over) {
+        free(lookup);
+        return;
+    }
+    lookup->is_over = true;
+    lookup->error =
+        reply->error == ERR_OK || reply->error == ERR_NOT_FOUND ? reply->error : ERR_UNAVAILABLE;
+    lookup->stamp = reply->stamp;
+    buf_append_slice(lookup->value, reply->value);
+}
+
+// Initializes `value`, which the caller must release.
+static enum err look_up(struct registry *registry, struct entry_key key, struct buf *value,
+                        struct stamp *stamp)
+{
+    const struct map_keyspace *keyspace = keyspace_of(registry);
+    buf_init(value, VALUE_BYTES_MAX);
+    if (keyspace == NULL)
+        return host_map(registry->host) == NULL ? ERR_UNAVAILABLE : ERR_NOT_FOUND;
+    struct lookup *lookup = memory_new(sizeof *lookup);
+    *lookup = (struct lookup){.error = ERR_UNAVAILABLE, .value = value};
+    struct request request = {.kind = REQUEST_READ,
+                              .keyspace = keyspace->keyspace.id,
+                              .key = entry_key_slice(&key),
+                              .consistency = CONSISTENCY_LOCAL};
+    host_request(registry->host, &request, on_lookup, lookup);
+    enum err error = lookup->error;
+    *stamp = lookup->stamp;
+    if (lookup->is_over)
+        free(lookup);
+    else
+        lookup->is_over = true;
+    return error;
+}
+
+enum err registry_root(struct registry *registry, struct registry_root *out)
+{
+    struct buf value;
+    struct stamp stamp;
+    enum err error = look_up(registry, entry_key_of(ENTRY_ROOT, slice_of(NULL, 0)), &value, &stamp);
+    if (error == ERR_OK)
+        error = registry_root_decode(buf_slice(&value), out);
+    buf_release(&value);
+    return error;
+}
+
+enum err registry_person(struct registry *registry, const uint8_t id[PERSON_ID_BYTES],
+                         struct person *out)
+{
+    struct buf value;
+    struct stamp stamp;
+    struct entry_key key = entry_key_of(ENTRY_PERSON, slice_of(id, PERSON_ID_BYTES));
+    enum err error = look_up(registry, key, &value, &stamp);
+    if (error == ERR_OK)
+        error = person_decode(id, buf_slice(&value), out);
+    buf_release(&value);
+    return error;
+}
+
+enum err registry_revision(struct registry *registry, struct stamp *out)
+{
+    struct buf value;
+    enum err error =
+        look_up(registry, entry_key_of(ENTRY_REVISION, slice_of(NULL, 0)), &value, out);
+    buf_release(&value);
+    return error;
+}
+
+// --- replies of the host
+
+static bool awaits_reply(const struct registry *registry)
+{
+    return registry->is_waiting || registry->publisher.pending > 0;
+}
+
+static void free_if_closed(struct registry *registry)
+{
+    if (!registry->is_closed || awaits_reply(registry))
+        return;
+    draft_clear(&registry->draft);
+    free(registry);
+}
+
+static void end_request(struct registry *registry, enum err error)
+{
+    registry->is_waiting = false;
+    registry->error = error;
+    free_if_closed(registry);
+}
+
+static void on_fetched(void *context, const struct reply *reply)
+{
+    struct registry *registry = context;
+    bool is_read = reply->error == ERR_OK || reply->error == ERR_NOT_FOUND;
+    if (is_read)
+        draft_supply(registry->fetching, reply);
+    end_request(registry, is_read ? ERR_OK : reply->error);
+}
+
+static void on_listed(void *context, const struct reply *reply)
+{
+    struct registry *registry = context;
+    struct cursor in = cursor_of(reply->entries);
+    struct list_entry listed;
+    struct slice value;
+    while (list_entry_next(&in, &listed)) {
+        struct entry_key key = entry_key_of(ENTRY_UNKNOWN, listed.key);
+        draft_get(&registry->draft, &key, &value);
+    }
+    registry->listed_count = registry->draft.count;
+    registry->next_slot = reply->cursor.slot;
+    registry->next_key = entry_key_of(ENTRY_UNKNOWN, reply->cursor.key);
+    end_request(registry, reply->error);
+}
+
+// After a preparation has succeeded, or another member has made it, the job starts over.
+static void on_prepared(void *context, const struct reply *reply)
+{
+    bool is_done = reply->error == ERR_OK || reply->error == ERR_EXISTS;
+    end_request(context, is_done ? ERR_RETRY : reply->error);
+}
+
+static void on_committed(void *context, const struct reply *reply)
+{
+    end_request(context, reply->error);
+}
+
+static void on_confirmed(void *context, const struct reply *reply)
+{
+    (void)reply;
+    end_request(context, ERR_OK);
+}
+
+static void on_published(void *context, const struct reply *reply)
+{
+    struct registry *registry = context;
+    registry->publisher.pending--;
+    registry->publisher.is_incomplete |= reply->error != ERR_OK;
+    free_if_closed(registry);
+}
+
+static void ask(struct registry *registry, const struct request *request, host_reply *on_reply)
+{
+    registry->is_waiting = true;
+    host_request(registry->host, request, on_reply, registry);
+}
+
+// --- the steps of a job
+
+static void fill_page(const struct registry *registry, struct registry_page *page)
+{
+    struct slice value;
+    buf_release(&page->entries);
+    buf_init(&page->entries, DRAFT_ITEMS_MAX * (size_t)VALUE_BYTES_MAX);
+    for (unsigned i = 0; i < registry->listed_count; i++) {
+        const struct draft_item *item = &registry->draft.items[i];
+        if (!draft_item_value(item, &value))
+            continue;
+        buf_append_counted(&page->entries, entry_key_slice(&item->key));
+        buf_append_counted(&page->entries, value);
+    }
+    page->is_unpublished = registry->publisher.is_incomplete;
+    page->slot = registry->next_slot;
+    page->after = registry->next_key;
+}
+
+static void finish(struct registry *registry, enum err error, const struct errmsg *detail)
+{
+    struct job *job = LIST_ITEM(list_take_first(&registry->jobs), struct job, link);
+    struct errmsg standard = {""};
+    if (error == ERR_OK && job->page != NULL)
+        fill_page(registry, job->page);
+    registry->job_count--;
+    registry->phase = PHASE_START;
+    if (detail == NULL && error != ERR_OK)
+        errmsg_set(&standard, error, "cannot use the registry of people: %s",
+                   error == ERR_TOO_LARGE ? "it needs a strong and an optimistic keyspace, and the "
+                                            "cluster has reached its limit; delete a keyspace"
+                                          : err_sentence(error));
+    job->done(job->context, error, detail != NULL ? detail : &standard);
+    free(job);
+}
+
+// Handles a failed request. Running a change again is safe even if its commit may have succeeded,
+// because every commit is conditional and every change is idempotent.
+static void retry_or_fail(struct registry *registry, struct job *job, enum err error)
+{
+    bool is_unknown = error == ERR_UNKNOWN || error == ERR_UNDECIDED;
+    bool is_transient =
+        is_unknown || error == ERR_MISMATCH || error == ERR_RETRY || error == ERR_BUSY;
+    job->may_have_committed |= is_unknown;
+    registry->phase = PHASE_START;
+    if (is_transient && now_us(registry) < job->deadline_us)
+        registry->resume_us = now_us(registry) + RETRY_US;
+    else if (job->may_have_committed)
+        finish(registry, ERR_UNKNOWN, NULL);
+    else
+        finish(registry, is_transient ? ERR_BUSY : error, NULL);
+}
+
+static void start(struct registry *registry, const struct job *job)
+{
+    const struct map_keyspace *keyspace = keyspace_of(registry);
+    draft_clear(&registry->draft);
+    registry->phase = PHASE_DRAFT;
+    registry->listed_count = 0;
+    registry->next_slot = SLOTS;
+    if (host_map(registry->host) == NULL) {
+        finish(registry, ERR_UNAVAILABLE, NULL);
+    } else if (host_status(registry->host).roams) {
+        finish(registry, ERR_ROAMING, NULL);
+    } else if (job->page != NULL && keyspace != NULL) {
+        struct request request = {.kind = REQUEST_LIST,
+                                  .keyspace = keyspace->keyspace.id,
+                                  .prefix = slice_of_text(entry_prefix(job->page->kind)),
+                                  .cursor = {job->page->slot, entry_key_slice(&job->page->after)},
+                                  .limit = REGISTRY_PAGE_ENTRIES_MAX};
+        ask(registry, &request, on_listed);
+    }
+}
+
+static void fetch(struct registry *registry, struct draft_item *item)
+{
+    const struct map_keyspace *keyspace = keyspace_of(registry);
+    if (keyspace == NULL) {
+        draft_supply(item, &(struct reply){.error = ERR_NOT_FOUND});
+        return;
+    }
+    struct request request = {.kind = REQUEST_READ,
+                              .keyspace = keyspace->keyspace.id,
+                              .key = entry_key_slice(&item->key)};
+    registry->fetching = item;
+    ask(registry, &request, on_fetched);
+}
+
+static void commit(struct registry *registry, host_reply *on_reply)
+{
+    struct buf parts;
+    struct entry_key revision = entry_key_of(ENTRY_REVISION, slice_of(NULL, 0));
+    buf_append_u8(draft_put(&registry->draft, &revision, 0), 0);
+    struct request request =
+        draft_commit_request(&registry->draft, keyspace_of(registry)->keyspace.id, &parts);
+    ask(registry, &request, on_reply);
+    buf_release(&parts);
+}
+
+static void create_keyspace(struct registry *registry)
+{
+    struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
+                            .name = KEYSPACE_REGISTRY,
+                            .strategy = STRATEGY_FULL,
+                            .replication_factor = 1,
+                            .min_in_sync = 1,
+                            .sets_primaries = true,
+                            .primaries = PRIMARIES_ONE};
+    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_prepared);
+}
+
+static void create_root(struct registry *registry, const struct entry_key *key)
+{
+    struct registry_root root;
+    registry_random(&root, sizeof root);
+    draft_restart(&registry->draft, registry->draft.now_ms);
+    registry_root_encode(draft_put(&registry->draft, key, 0), &root);
+    commit(registry, on_prepared);
+}
+
+static void create_control_family(struct registry *registry)
+{
+    struct change change = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                            .name = KEYSPACE_CONTROL,
+                            .optimistic = optimistic_keyspace_default()};
+    struct optimistic_keyspace *family = &change.optimistic;
+    snprintf(family->name, sizeof family->name, "%s", KEYSPACE_CONTROL);
+    family->is_family = family->is_signed = family->has_owner = true;
+    family->owner = signing_key_of(&registry->publisher.control);
+    registry_random(&family->secret, sizeof family->secret);
+    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_prepared);
+}
+
+// Continues after a successful run of the change. The keyspace, the root and the control family are
+// created first if they are missing, and each of these steps starts the job over.
+static void conclude(struct registry *registry, const struct entry_key *root_key,
+                     bool is_root_stored)
+{
+    const struct cluster_map *map = host_map(registry->host);
+    struct registry_root root;
+    struct slice value;
+    bool has_root = draft_get(&registry->draft, root_key, &value);
+    enum err error = has_root ? registry_root_decode(value, &root) : ERR_OK;
+    bool has_writes = draft_has_writes(&registry->draft);
+    if (has_root && error == ERR_OK)
+        registry->publisher.control = root.control;
+    registry->phase = has_writes ? PHASE_CONFIRM : PHASE_PUBLISH;
+    registry->publish_deadline_us = 0;
+    if (error != ERR_OK || (!has_root && !has_writes))
+        finish(registry, error, NULL);
+    else if (!cluster_map_speaks(map, LEVEL_PEOPLE))
+        finish(registry, ERR_NOT_YET, NULL);
+    else if (keyspace_of(registry) == NULL)
+        create_keyspace(registry);
+    else if (!has_root)
+        create_root(registry, root_key);
+    else if (!is_root_stored) // a restore has written the root
+        commit(registry, on_prepared);
+    else if (cluster_map_optimistic_named(map, slice_of_text(KEYSPACE_CONTROL)) == NULL)
+        create_control_family(registry);
+    else if (has_writes)
+        commit(registry, on_committed);
+}
+
+static void run_change(struct registry *registry, const struct job *job)
+{
+    struct draft *draft = &registry->draft;
+    struct entry_key root_key = entry_key_of(ENTRY_ROOT, slice_of(NULL, 0));
+    struct errmsg detail = {""};
+    struct slice value;
+    struct draft_item *wanted = draft_next_wanted(draft);
+    if (wanted != NULL) {
+        fetch(registry, wanted);
+        return;
+    }
+    draft_restart(draft, registry->clock.ops->wall_ms(registry->clock.self));
+    bool is_root_stored = draft_get(draft, &root_key, &value);
+    enum err error = job->change != NULL ? job->change(draft, job->argument, &detail) : ERR_OK;
+    if (draft_next_wanted(draft) != NULL)
+        return;
+    if (error != ERR_OK)
+        finish(registry, error, &detail);
+    else
+        conclude(registry, &root_key, is_root_stored);
+}
+
+// A strong read returns from this member only when its copy has the commit. Lookups that follow the
+// job therefore see the change.
+static void confirm(struct registry *registry)
+{
+    struct entry_key key = entry_key_of(ENTRY_REVISION, slice_of(NULL, 0));
+    struct request request = {.kind = REQUEST_READ,
+                              .keyspace = keyspace_of(registry)->keyspace.id,
+                              .key = entry_key_slice(&key)};
+    registry->phase = PHASE_PUBLISH;
+    ask(registry, &request, on_confirmed);
+}
+
+static void publish(struct registry *registry)
+{
+    struct slice value;
+    if (registry->publish_deadline_us == 0)
+        registry->publish_deadline_us = now_us(registry) + PUBLISH_US;
+    registry->phase = PHASE_PUBLISHED;
+    registry->publisher.is_incomplete = false;
+    for (unsigned i = 0; i < registry->draft.count; i++) {
+        const struct draft_item *item = &registry->draft.items[i];
+        if (draft_item_value(item, &value))
+            publisher_publish_entry(&registry->publisher, entry_key_slice(&item->key), value);
+    }
+}
+
+static void end_publishing(struct registry *registry, const struct job *job)
+{
+    bool is_incomplete = registry->publisher.is_incomplete;
+    // A listing does not wait: a record can depend on a deletion that is on a later page.
+    if (is_incomplete && job->page == NULL && now_us(registry) < registry->publish_deadline_us) {
+        registry->phase = PHASE_PUBLISH;
+        registry->resume_us = now_us(registry) + RETRY_US;
+        return;
+    }
+    finish(registry, ERR_OK, NULL);
+}
+
+static void step(struct registry *registry, struct job *job)
+{
+    enum err error = registry->error;
+    registry->error = ERR_OK;
+    if (error != ERR_OK)
+        retry_or_fail(registry, job, error);
+    else if (registry->phase == PHASE_START)
+        start(registry, job);
+    else if (registry->phase == PHASE_DRAFT)
+        run_change(registry, job);
+    else if (registry->phase == PHASE_CONFIRM)
+        confirm(registry);
+    else if (registry->phase == PHASE_PUBLISH)
+        publish(registry);
+    else
+        end_publishing(registry, job);
+}
+
+// --- the queue
+
+bool registry_wants_run(const struct registry *registry)
+{
+    return registry->job_count > 0 && !awaits_reply(registry) && registry->resume_us == 0;
+}
+
+uint64_t registry_due_us(const struct registry *registry)
+{
+    return registry->resume_us != 0 ? registry->resume_us : UINT64_MAX;
+}
+
+void registry_run(struct registry *registry)
+{
+    if (registry->resume_us != 0 && now_us(registry) >= registry->resume_us)
+        registry->resume_us = 0;
+    for (unsigned i = 0; i < STEPS_PER_RUN && registry_wants_run(registry); i++)
+        step(registry, first_job(registry));
+}
+
+bool registry_is_full(const struct registry *registry)
+{
+    return registry->job_count == REGISTRY_JOBS_MAX || registry->is_closed;
+}
+
+static enum err enqueue(struct registry *registry, const struct job *job)
+{
+    if (registry_is_full(registry))
+        return ERR_BUSY;
+    struct job *queued = memory_copy(job, sizeof *job);
+    queued->deadline_us = now_us(registry) + JOB_US;
+    list_init(&queued->link);
+    list_append(&registry->jobs, &queued->link);
+    registry->job_count++;
+    return ERR_OK;
+}
+
+enum err registry_submit(struct registry *registry, registry_change *change, void *argument,
+                         registry_done *done, void *context)
+{
+    return enqueue(
+        registry,
+        &(struct job){.change = change, .argument = argument, .done = done, .context = context});
+}
+
+enum err registry_redeem(struct registry *registry, struct redemption *redemption,
+                         registry_done *done, void *context)
+{
+    registry_random(&redemption->author, sizeof redemption->author);
+    return registry_submit(registry, change_redeem, redemption, done, context);
+}
+
+enum err registry_list(struct registry *registry, struct registry_page *page, registry_done *done,
+                       void *context)
+{
+    return enqueue(registry, &(struct job){.page = page, .done = done, .context = context});
+}
+
+struct registry *registry_open(struct host *host, struct clock clock)
+{
+    struct registry *registry = memory_zeroed(1, sizeof *registry);
+    registry->host = host;
+    registry->clock = clock;
+    registry->publisher =
+        (struct publisher){.host = host, .on_written = on_published, .context = registry};
+    list_init(&registry->jobs);
+    return registry;
+}
+
+void registry_close(struct registry *registry)
+{
+    registry->is_closed = true;
+    while (registry->job_count > 0)
+        finish(registry, ERR_UNKNOWN, NULL);
+    free_if_closed(registry);
+}

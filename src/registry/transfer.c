@@ -1,0 +1,131 @@
+#include "registry/transfer.h"
+
+#include "core/gossip/control.h"
+
+// Sets the channel's generation to 0. Returns false if that generation has been deleted.
+static bool reset_generation(const struct gossip *gossip, struct channel_name *channel)
+{
+    bool exists = channel->generation >= control_generation(gossip, slice_of_text(channel->name));
+    channel->generation = 0;
+    return exists;
+}
+
+static enum err convert_person(const struct gossip *gossip, struct slice rest, struct slice value,
+                               struct buf *out)
+{
+    struct person person;
+    unsigned kept = 0;
+    enum err error = entry_decode_person(rest, value, &person);
+    if (error != ERR_OK)
+        return error;
+    for (unsigned i = 0; i < person.grant_count; i++)
+        if (reset_generation(gossip, &person.grants[i].channel))
+            person.grants[kept++] = person.grants[i];
+    person.grant_count = kept;
+    person_encode(out, &person);
+    return ERR_OK;
+}
+
+static enum err convert_moderation(const struct gossip *gossip, struct slice rest,
+                                   struct slice value, struct buf *out)
+{
+    struct moderation moderation;
+    enum err error = moderation_decode(rest, value, &moderation);
+    if (error == ERR_OK && reset_generation(gossip, &moderation.channel) &&
+        moderation.record.active)
+        moderation_encode(out, &moderation);
+    return error;
+}
+
+enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct slice key,
+                         struct slice value)
+{
+    struct slice rest;
+    struct buf converted;
+    enum err error = ERR_OK;
+    enum entry_kind kind = entry_kind_of(key, &rest);
+    buf_init(&converted, ENTRY_VALUE_BYTES_MAX);
+    if (kind == ENTRY_PERSON)
+        error = convert_person(gossip, rest, value, &converted);
+    else if (kind == ENTRY_MODERATION)
+        error = convert_moderation(gossip, rest, value, &converted);
+    else if (kind == ENTRY_ROOT || kind == ENTRY_DEVICE)
+        buf_append_slice(&converted, value);
+    if (converted.length > 0) {
+        buf_append_counted(batch, key);
+        buf_append_counted(batch, buf_slice(&converted));
+    }
+    buf_release(&converted);
+    return error;
+}
+
+// --- restoring
+
+// Checks a person's entry, and raises `*highest` to the person's number.
+static bool check_person(struct slice rest, struct slice value, uint64_t *highest)
+{
+    struct person person;
+    if (entry_decode_person(rest, value, &person) != ERR_OK)
+        return false;
+    struct signing_key author = signing_key_of(&person.secret);
+    uint8_t id[PERSON_ID_BYTES];
+    space_fingerprint(&author, id);
+    if (person.number > *highest)
+        *highest = person.number;
+    return memcmp(id, person.id, sizeof id) == 0;
+}
+
+static bool check_entry(enum entry_kind kind, struct slice rest, struct slice value,
+                        uint64_t *highest)
+{
+    struct registry_root root;
+    struct moderation moderation;
+    switch (kind) {
+    case ENTRY_ROOT:
+        return registry_root_decode(value, &root) == ERR_OK;
+    case ENTRY_PERSON:
+        return check_person(rest, value, highest);
+    case ENTRY_DEVICE:
+        return rest.length == CONTROL_DEVICE_BYTES && value.length == PERSON_ID_BYTES;
+    case ENTRY_MODERATION:
+        return moderation_decode(rest, value, &moderation) == ERR_OK;
+    default:
+        return false;
+    }
+}
+
+// The count of people is derived from their numbers, so that it also covers the people who were
+// added while the backup was being read.
+static void raise_count(struct draft *draft, uint64_t highest)
+{
+    struct entry_key key = entry_key_of(ENTRY_COUNT, slice_of(NULL, 0));
+    struct slice value;
+    uint64_t count = 0;
+    if (draft_get(draft, &key, &value) && entry_decode_number(value, &count) != ERR_OK)
+        count = 0;
+    if (highest > count)
+        buf_append_varint(draft_put(draft, &key, 0), highest);
+}
+
+enum err change_restore(struct draft *draft, void *argument, struct errmsg *detail)
+{
+    struct cursor in = cursor_of(*(const struct slice *)argument);
+    uint64_t highest = 0;
+    for (unsigned count = 0; cursor_left(&in) > 0; count++) {
+        struct slice rest;
+        struct slice stored;
+        enum entry_kind kind = entry_kind_of(cursor_counted(&in), &rest);
+        struct slice value = cursor_counted(&in);
+        if (in.failed || count == TRANSFER_ENTRIES_MAX || !check_entry(kind, rest, value, &highest))
+            return errmsg_set(detail, ERR_INVALID,
+                              "the batch is damaged, or a newer release wrote it");
+        struct entry_key key = entry_key_of(kind, rest);
+        if (!draft_get(draft, &key, &stored))
+            buf_append_slice(draft_put(draft, &key, 0), value);
+        else if (!slice_equal(stored, value))
+            return errmsg_set(detail, ERR_EXISTS,
+                              "the cluster already has its own people or moderation records");
+    }
+    raise_count(draft, highest);
+    return ERR_OK;
+}
