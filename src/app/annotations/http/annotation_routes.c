@@ -58,6 +58,7 @@ static const struct route routes[] = {
     {.path = "/v1/annotation-files",
      .changer = ROLE_WRITE,
      .keyspace = ANNOTATION_FAMILY,
+     .personal = true,
      .untagged = true,
      .body = BODY_VALUE,
      .allow = "GET, POST",
