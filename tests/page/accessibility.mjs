@@ -1,26 +1,10 @@
 // Checks every view with axe in light mode, in dark mode and on a phone, and tests keyboard-only use.
-import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import test from "node:test";
 import { nodes, request, token, withPage, withSession } from "./browser.mjs";
+import { expectUsable, PHONE } from "./usable.mjs";
 
 const [here] = nodes;
-const axe = readFileSync(new URL("../../tools/npm/node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
 const LINK = "https://example.org/accessible";
-const PHONE = { viewport: { width: 360, height: 700 }, isMobile: true, hasTouch: true };
-
-async function expectUsable(page) {
-    await page.evaluate(axe);
-    const { violations } = await page.evaluate(() => window.axe.run());
-    const found = violations.map(
-        ({ id, help, nodes: places }) => `${id}: ${help}: ${places.map((place) => place.html).join("\n")}`,
-    );
-    assert.deepEqual(found, [], page.url());
-    const tooWide = await page.evaluate(
-        () => document.documentElement.scrollWidth > document.documentElement.clientWidth,
-    );
-    assert.equal(tooWide, false, `${page.url()} is wider than the window`);
-}
 
 for (const [name, options] of Object.entries({
     "in light mode": {},

@@ -210,7 +210,8 @@ interface Invitation {
     id: string;
     channels: string[];
     role: ChannelRole;
-    name: string | null;
+    name: string;
+    person: string | null;
     expires: string;
 }
 
@@ -218,11 +219,11 @@ interface Person {
     id: string;
     name: string;
     revoked: boolean;
-    channels: { name: string; role: ChannelRole }[];
+    channels: { name: string; role: ChannelRole; banned: boolean }[];
     credentials: { id: string; kind: "token" | "device"; created: string }[];
 }
 
 interface ModerationList {
     bans: { author: string; author_name: string | null }[];
-    hidden: { id: string; author_name: string | null }[];
+    hidden: { id: string; author: string; author_name: string | null; link: string | null; text: string | null }[];
 }

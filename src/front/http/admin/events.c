@@ -11,9 +11,11 @@
 //
 // event_id.h describes the event ids.
 #include "base/check.h"
+#include "base/hash.h"
 #include "front/http/admin/cluster_publisher.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
+#include "front/http/server/personal.h"
 #include "front/http/server/reporter.h"
 #include "front/http/server/stream.h"
 #include "front/http/server/target.h"
@@ -24,7 +26,27 @@ struct subscriber {
     struct event_run run;
     uint64_t last_sent;
     bool lagged;
+    uint64_t roles; // hash_roles at the start of the stream or at the last "lagged" event
 };
+
+// Returns a value that changes with a person's role in any channel. A person who loses access to a
+// channel no longer receives its events, so the stream reports such a change as "lagged".
+static uint64_t hash_roles(const struct exchange *exchange)
+{
+    const struct person *person = exchange->person;
+    uint64_t hash = 0;
+    for (unsigned i = 0; person != NULL && i < person->grant_count; i++) {
+        struct slice channel = slice_of_text(person->grants[i].channel.name);
+        hash = hash64(channel, hash + personal_role(exchange, channel));
+    }
+    return hash;
+}
+
+static bool must_reload(const struct exchange *exchange)
+{
+    const struct subscriber *subscriber = exchange->work;
+    return subscriber->lagged || subscriber->roles != hash_roles(exchange);
+}
 
 static void append_cluster_state(struct exchange *exchange)
 {
@@ -39,6 +61,7 @@ static void send_lagged(struct exchange *exchange)
     struct subscriber *subscriber = exchange->work;
     struct buf *out = stream_out(exchange);
     subscriber->lagged = false;
+    subscriber->roles = hash_roles(exchange);
     subscriber->last_sent = exchange->front->event_buffer.last;
     event_id_append(out, &subscriber->run, subscriber->last_sent);
     buf_append_slice(out, slice_of_text("event: lagged\ndata: {}\n\n"));
@@ -48,7 +71,7 @@ static void send_lagged(struct exchange *exchange)
 static bool is_ready(const struct exchange *exchange)
 {
     const struct subscriber *subscriber = exchange->work;
-    return subscriber->lagged || subscriber->last_sent < exchange->front->event_buffer.last;
+    return subscriber->last_sent < exchange->front->event_buffer.last || must_reload(exchange);
 }
 
 static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
@@ -67,7 +90,7 @@ static void fill(struct exchange *exchange)
     struct buf *out = stream_out(exchange);
     const struct event_buffer *buffer = &exchange->front->event_buffer;
     struct slice text;
-    if (subscriber->lagged)
+    if (must_reload(exchange))
         send_lagged(exchange);
     while (out->length < STREAM_BYTES) {
         enum err error = event_buffer_after(buffer, subscriber->last_sent, &text);
@@ -96,6 +119,7 @@ void handle_events(struct exchange *exchange)
         front->report = front->reporter->begin(front);
     cluster_publisher_run(front);
     subscriber->run = event_run_of(front->host);
+    subscriber->roles = hash_roles(exchange);
     subscriber->lagged = !event_id_resume(exchange, &subscriber->run, front->event_buffer.last,
                                           &subscriber->last_sent);
     if (!stream_begin(exchange, &source))

@@ -81,7 +81,11 @@ export function withQuery(path, query) {
 }
 
 const THROTTLE_MS = 300;
-const throttle = () => new Promise((resolve) => setTimeout(resolve, THROTTLE_MS));
+const PAUSE_FACTOR = 4;
+const PAUSE_MS_MAX = 15000;
+
+/** @param {number} ms */
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /**
  * @template T
@@ -91,6 +95,7 @@ const throttle = () => new Promise((resolve) => setTimeout(resolve, THROTTLE_MS)
 /**
  * Fetches the JSON at a path. `value` is null until the first response, and keeps its old content during a reload.
  * Calls to `reload` are coalesced: at most one request is in flight, and the last request starts after the last call.
+ * Each request is followed by a pause of several times its duration, so that live updates cannot keep the node busy.
  * @template T
  * @param {string} path
  * @returns {Resource<T>}
@@ -111,12 +116,14 @@ export function useResource(path) {
             isBusy = true;
             while (isStale && !signal.aborted) {
                 isStale = false;
+                const started = performance.now();
                 const next = await getJson(path, signal).then(
                     (/** @type {T} */ value) => ({ path, value, error: null }),
                     (/** @type {ApiError} */ error) => ({ path, error }),
                 );
                 if (!signal.aborted) setState((old) => ({ value: old.path === path ? old.value : null, ...next }));
-                if (isStale) await throttle();
+                const pauseMs = next.error ? 0 : Math.min(PAUSE_FACTOR * (performance.now() - started), PAUSE_MS_MAX);
+                await sleep(isStale ? Math.max(pauseMs, THROTTLE_MS) : pauseMs);
             }
             isBusy = false;
         };

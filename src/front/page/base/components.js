@@ -122,7 +122,7 @@ export function CopyField({ label, value }) {
         setCopied(value);
     };
     return html`<div class="row fields">
-        <label>${label} <input class="mono" ref=${field} readonly value=${value} onFocus=${(event) => event.currentTarget.select()} /></label>
+        <label>${label} <input class="mono" ref=${field} readonly defaultValue=${value} onFocus=${(event) => event.currentTarget.select()} /></label>
         <${ActionButton} action=${copy} aria-live="polite">${copied === value ? "Copied" : "Copy"}<//>
     </div>`;
 }

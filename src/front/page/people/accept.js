@@ -21,12 +21,12 @@ function useInvitation(secret) {
     return { ...state, load };
 }
 
-/** @param {{token: string, channel: string}} props */
-function Welcome({ token, channel }) {
+/** @param {{token: string, next: string}} props */
+function Welcome({ token, next }) {
     return html`<h1>Welcome to Brusio</h1>
         <p>This browser is now signed in. Save your personal token, for example in a password manager. You need it to sign in again or on another device, and it is shown only once.</p>
         <${CopyField} label="Your token" value=${token} />
-        <p><a class="button" href=${hrefOf("links", "channel", channel)}>Open ${channel}</a></p>`;
+        <p><a class="button" href=${next}>Continue</a></p>`;
 }
 
 /** @param {{session: Session, onSignedIn: () => Promise<void>}} props */
@@ -40,7 +40,9 @@ export function Accept({ session, onSignedIn }) {
             <p><a href=${hrefOf("links")}>${session.signed_in ? "Open Brusio" : "Sign in with a token"}</a></p>`;
     if (!invitation) return html`<${Pending} error=${error} retry=${load} />`;
     const [channel] = invitation.channels;
-    if (token) return html`<${Welcome} token=${token} channel=${channel} />`;
+    // An invitation for another device of an existing guest has no channels.
+    const next = channel ? hrefOf("links", "channel", channel) : hrefOf("links");
+    if (token) return html`<${Welcome} token=${token} next=${next} />`;
     /** @param {FormData} data */
     const submit = async (data) => {
         const json = { secret, name: fieldOf(data, "name").trim() || undefined };
@@ -49,17 +51,14 @@ export function Accept({ session, onSignedIn }) {
         restartEvents();
         if (accepted.token) setToken(accepted.token);
         await onSignedIn();
-        if (!accepted.token) location.replace(hrefOf("links", "channel", channel));
+        if (!accepted.token) location.replace(next);
     };
-    return html`<h1>You are invited to ${invitation.channels.join(", ")}</h1>
-        <p>Brusio lets people share notes on links. Your access: ${ROLES[invitation.role].toLowerCase()}. This link works once, and expires <${RelativeTime} time=${invitation.expires} />.</p>
+    return html`<h1>${channel ? `You are invited to ${invitation.channels.join(", ")}` : "Use Brusio on this device"}</h1>
+        <p>Brusio lets people share notes on links.${channel && ` Your access: ${ROLES[invitation.role].toLowerCase()}.`} This link works once, and expires <${RelativeTime} time=${invitation.expires} />.</p>
         ${session.signed_in && !session.person && html`<p class="warning">This browser is signed in with a cluster token. If you accept the invitation here, you use it up and continue as a guest.</p>`}
         <${Form} class="card" submit=${submit}>
-            ${
-                session.person
-                    ? html`<p>You are signed in as ${session.person.name}.</p>`
-                    : html`<label>Your name <input name="name" required maxlength="64" autofocus autocomplete="nickname" defaultValue=${invitation.name ?? ""} /></label>`
-            }
+            ${session.person && html`<p>You are signed in as ${session.person.name}.</p>`}
+            ${!session.person && !invitation.person && html`<label>Your name <input name="name" required maxlength="64" autofocus autocomplete="nickname" defaultValue=${invitation.name} /></label>`}
             <p><button class="primary">Accept invitation</button></p>
         <//>
         <h2>Or keep your own copy</h2>

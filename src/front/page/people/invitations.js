@@ -65,7 +65,7 @@ export function OpenInvitations({ resource: { value, reload } }) {
     if (!value?.invitations.length) return null;
     const rows = value.invitations.map(
         ({ id, name, channels, role, expires }) => html`<li key=${id} class="row">
-            <span>${name && html`<strong>${name}</strong> · `}${channels.join(", ")} · ${ROLES[role].toLowerCase()} · expires <${RelativeTime} time=${expires} /></span>
+            <span>${name && html`<strong>${name}</strong> · `}${channels.length > 0 ? `${channels.join(", ")} · ${ROLES[role].toLowerCase()}` : "another device"} · expires <${RelativeTime} time=${expires} /></span>
             <${ActionButton} class="plain" action=${() => request("DELETE", `/v1/invitations/${id}`).then(reload)}>Cancel invitation<//>
         </li>`,
     );

@@ -24,12 +24,13 @@ export function Moderation({ channel }) {
         }) => html`<li key=${author} class="row"><${Author} author=${author} name=${name} />
             <${ActionButton} class="plain" action=${undo(`bans/${author}`)}>Lift ban<//></li>`,
     );
-    // A note's id consists of its author's id, a hyphen and a number.
-    const hidden = value.hidden.map(({ id, author_name: name }) => {
-        const [author, number] = id.split("-");
-        return html`<li key=${id} class="row"><${Author} author=${author} name=${name} /><code class="quiet">${number}</code>
-            <${ActionButton} class="plain" action=${undo(`hidden/${id}`)}>Show again<//></li>`;
-    });
+    const hidden = value.hidden.map(
+        ({ id, author, author_name: name, link, text }) => html`<li key=${id}>
+            <div class="row"><${Author} author=${author} name=${name} />
+                <${ActionButton} class="plain" action=${undo(`hidden/${id}`)}>Show again<//></div>
+            <p class="address">${link ?? "This annotation has been deleted."}</p>
+            <p class="text">${text}</p></li>`,
+    );
     return html`<h1>Moderation of <a href=${hrefOf("links", "channel", channel)}>${channel}</a></h1>
         <p>To hide an annotation or ban its author, open the annotation's link and use the buttons below the annotation.</p>
         <h2>Banned authors</h2>

@@ -33,9 +33,7 @@ function AccessForm({ person, channels, onChanged }) {
 /** @param {GuestProps} props */
 function Devices({ person, onChanged }) {
     const [link, setLink] = useState("");
-    const [first] = person.channels;
-    const addDevice = async () =>
-        setLink(await invite({ person: person.id, channels: [first.name], role: first.role }));
+    const addDevice = async () => setLink(await invite({ person: person.id, name: person.name }));
     const rows = person.credentials.map(
         ({
             id,
@@ -47,7 +45,7 @@ function Devices({ person, onChanged }) {
             <//></li>`,
     );
     return html`<ul aria-label="Devices">${rows}</ul>
-        ${first && html`<p><${ActionButton} action=${addDevice}>Create a link for another device<//></p>`}
+        <p><${ActionButton} action=${addDevice}>Create a link for another device<//></p>
         ${link && html`<${InvitationLink} link=${link} />`}`;
 }
 
@@ -55,7 +53,9 @@ function Devices({ person, onChanged }) {
 function Guest(props) {
     const { person, onChanged } = props;
     const [isOpen, setOpen] = useState(false);
-    const access = person.channels.map(({ name, role }) => `${name} (${role})`).join(", ") || "no channels";
+    const access =
+        person.channels.map(({ name, role, banned }) => `${name} (${banned ? "banned" : role})`).join(", ") ||
+        "no channels";
     const revoke = () => request("DELETE", `/v1/people/${person.id}`).then(onChanged);
     const actions = html`<button type="button" class="plain" aria-label=${`Manage ${person.name}`} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>Manage</button>
         <${ConfirmButton} name=${`Revoke ${person.name}`} title=${`Revoke ${person.name}?`} verb="Revoke" action=${revoke}>
