@@ -1,7 +1,7 @@
 // Any bytes that RESTORE is given, with a sum that is not checked: a value or an error, and what is
 // dumped again gives the same value.
 #include "base/check.h"
-#include "front/resp/dump.h"
+#include "core/command/dump.h"
 
 enum { VALUE_MAX = 1 << 16, END_BYTES = 10 };
 

@@ -1,15 +1,22 @@
 #include "core/command/executor.h"
 
+#include "base/check.h"
+#include "core/command/families.h"
+#include "core/command/runner.h"
 #include "core/txn/flush.h"
 #include "core/txn/requests.h"
 
+#include <stdlib.h>
+
 static void run(void *context, struct txn *txn, const struct request *request, struct reply *reply)
 {
-    (void)context;
-    if (request->kind == REQUEST_RUN)
-        *reply = (struct reply){.error = ERR_INVALID};
-    else
+    if (request->kind != REQUEST_RUN) {
         requests_run(txn, request, reply);
+        return;
+    }
+    *reply = (struct reply){.error = runner_run(context, txn, request->value)};
+    if (reply->error == ERR_OK)
+        reply->value = buf_slice(&txn->output);
 }
 
 static void run_task(void *context, struct txn *txn, struct slice name)
@@ -23,10 +30,13 @@ static void run_task(void *context, struct txn *txn, struct slice name)
 
 struct executor executor_open(void)
 {
-    return (struct executor){.run = run, .run_task = run_task};
+    struct command_context *context = memory_zeroed(1, sizeof *context);
+    families_add_to(&context->table);
+    return (struct executor){.run = run, .run_task = run_task, .context = context};
 }
 
 void executor_close(struct executor *executor)
 {
+    free(executor->context);
     executor->context = NULL;
 }

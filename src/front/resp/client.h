@@ -20,7 +20,7 @@
 #include "front/resp/command_reader.h"
 #include "front/resp/resp.h"
 #include "front/resp/topics.h"
-#include "front/resp/writer.h"
+#include "core/command/writer.h"
 
 // The maximum number of requests that one client may have outstanding at the node's host (host.h).
 #define CLIENT_ASKED_MAX 32u

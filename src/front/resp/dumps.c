@@ -1,7 +1,7 @@
 // DUMP and RESTORE, in a format that is compatible with Redis.
 #include "base/check.h"
 #include "base/integer.h"
-#include "front/resp/dump.h"
+#include "core/command/dump.h"
 #include "front/resp/expiry.h"
 #include "front/resp/handlers.h"
 

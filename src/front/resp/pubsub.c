@@ -1,5 +1,5 @@
 // The pub/sub commands. topics.c delivers the messages and keyspace notifications.
-#include "front/resp/glob.h"
+#include "core/command/glob.h"
 #include "front/resp/handlers.h"
 
 // --- (UN)SUBSCRIBE and P(UN)SUBSCRIBE

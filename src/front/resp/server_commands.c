@@ -1,6 +1,6 @@
 // Server commands: COMMAND, CONFIG, TIME, WAIT and related ones.
 #include "base/integer.h"
-#include "front/resp/glob.h"
+#include "core/command/glob.h"
 #include "front/resp/handlers.h"
 
 #include <stdio.h>

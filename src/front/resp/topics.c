@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "front/resp/client.h"
 #include "front/resp/databases.h"
-#include "front/resp/glob.h"
+#include "core/command/glob.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 
 #include "base/list.h"
 #include "base/table.h"
-#include "front/resp/writer.h"
+#include "core/command/writer.h"
 
 #include <stdint.h>
 

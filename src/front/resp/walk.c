@@ -5,7 +5,7 @@
 // even if that exceeds COUNT.
 #include "base/check.h"
 #include "base/integer.h"
-#include "front/resp/glob.h"
+#include "core/command/glob.h"
 #include "front/resp/handlers.h"
 #include "front/resp/routes.h"
 

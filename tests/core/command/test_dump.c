@@ -1,5 +1,5 @@
 // Values as Redis dumps them.
-#include "front/resp/dump.h"
+#include "core/command/dump.h"
 
 #include "testing.h"
 

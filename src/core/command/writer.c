@@ -1,27 +1,43 @@
-#include "front/resp/writer.h"
+#include "core/command/writer.h"
 
 #include "base/integer.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-enum { ERROR_BYTES_MAX = 1024 };
+enum { ERROR_BYTES_MAX = 1024, HEAD_BYTES_MAX = 1 + INTEGER_TEXT_BYTES_MAX + 2 };
 
 void writer_init(struct writer *writer)
 {
+    *writer = (struct writer){.version = RESP2};
     buf_init(&writer->bytes, SIZE_MAX / 2);
-    writer->version = RESP2;
 }
 
-// Appends a type byte and a number, such as "$5".
-static void append_head(struct writer *writer, char kind, int64_t number)
+// Formats a type byte and a number, such as "$5", and returns the length of that line.
+static size_t format_head(char text[HEAD_BYTES_MAX], char kind, int64_t number)
 {
-    char text[1 + INTEGER_TEXT_BYTES_MAX + 2];
     size_t length = 1 + integer_write(number, text + 1);
     text[0] = kind;
     text[length++] = '\r';
     text[length++] = '\n';
-    buf_append(&writer->bytes, text, length);
+    return length;
+}
+
+static void append_head(struct writer *writer, char kind, int64_t number)
+{
+    char text[HEAD_BYTES_MAX];
+    buf_append(&writer->bytes, text, format_head(text, kind, number));
+}
+
+static void insert_head(struct writer *writer, size_t mark, char kind, size_t count)
+{
+    char text[HEAD_BYTES_MAX];
+    size_t length = format_head(text, kind, (int64_t)count);
+    size_t moved = writer->bytes.length - mark;
+    if (buf_extend(&writer->bytes, length) == NULL)
+        return;
+    memmove(writer->bytes.bytes + mark + length, writer->bytes.bytes + mark, moved);
+    memcpy(writer->bytes.bytes + mark, text, length);
 }
 
 void writer_status(struct writer *writer, const char *text)
@@ -52,8 +68,24 @@ void writer_integer(struct writer *writer, int64_t value)
 
 void writer_bytes(struct writer *writer, struct slice bytes)
 {
-    append_head(writer, '$', (int64_t)bytes.length);
-    buf_append_slice(&writer->bytes, bytes);
+    char text[HEAD_BYTES_MAX];
+    struct slice head = slice_of(text, format_head(text, '$', (int64_t)bytes.length));
+    uint8_t *at = buf_extend(&writer->bytes, head.length + bytes.length + 2);
+    if (at == NULL)
+        return;
+    slice_copy_to(&at, head);
+    slice_copy_to(&at, bytes);
+    slice_copy_to(&at, slice_of("\r\n", 2));
+}
+
+void writer_double(struct writer *writer, struct slice text)
+{
+    if (writer->version == RESP2) {
+        writer_bytes(writer, text);
+        return;
+    }
+    buf_append_u8(&writer->bytes, ',');
+    buf_append_slice(&writer->bytes, text);
     buf_append(&writer->bytes, "\r\n", 2);
 }
 
@@ -102,4 +134,33 @@ void writer_map(struct writer *writer, size_t count)
 void writer_push(struct writer *writer, size_t count)
 {
     append_head(writer, writer->version == RESP3 ? '>' : '*', (int64_t)count);
+}
+
+void writer_set(struct writer *writer, size_t count)
+{
+    append_head(writer, writer->version == RESP3 ? '~' : '*', (int64_t)count);
+}
+
+void writer_array_at(struct writer *writer, size_t mark, size_t count)
+{
+    insert_head(writer, mark, '*', count);
+}
+
+void writer_map_at(struct writer *writer, size_t mark, size_t count)
+{
+    if (writer->version == RESP3)
+        insert_head(writer, mark, '%', count);
+    else
+        insert_head(writer, mark, '*', 2 * count);
+}
+
+void writer_set_at(struct writer *writer, size_t mark, size_t count)
+{
+    insert_head(writer, mark, writer->version == RESP3 ? '~' : '*', count);
+}
+
+void writer_rewind(struct writer *writer, size_t mark)
+{
+    writer->bytes.length = mark;
+    writer->bytes.overflown = false;
 }

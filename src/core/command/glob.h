@@ -1,8 +1,8 @@
 // Redis glob patterns, as in KEYS and SCAN: *, ?, [a-z], [^a-z] and backslash escapes.
 //
 // Every pattern is valid. Matching takes O(pattern length * text length) time at worst.
-#ifndef BRUSIO_FRONT_RESP_GLOB_H
-#define BRUSIO_FRONT_RESP_GLOB_H
+#ifndef BRUSIO_CORE_COMMAND_GLOB_H
+#define BRUSIO_CORE_COMMAND_GLOB_H
 
 #include "base/slice.h"
 

@@ -1,6 +1,6 @@
 // Encodes replies in RESP2 or RESP3, depending on the client's protocol version.
-#ifndef BRUSIO_FRONT_RESP_WRITER_H
-#define BRUSIO_FRONT_RESP_WRITER_H
+#ifndef BRUSIO_CORE_COMMAND_WRITER_H
+#define BRUSIO_CORE_COMMAND_WRITER_H
 
 #include "base/buf.h"
 
@@ -12,6 +12,7 @@ struct writer {
     bool is_mute; // skip error replies, because the output will be discarded
 };
 
+// Starts an empty RESP2 reply. The caller releases `bytes`.
 void writer_init(struct writer *writer);
 
 void writer_status(struct writer *writer, const char *text);
@@ -23,13 +24,31 @@ void writer_bytes(struct writer *writer, struct slice bytes);
 void writer_text(struct writer *writer, const char *text);
 // Writes human-readable text: a verbatim string in RESP3, and a bulk string in RESP2.
 void writer_report(struct writer *writer, struct slice text);
+// Writes a floating-point number that is already formatted, such as "1.5" or "inf". RESP2 encodes
+// it as a bulk string.
+void writer_double(struct writer *writer, struct slice text);
 void writer_null(struct writer *writer);
 // Writes a null in place of an array. RESP2 has a separate encoding for this.
 void writer_null_array(struct writer *writer);
 // Start an array of `count` elements, or a map of `count` pairs. RESP2 encodes a map as an array.
 void writer_array(struct writer *writer, size_t count);
 void writer_map(struct writer *writer, size_t count);
+// Starts a set, which RESP2 encodes as an array.
+void writer_set(struct writer *writer, size_t count);
 // Starts an out-of-band push message, which RESP2 encodes as an array.
 void writer_push(struct writer *writer, size_t count);
+
+// To write an aggregate whose length is not known in advance, take a mark, write the elements, and
+// insert the header at the mark. Nested aggregates must be finished from the inside out.
+static inline size_t writer_mark(const struct writer *writer)
+{
+    return writer->bytes.length;
+}
+
+void writer_array_at(struct writer *writer, size_t mark, size_t count);
+void writer_map_at(struct writer *writer, size_t mark, size_t count);
+void writer_set_at(struct writer *writer, size_t mark, size_t count);
+// Discards everything that was written after the mark.
+void writer_rewind(struct writer *writer, size_t mark);
 
 #endif

@@ -2,8 +2,8 @@
 //
 // Redis 5 and later can restore the output of dump_write. dump_read accepts a string from any Redis
 // version, and is safe on arbitrary bytes.
-#ifndef BRUSIO_FRONT_RESP_DUMP_H
-#define BRUSIO_FRONT_RESP_DUMP_H
+#ifndef BRUSIO_CORE_COMMAND_DUMP_H
+#define BRUSIO_CORE_COMMAND_DUMP_H
 
 #include "base/buf.h"
 

@@ -1,4 +1,4 @@
-#include "front/resp/glob.h"
+#include "core/command/glob.h"
 #include "testing.h"
 
 static bool matches(const char *pattern, const char *text)

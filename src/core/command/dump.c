@@ -1,4 +1,4 @@
-#include "front/resp/dump.h"
+#include "core/command/dump.h"
 
 #include "base/integer.h"
 

@@ -1,0 +1,200 @@
+#include "core/command/call.h"
+
+#include "base/integer.h"
+#include "base/text.h"
+#include "core/command/command.h"
+#include "model/decimal.h"
+
+#include <inttypes.h>
+
+bool argument_is(struct slice text, const char *word)
+{
+    size_t i = 0;
+    while (i < text.length && word[i] != '\0' && text_lower(text.bytes[i]) == (uint8_t)word[i])
+        i++;
+    return i == text.length && word[i] == '\0';
+}
+
+bool call_integer(struct call *call, size_t i, int64_t *out)
+{
+    return integer_read(call_argument(call, i), out) || call_fail(call, ERR_NOT_INTEGER);
+}
+
+bool call_integer_in(struct call *call, size_t i, int64_t least, int64_t most, const char *message,
+                     int64_t *out)
+{
+    bool is_integer = integer_read(call_argument(call, i), out);
+    if (is_integer && *out >= least && *out <= most)
+        return true;
+    if (message != NULL)
+        return call_error(call, message);
+    if (!is_integer)
+        return call_fail(call, ERR_NOT_INTEGER);
+    writer_error(call->out,
+                 "ERR value is out of range, value must between %" PRId64 " and %" PRId64, least,
+                 most);
+    return false;
+}
+
+bool call_positive(struct call *call, size_t i, int64_t *out)
+{
+    return call_integer_in(call, i, 0, INT64_MAX, "value is out of range, must be positive", out);
+}
+
+// Converts seconds, in the form that decimal_add produces, to milliseconds and rounds up. Returns
+// the error message, or NULL.
+static const char *to_milliseconds(struct slice seconds, uint64_t limit, uint64_t *out)
+{
+    enum { SCALE = 3 };
+    const uint8_t *point = memchr(seconds.bytes, '.', seconds.length);
+    size_t whole = point != NULL ? (size_t)(point - seconds.bytes) : seconds.length;
+    if (seconds.bytes[0] == '-')
+        return "timeout is negative";
+    *out = 0;
+    for (size_t i = 0; i <= whole + SCALE; i++) {
+        if (i == whole)
+            continue;
+        if (*out > limit / 10)
+            return "timeout is out of range";
+        *out = *out * 10 + (i < seconds.length ? seconds.bytes[i] - (unsigned)'0' : 0);
+    }
+    *out += seconds.length > whole + 1 + SCALE;
+    return *out > limit ? "timeout is out of range" : NULL;
+}
+
+bool call_timeout(struct call *call, size_t i, uint64_t *timeout_ms)
+{
+    struct buf seconds;
+    const char *problem = "timeout is not a float or out of range";
+    buf_init(&seconds, 2 * DECIMAL_WHOLE_MAX);
+    if (decimal_add(call_argument(call, i), slice_of_text("0"), &seconds))
+        problem =
+            to_milliseconds(buf_slice(&seconds), INT64_MAX - call->txn->setting.now_ms, timeout_ms);
+    buf_release(&seconds);
+    return problem == NULL || call_error(call, problem);
+}
+
+bool call_open(struct call *call, size_t i, enum value_type type, struct key *key)
+{
+    if (key_open(call->txn, call_argument(call, i), key) && key->type != type)
+        return call_fail(call, ERR_TYPE);
+    return call->txn->error == ERR_OK;
+}
+
+void call_ok(struct call *call)
+{
+    buf_append_slice(&call->out->bytes, slice_of_text("+OK\r\n"));
+}
+
+bool call_error(struct call *call, const char *message)
+{
+    writer_error(call->out, "ERR %s", message);
+    return false;
+}
+
+bool call_syntax_error(struct call *call)
+{
+    return call_error(call, "syntax error");
+}
+
+bool call_arity_error(struct call *call)
+{
+    writer_error(call->out, "ERR wrong number of arguments for '%s' command", call->command->name);
+    return false;
+}
+
+bool call_fail(struct call *call, enum err error)
+{
+    writer_failure(call->out, call->caller, error);
+    return false;
+}
+
+void writer_failure(struct writer *out, const struct caller *caller, enum err error)
+{
+    switch (error) {
+    case ERR_UNAVAILABLE:
+        writer_error(out, "CLUSTERDOWN too few replicas of this key are up");
+        break;
+    case ERR_CUT_OFF:
+        writer_error(
+            out, "CLUSTERDOWN this node cannot reach a majority of the cluster: try another node");
+        break;
+    case ERR_BUSY:
+    case ERR_RETRY:
+    case ERR_TIMEOUT:
+        writer_error(out, "TRYAGAIN the command was not executed: %s", err_sentence(error));
+        break;
+    case ERR_ILLEGAL:
+        writer_error(out, "CROSSSLOT Keys in request don't hash to the same slot");
+        break;
+    case ERR_TOO_LARGE:
+        writer_error(out,
+                     "ERR the command exceeds a size limit and was not executed: a key may have "
+                     "%u KiB and a value %u MiB; a transaction may write %u MiB, and read %u MiB "
+                     "or %u records",
+                     LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20, TXN_WRITTEN_BYTES_MAX >> 20,
+                     TXN_READ_BYTES_MAX >> 20, TXN_READS_MAX);
+        break;
+    case ERR_FORBIDDEN:
+        writer_error(out,
+                     "NOPERM User %.*s has no permissions to access one of the keys used as "
+                     "arguments",
+                     (int)caller->name.length, (const char *)caller->name.bytes);
+        break;
+    case ERR_TYPE:
+        writer_error(out, "WRONGTYPE Operation against a key holding the wrong kind of value");
+        break;
+    case ERR_FULL:
+        writer_error(out, "OOM command not allowed: a replica is out of space");
+        break;
+    case ERR_UNKNOWN:
+        // Clients retry automatically after TRYAGAIN and similar prefixes, so none is used here.
+        writer_error(out, "ERR outcome unknown: the command may have taken effect, or may still "
+                          "take effect later; repeat it only if running it twice is harmless");
+        break;
+    default:
+        writer_error(out, "ERR %s", err_sentence(error));
+    }
+}
+
+void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_ms)
+{
+    struct txn *txn = call->txn;
+    struct key key;
+    if (call->origin != ORIGIN_CLIENT)
+        return;
+    call->effects->is_blocked = true;
+    call->effects->timeout_ms = timeout_ms;
+    // A request that has written, if only to delete an expired key, replies at once. The gateway
+    // then sends the command again.
+    if (!txn->setting.may_wait || txn->has_written || !list_empty(&txn->written))
+        return;
+    for (size_t i = first; i < first + count; i++) {
+        (void)key_stat(txn, call_argument(call, i), &key);
+        key_wait(txn, &key);
+    }
+    if (txn->waits.overflown)
+        txn_fail(txn, ERR_TOO_LARGE);
+}
+
+void call_publish(struct call *call, struct slice channel, struct slice text)
+{
+    buf_append_counted(&call->effects->messages, channel);
+    buf_append_counted(&call->effects->messages, text);
+    if (call->effects->messages.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
+}
+
+bool call_attachment(struct call *call, struct slice name, struct slice *value)
+{
+    for (struct cursor in = cursor_of(call->attachments); cursor_left(&in) > 0;) {
+        bool is_found = slice_equal(cursor_counted(&in), name);
+        *value = cursor_counted(&in);
+        if (is_found)
+            return true;
+    }
+    if (call->txn->error == ERR_OK)
+        call->effects->missing = name;
+    txn_fail(call->txn, ERR_NOT_FOUND);
+    return false;
+}

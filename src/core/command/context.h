@@ -1,0 +1,12 @@
+// The state that the command layer keeps in each process. It is not replicated, so the result of a
+// command must not depend on it.
+#ifndef BRUSIO_CORE_COMMAND_CONTEXT_H
+#define BRUSIO_CORE_COMMAND_CONTEXT_H
+
+#include "core/command/command.h"
+
+struct command_context {
+    struct command_table table;
+};
+
+#endif

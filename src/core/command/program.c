@@ -1,0 +1,137 @@
+#include "core/command/program.h"
+
+#include "base/check.h"
+
+enum { MULTI_MARKER = 0, HAS_MESSAGES = 0x80, LENGTH_BYTES = 4 };
+
+void program_append_header(struct buf *out, const struct program_header *header)
+{
+    buf_append_u8(out, (uint8_t)header->version);
+    buf_append_u8(out, (uint8_t)header->caller.role);
+    buf_append_counted(out, header->caller.name);
+    buf_append_counted(out, header->caller.prefix);
+    buf_append_counted(out, header->attachments);
+}
+
+struct program_header program_read_header(struct cursor *in)
+{
+    struct program_header header;
+    header.version = cursor_u8(in) == RESP3 ? RESP3 : RESP2;
+    header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);
+    header.caller.name = cursor_counted(in);
+    header.caller.prefix = cursor_counted(in);
+    header.attachments = cursor_counted(in);
+    return header;
+}
+
+void program_append_command(struct buf *out, struct arguments arguments)
+{
+    buf_append_varint(out, arguments.count);
+    for (size_t i = 0; i < arguments.count; i++)
+        buf_append_counted(out, arguments.items[i]);
+}
+
+struct arguments program_read_command(struct cursor *in, struct argument_list *list)
+{
+    size_t count = cursor_varint_max(in, PROGRAM_ARGUMENTS_MAX);
+    if (count == 0 || count > cursor_left(in)) {
+        in->failed = true;
+        return (struct arguments){0};
+    }
+    if (count > list->capacity) {
+        list->capacity = count + count / 2;
+        list->items = memory_resize(list->items, list->capacity * sizeof *list->items);
+    }
+    for (size_t i = 0; i < count; i++)
+        list->items[i] = cursor_counted(in);
+    return (struct arguments){list->items, in->failed ? 0 : count};
+}
+
+void program_append_multi(struct buf *out, struct slice watches, size_t count)
+{
+    buf_append_u8(out, MULTI_MARKER);
+    buf_append_counted(out, watches);
+    buf_append_varint(out, count);
+}
+
+bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
+{
+    if (cursor_left(in) == 0 || *in->next != MULTI_MARKER)
+        return false;
+    (void)cursor_u8(in);
+    *watches = cursor_counted(in);
+    *count = cursor_varint_max(in, cursor_left(in));
+    return true;
+}
+
+void watch_append(struct buf *out, const struct watch *watch)
+{
+    buf_append_counted(out, watch->key);
+    buf_append_u8(out, watch->exists);
+    stamp_encode(out, watch->stamp);
+}
+
+bool watch_next(struct cursor *in, struct watch *out)
+{
+    if (cursor_left(in) == 0)
+        return false;
+    out->key = cursor_counted(in);
+    out->exists = cursor_u8(in) != 0;
+    out->stamp = stamp_decode(in);
+    return !in->failed;
+}
+
+size_t result_begin_reply(struct buf *out)
+{
+    size_t start = out->length;
+    (void)buf_extend(out, LENGTH_BYTES);
+    return start;
+}
+
+void result_end_reply(struct buf *out, size_t start)
+{
+    size_t length = out->length - start - LENGTH_BYTES;
+    for (size_t i = 0; i < LENGTH_BYTES && !out->overflown; i++)
+        out->bytes[start + i] = (uint8_t)(length >> (8 * (LENGTH_BYTES - 1 - i)));
+}
+
+size_t result_begin(struct buf *out)
+{
+    size_t start = out->length;
+    (void)buf_extend(out, 1 + LENGTH_BYTES);
+    return start;
+}
+
+void result_end(struct buf *out, size_t start, const struct result *result)
+{
+    if (out->overflown)
+        return;
+    out->bytes[start] = (uint8_t)(result->kind | (result->messages.length > 0 ? HAS_MESSAGES : 0));
+    result_end_reply(out, start + 1);
+    if (result->messages.length > 0)
+        buf_append_counted(out, result->messages);
+    if (result->kind == RESULT_BLOCKED)
+        buf_append_varint(out, result->timeout_ms);
+}
+
+struct slice result_next_reply(struct cursor *body)
+{
+    return cursor_bytes(body, cursor_u32_be(body));
+}
+
+bool result_next(struct cursor *in, struct result *out)
+{
+    if (cursor_left(in) == 0)
+        return false;
+    uint8_t first = cursor_u8(in);
+    *out = (struct result){.kind = (enum result_kind)(first & ~HAS_MESSAGES),
+                           .body = result_next_reply(in)};
+    if ((first & HAS_MESSAGES) != 0)
+        out->messages = cursor_counted(in);
+    if (out->kind == RESULT_BLOCKED)
+        out->timeout_ms = cursor_varint(in);
+    in->failed |=
+        out->kind >= RESULT_KIND_COUNT ||
+        (out->kind == RESULT_FAILED && (out->body.length != 1 || out->body.bytes[0] >= ERR_COUNT));
+    return !in->failed;
+}

@@ -1,0 +1,63 @@
+// Commands that use no single key.
+#include "base/integer.h"
+#include "core/command/command.h"
+#include "core/txn/flush.h"
+
+static void ping(struct call *call)
+{
+    if (call_count(call) > 2)
+        call_arity_error(call);
+    else if (call_count(call) == 2)
+        writer_bytes(call->out, call_argument(call, 1));
+    else
+        writer_status(call->out, "PONG");
+}
+
+static void echo(struct call *call)
+{
+    writer_bytes(call->out, call_argument(call, 1));
+}
+
+static void write_number(struct writer *out, uint64_t number)
+{
+    char text[INTEGER_TEXT_BYTES_MAX];
+    writer_bytes(out, slice_of(text, integer_write((int64_t)number, text)));
+}
+
+static void current_time(struct call *call)
+{
+    uint64_t now_ms = call->txn->setting.now_ms;
+    writer_array(call->out, 2);
+    write_number(call->out, now_ms / 1000);
+    write_number(call->out, now_ms % 1000 * 1000);
+}
+
+// The message is sent after the commit, so the number of subscribers is not known yet.
+static void publish(struct call *call)
+{
+    call_publish(call, call_argument(call, 1), call_argument(call, 2));
+    writer_integer(call->out, 0);
+}
+
+static void flushdb(struct call *call)
+{
+    if (call_count(call) > 2 ||
+        (call_count(call) == 2 && !call_is(call, 1, "sync") && !call_is(call, 1, "async"))) {
+        call_syntax_error(call);
+        return;
+    }
+    flush_keyspace(call->txn);
+    call_ok(call);
+}
+
+const struct command server_commands[] = {
+    {"echo", echo, 2, PORTABLE, .syntax = "text", .summary = "Return the given text"},
+    {"flushdb", flushdb, -1, WRITES | ALL_KEYS, .syntax = "[ASYNC|SYNC]",
+     .summary = "Delete all keys of the selected database"},
+    {"ping", ping, -1, PORTABLE | SUBSCRIBER, .syntax = "[text]",
+     .summary = "Return PONG or the given text"},
+    {"publish", publish, 3, PUBLISHES | UNSCOPED, .syntax = "channel text",
+     .summary = "Send a message to a channel's subscribers on all nodes"},
+    {"time", current_time, 1, PORTABLE, .syntax = "", .summary = "Return the node's time"},
+    {NULL},
+};

@@ -1,0 +1,55 @@
+#include "core/command/values.h"
+
+#include "base/integer.h"
+#include "core/command/dump.h"
+#include "model/value_type.h"
+
+enum { EMBEDDED_BYTES_MAX = 44 };
+
+void values_move(struct txn *txn, struct key *source, struct key *target)
+{
+    values_copy(txn, source, target);
+    (void)key_remove(txn, source);
+}
+
+void values_copy(struct txn *txn, const struct key *source, struct key *target)
+{
+    if (source->type != VALUE_STRING)
+        txn_fail(txn, ERR_TYPE);
+    key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
+}
+
+const char *value_encoding(struct txn *txn, const struct key *key)
+{
+    int64_t number = 0;
+    if (key->type != VALUE_STRING)
+        txn_fail(txn, ERR_TYPE);
+    if (integer_read(key->value, &number))
+        return "int";
+    return key->value.length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+}
+
+uint64_t value_bytes(struct txn *txn, const struct key *key)
+{
+    if (key->type != VALUE_STRING)
+        txn_fail(txn, ERR_TYPE);
+    return key->value.length;
+}
+
+void value_dump(struct txn *txn, const struct key *key, struct buf *out)
+{
+    if (key->type != VALUE_STRING)
+        txn_fail(txn, ERR_TYPE);
+    dump_write(out, key->value);
+}
+
+enum err value_restore(struct txn *txn, struct key *key, struct slice payload, uint64_t expiry_ms)
+{
+    struct buf value;
+    buf_init(&value, VALUE_BYTES_MAX);
+    enum err error = dump_read(payload, &value);
+    if (error == ERR_OK)
+        key_put(txn, key, VALUE_STRING, buf_slice(&value), expiry_ms);
+    buf_release(&value);
+    return error;
+}
