@@ -20,6 +20,7 @@ test("the page shows only what a token can use, and stays current", () =>
         await request(here, "POST", "/write", { key: "shop:open", value: "yes" });
         await page.getByRole("banner").getByText("root (admin)").waitFor();
         await page.getByRole("link", { name: "Cluster" }).click();
+        await page.getByRole("list", { name: "Nodes" }).getByRole("definition").getByText("default").first().waitFor();
         await page.getByText("Create a token").click();
         const form = page.getByRole("form", { name: "New token" });
         await form.getByLabel("Name").fill("shop");

@@ -18,8 +18,8 @@ function viewsOf(access) {
     return [
         { name: "links", title: "Links", View: Links, isShown: access.hasAnnotations },
         { name: "people", title: "People", View: People, isShown: access.canManagePeople },
-        { name: "cluster", title: "Cluster", View: Cluster, isShown: !access.isPerson },
-        { name: "keys", title: "Keys", View: Keys, isShown: !access.isPerson },
+        { name: "cluster", title: "Cluster", View: Cluster, isShown: !access.isGuest },
+        { name: "keys", title: "Keys", View: Keys, isShown: !access.isGuest },
     ].filter((view) => view.isShown);
 }
 

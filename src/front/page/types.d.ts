@@ -40,6 +40,7 @@ interface Session {
     name?: string;
     role?: string;
     roaming?: boolean;
+    guest_node?: boolean;
     keyspaces?: string[];
     prefix?: string;
     person?: { id: string; name: string };
@@ -67,7 +68,6 @@ interface ClusterNode {
     version: string | null;
     down_reason: string | null;
     slow_disk: boolean;
-    slots_primary: number;
     slots_in_sync: number;
     slots_target: number;
     slots_awaited: number;
@@ -78,6 +78,7 @@ interface KeyspaceHealth {
     mode: "strong" | "optimistic";
     served: boolean;
     may_fail: number;
+    primary_nodes: number[];
     reason: string;
 }
 

@@ -2,17 +2,24 @@
 import { createContext, useContext } from "./library.js";
 
 /** @param {Session} session */
-export function accessOf({ name, role, roaming, keyspaces, prefix, person }) {
+export function accessOf({ name, role, roaming, guest_node: isGuestNode, keyspaces, prefix, person }) {
     const isAdmin = !person && role === "admin";
+    const canWrite = isAdmin || (!person && role === "write");
+    const isGuest = Boolean(person || isGuestNode);
+    const tokenName = name === "default" ? "root" : name;
     return {
-        name: person ? person.name : name === "default" ? "root" : name,
-        role: person ? "guest" : role,
-        isPerson: Boolean(person),
+        name: isGuestNode ? "this computer" : (person?.name ?? tokenName) || "unnamed",
+        role: isGuest ? "guest" : role,
+        /** A guest uses either a personal token on a member, or a node that `brusio join` has started. */
+        isGuest,
         isAdmin,
         isMember: !roaming,
         /** Invitations, guests and the deletion of channels require a member's registry. */
         canManagePeople: isAdmin && !roaming,
-        canWrite: isAdmin || (!person && role === "write"),
+        canWrite,
+        canAddChannels: canWrite && !isGuest,
+        /** A person's mutes are private, but those of a token apply to the whole node. */
+        canMute: canWrite || Boolean(person),
         canDrill: isAdmin || role === "drill",
         hasAnnotations: Boolean(person) || (!prefix && (keyspaces?.includes("annotations") ?? true)),
         keyspaces,

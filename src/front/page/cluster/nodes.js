@@ -1,7 +1,6 @@
 // The node cards. Each shows a node's state, with buttons to simulate a failure, recover the node or remove it.
 import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
-import { count } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { ConfirmPlan } from "./plan.js";
 
@@ -32,18 +31,21 @@ function RestartHint({ id }) {
     return html`<p class="quiet">Restart the node, and it will catch up automatically. After <code>make run</code>, use <code>build/brusio --dir run cluster restart ${id}</code>.</p>`;
 }
 
-/** @param {{node: ClusterNode}} props */
-function Facts({ node }) {
+/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[]}} props */
+function Facts({ node, keyspaces }) {
+    const primaryFor = keyspaces
+        .filter(({ primary_nodes: ids }) => ids.includes(node.node_id))
+        .map(({ name, primary_nodes: ids }) => (ids.length > 1 ? `part of ${name}` : name));
     return html`<dl class="facts">
-        <dt>Primary for</dt><dd>${count(node.slots_primary, "slot")}</dd>
+        <dt>Primary for</dt><dd>${primaryFor.join(", ") || "no keyspace"}</dd>
         <dt>Voter</dt><dd>${node.voter ? "yes" : "no"}</dd>
         ${node.zone && html`<dt>Zone</dt><dd>${node.zone}</dd>`}
         <dt>Version</dt><dd>${node.version ?? "unknown"}</dd>
     </dl>`;
 }
 
-/** @param {{node: ClusterNode, servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
-function NodeCard({ node, servesPage, onSelect }) {
+/** @param {{node: ClusterNode, keyspaces: KeyspaceHealth[], servesPage: boolean, onSelect: (change: NodeChange) => void}} props */
+function NodeCard({ node, keyspaces, servesPage, onSelect }) {
     const { node_id: id, slots_target: target, slots_awaited: awaited } = node;
     const { label, severity, actions } = STATES[node.state];
     const { isAdmin, canDrill } = useAccess();
@@ -59,7 +61,7 @@ function NodeCard({ node, servesPage, onSelect }) {
         <p class="sentence">${node.reason}.</p>
         ${isStopped && html`<${RestartHint} id=${id} />`}
         ${awaited > 0 && html`<progress max=${target} value=${target - awaited} aria-label=${`Slots in sync on node ${id}`} />`}
-        <${Facts} node=${node} />
+        <${Facts} node=${node} keyspaces=${keyspaces} />
         <p class="quiet"><a href=${`${location.protocol}//${node.http_address}/`}>${node.http_address}</a>${servesPage && " (this page)"}</p>
         <p class="row">${buttons}</p>
     </li>`;
@@ -77,7 +79,7 @@ export function Nodes({ cluster }) {
     const [change, setChange] = useState(/** @type {NodeChange | null} */ (null));
     const cards = cluster.nodes.map(
         (node) =>
-            html`<${NodeCard} key=${node.node_id} node=${node} servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
+            html`<${NodeCard} key=${node.node_id} node=${node} keyspaces=${cluster.keyspaces} servesPage=${node.node_id === cluster.answered_by} onSelect=${setChange} />`,
     );
     return html`
         <ul class="cards" aria-label="Nodes">${cards}</ul>

@@ -2,7 +2,7 @@
 import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
 import { ActionButton, Form, fieldOf } from "../base/components.js";
-import { html } from "../base/library.js";
+import { html, useEffect, useRef } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { useLinksContext } from "./context.js";
 
@@ -17,7 +17,12 @@ export const CHANNEL_NAME = {
 /** @param {{selected: string | null}} props */
 export function Channels({ selected }) {
     const { channels, nearby, canPost, reload } = useLinksContext();
-    const { canWrite } = useAccess();
+    const { canAddChannels } = useAccess();
+    const list = useRef(/** @type {HTMLElement | null} */ (null));
+    // On a phone, the list scrolls sideways.
+    useEffect(() => {
+        list.current?.querySelector("li:has([aria-current])")?.scrollIntoView({ block: "nearest", inline: "center" });
+    }, [selected]);
     /** @param {string} name */
     const subscribe = (name) => request("POST", "/v1/channels", { json: { name } }).then(reload);
     /** @param {FormData} data */
@@ -25,20 +30,20 @@ export function Channels({ selected }) {
     const sorted = [...channels].sort((a, b) => a.name.localeCompare(b.name));
     return html`<nav aria-labelledby="channels">
         <h2 id="channels">Channels</h2>
-        <ul>
+        <ul ref=${list}>
             ${sorted.map(
                 ({ name, annotations }) => html`<li key=${name}>
                 <a href=${hrefOf("links", "channel", name)} aria-current=${selected === name ? "page" : undefined}>${name}</a>
                 <small>${annotations}</small></li>`,
             )}
-            ${(canWrite ? nearby : []).map(
+            ${(canAddChannels ? nearby : []).map(
                 (name) => html`<li key=${name}>${name}
                 <${ActionButton} class="plain" action=${() => subscribe(name)}>Subscribe<//></li>`,
             )}
         </ul>
         ${canPost && html`<p><a href=${hrefOf("links", "import")}>Import a file</a></p>`}
         ${
-            canWrite &&
+            canAddChannels &&
             html`<details><summary>New channel</summary>
             <${Form} submit=${submit}>
                 <label>Name <input name="name" ...${CHANNEL_NAME} /></label>

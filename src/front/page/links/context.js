@@ -23,7 +23,7 @@ export const useLinksContext = () => /** @type {LinksState} */ (useContext(Links
 export function LinksProvider({ children }) {
     /** @type {Resource<ChannelList>} */
     const { value, error, reload } = useResource("/v1/channels");
-    const { canWrite } = useAccess();
+    const { canAddChannels } = useAccess();
     const { unread, markRead } = useUnread(value?.author);
     /** @type {LinksState | null} */
     const state = useMemo(() => {
@@ -31,11 +31,11 @@ export function LinksProvider({ children }) {
         const { author: me, author_name: myName, channels, nearby = [] } = value;
         const roles = new Map(channels.map(({ name, role }) => [name, role]));
         /** @param {string} channel */
-        const roleIn = (channel) => roles.get(channel) ?? (canWrite ? "write" : "read");
+        const roleIn = (channel) => roles.get(channel) ?? (canAddChannels ? "write" : "read");
         const writable = [...roles.keys()].filter((name) => roleIn(name) !== "read").sort();
-        const canPost = canWrite || writable.length > 0;
+        const canPost = canAddChannels || writable.length > 0;
         return { me, myName, channels, nearby, writable, canPost, roleIn, unread, markRead, reload };
-    }, [value, canWrite, unread, markRead, reload]);
+    }, [value, canAddChannels, unread, markRead, reload]);
     useAnnotationChanges(reload);
     if (!state) return html`<${Pending} error=${error} retry=${reload} />`;
     return html`<${LinksContext.Provider} value=${state}>${children}<//>`;

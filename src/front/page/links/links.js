@@ -93,14 +93,14 @@ function Replies() {
 /** @param {{author: string}} props */
 function Profile({ author }) {
     const { me, myName, canPost } = useLinksContext();
-    const { canWrite } = useAccess();
+    const { canMute } = useAccess();
     /** @type {Resource<AnnotationList>} */
     const { value } = useResource(withQuery("/v1/annotations", { author, muted: "show", limit: 1 }));
     const name = author === me ? myName : value?.annotations[0]?.author_name;
     return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
-        ${author === me ? canPost && html`<${NameForm} />` : canWrite && html`<${MuteButton} author=${author} />`}
+        ${author === me ? canPost && html`<${NameForm} />` : canMute && html`<${MuteButton} author=${author} />`}
         <${Notes} filter=${{ author, muted: "show" }} empty="This node has no annotations by this author." />`;
 }
 
@@ -130,7 +130,6 @@ const newest = () =>
 /** @param {{selected?: string}} props */
 function TabBar({ selected }) {
     const { me, myName, unread } = useLinksContext();
-    const { isPerson } = useAccess();
     // `replies_to` is the parent note's id, which starts with the id of the parent's author.
     const replies = unread.filter((note) => me && note.replies_to?.startsWith(me)).length;
     /**
@@ -143,7 +142,7 @@ function TabBar({ selected }) {
         ${link("Newest")}
         ${link(unread.length > 0 ? `Unread (${unread.length})` : "Unread", "unread")}
         ${link(replies > 0 ? `Replies to you (${replies})` : "Replies to you", "answers")}
-        ${!isPerson && link("Muted", "muted")}
+        ${link("Muted", "muted")}
         ${me && html`<li><${Author} author=${me} name=${myName} isMe /></li>`}
     </ul></nav>`;
 }

@@ -56,7 +56,7 @@ function ModeratorActions({ note, onChanged }) {
 /** @param {NoteProps} props */
 function MuteAction({ note, onChanged }) {
     const mute = () => request("PUT", `/v1/authors/${note.author}/mute`).then(onChanged);
-    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's annotations on this node">Mute<//>`;
+    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's annotations from your view">Mute<//>`;
 }
 
 /**
@@ -65,7 +65,7 @@ function MuteAction({ note, onChanged }) {
  */
 export function Note({ note, onChanged, children }) {
     const { me, roleIn } = useLinksContext();
-    const { canWrite, isMember } = useAccess();
+    const { canMute, isMember } = useAccess();
     const role = roleIn(note.channel);
     const [openForm, setOpenForm] = useState(() => formWithDraft(note));
     const isMine = note.author === me;
@@ -86,7 +86,7 @@ export function Note({ note, onChanged, children }) {
             <div class="row">
                 ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
                 ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onChanged=${onChanged} onEdit=${() => setOpenForm("edit")} />`}
-                ${canWrite && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
+                ${canMute && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
                 ${role === "moderate" && isMember && !isMine && html`<${ModeratorActions} note=${note} onChanged=${onChanged} />`}
             </div>
             ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onSaved, onClose }} />`}

@@ -54,10 +54,10 @@ function ContentFields({ note, autofocus }) {
  */
 export function ChannelField({ channel }) {
     const { channels, writable } = useLinksContext();
-    const { canWrite } = useAccess();
+    const { canAddChannels } = useAccess();
     const id = useId();
     const initial = channel || localStorage.getItem(LAST_CHANNEL_KEY) || DEFAULT_CHANNEL;
-    if (!canWrite)
+    if (!canAddChannels)
         return html`<${Select} label="Channel" name="channel" initial=${initial} options=${Object.fromEntries(writable.map((name) => [name, name]))} />`;
     return html`<label>Channel
         <input name="channel" list=${id} defaultValue=${initial} ...${CHANNEL_NAME}

@@ -26,7 +26,7 @@ export function InvitationLink({ link }) {
     return html`<div role="status">
         <${CopyField} label="Invitation link" value=${link} />
         <p>Send the link privately, because anyone who has it can use it. It works once, and it is not shown again.</p>
-        ${LOOPBACK.test(location.hostname) && html`<p class="warning">This link works only on this computer. For other computers, start the node with <code>--http</code> and <code>--listen</code> addresses that they can reach, and open this page at that address.</p>`}
+        ${LOOPBACK.test(location.hostname) && html`<p class="warning">This link works only on this computer. For other computers, start the node with <code>--http</code> and <code>--guest-listen</code> addresses that they can reach, and open this page at that address.</p>`}
     </div>`;
 }
 

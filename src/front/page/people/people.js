@@ -89,6 +89,7 @@ export function People({ route: [selected] }) {
     }, [isFirstPage]);
     if (!channelList.value) return html`<${Pending} error=${channelList.error} retry=${channelList.reload} />`;
     const channels = channelList.value.channels.map(({ name }) => name).sort();
+    const sorted = [...(items ?? [])].sort((a, b) => a.name.localeCompare(b.name));
     return html`<h1>People</h1>
         <p>A guest can use only the channels that you choose, and has no access to the rest of the cluster.</p>
         <h2>Invite a guest</h2>
@@ -97,6 +98,6 @@ export function People({ route: [selected] }) {
         <h2>Guests</h2>
         ${items ? html`<${ErrorMessage} error=${error} />` : html`<${Pending} error=${error} retry=${reload} />`}
         ${items?.length === 0 && !loadMore && html`<p>Nobody has accepted an invitation yet.</p>`}
-        <ul class="rows" aria-label="Guests">${items?.map((person) => html`<${Guest} key=${person.id} person=${person} channels=${channels} onChanged=${reload} />`)}</ul>
+        <ul class="rows" aria-label="Guests">${sorted.map((person) => html`<${Guest} key=${person.id} person=${person} channels=${channels} onChanged=${reload} />`)}</ul>
         <${ShowMore} load=${loadMore} />`;
 }
