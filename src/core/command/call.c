@@ -3,6 +3,7 @@
 #include "base/integer.h"
 #include "base/text.h"
 #include "core/command/command.h"
+#include "core/command/program.h"
 #include "model/decimal.h"
 
 #include <inttypes.h>
@@ -175,6 +176,17 @@ void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_
     }
     if (txn->waits.overflown)
         txn_fail(txn, ERR_TOO_LARGE);
+}
+
+void call_block_as(struct call *call, struct arguments replacement, uint64_t timeout_ms)
+{
+    if (call->origin != ORIGIN_CLIENT)
+        return;
+    call->effects->is_blocked = true;
+    call->effects->timeout_ms = timeout_ms;
+    program_append_command(&call->effects->retry, replacement);
+    if (call->effects->retry.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
 }
 
 void call_publish(struct call *call, struct slice channel, struct slice text)

@@ -34,6 +34,7 @@ struct call_effects {
     struct buf messages;  // the length-prefixed channel and text of each message to publish
     bool is_blocked;      // set by call_block
     uint64_t timeout_ms;  // of the blocked command; 0 means no timeout
+    struct buf retry;     // the encoded command of call_block_as; empty if there is none
     struct slice missing; // the attachment that the gateway must send; empty if there is none
 };
 
@@ -109,6 +110,9 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
 // The command then runs again. It must have written no key, and must also write the reply for a
 // timeout. Inside MULTI or a script, the client gets that reply immediately.
 void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_ms);
+// Like call_block, but the gateway sends `replacement` instead of the command from now on. This is
+// for arguments that must be resolved only once. The replacement is sent at once, and then waits.
+void call_block_as(struct call *call, struct arguments replacement, uint64_t timeout_ms);
 
 // Publishes a message after the transaction has committed. The gateway sends it.
 void call_publish(struct call *call, struct slice channel, struct slice text);

@@ -110,8 +110,10 @@ void result_end(struct buf *out, size_t start, const struct result *result)
     result_end_reply(out, start + 1);
     if (result->messages.length > 0)
         buf_append_counted(out, result->messages);
-    if (result->kind == RESULT_BLOCKED)
+    if (result->kind == RESULT_BLOCKED) {
         buf_append_varint(out, result->timeout_ms);
+        buf_append_counted(out, result->retry);
+    }
 }
 
 struct slice result_next_reply(struct cursor *body)
@@ -128,8 +130,10 @@ bool result_next(struct cursor *in, struct result *out)
                            .body = result_next_reply(in)};
     if ((first & HAS_MESSAGES) != 0)
         out->messages = cursor_counted(in);
-    if (out->kind == RESULT_BLOCKED)
+    if (out->kind == RESULT_BLOCKED) {
         out->timeout_ms = cursor_varint(in);
+        out->retry = cursor_counted(in);
+    }
     in->failed |=
         out->kind >= RESULT_KIND_COUNT ||
         (out->kind == RESULT_FAILED && (out->body.length != 1 || out->body.bytes[0] >= ERR_COUNT));

@@ -69,6 +69,7 @@ static enum err run_transaction(struct runner *runner)
     struct result result = {.kind = run_commands(runner)};
     result.messages = buf_slice(&runner->effects.messages);
     result.timeout_ms = runner->effects.timeout_ms;
+    result.retry = buf_slice(&runner->effects.retry);
     result_end(out, start, &result);
     if (runner->in.failed)
         txn_fail(txn, ERR_INVALID);
@@ -129,11 +130,13 @@ enum err runner_run(struct command_context *context, struct txn *txn, struct sli
                                 .effects = &runner.effects,
                                 .attachments = header.attachments};
     buf_init(&runner.effects.messages, TXN_WRITTEN_BYTES_MAX);
+    buf_init(&runner.effects.retry, RUN_BYTES_MAX);
     txn->scope = header.caller.prefix;
     enum err error = run_transactions(&runner);
     txn->scope = slice_of(NULL, 0);
     txn->output = runner.out.bytes;
     buf_release(&runner.effects.messages);
+    buf_release(&runner.effects.retry);
     free(runner.list.items);
     return error;
 }
