@@ -207,6 +207,17 @@ static node_set unchanged(const struct cluster_map *map, const struct cluster_ma
     return nodes;
 }
 
+// Returns the live members that are staying and are in sync for all slots that are assigned to
+// them.
+static node_set able_to_serve_alone(const struct cluster_map *map)
+{
+    node_set nodes = cluster_map_live(map) & cluster_map_settlers(map);
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            nodes &= ~map->keyspaces[i].sets[j].target | map->keyspaces[i].sets[j].in_sync;
+    return nodes;
+}
+
 // Rule 30: a member becomes a voter only after it has been up and reachable for some time, because
 // a node that keeps crashing could leave the voters without a quorum. A node that joins, restarts
 // or returns in this cluster map is not eligible yet.
@@ -218,9 +229,10 @@ void next_members_choose_voters(struct cluster_map *map, const struct cluster_ma
                     ~wants->spared & (eligible | map->voters);
     node_set voters = voters_choose(map, able);
     // Rule 52: the only voter hands its vote over when it stops.
-    node_set successors = able & cluster_map_live(map);
-    if (node_set_count(voters) == 1 && (voters & wants->stopping) != 0 && successors != 0)
-        voters = node_bit(node_set_first(successors));
+    if (node_set_count(voters) == 1 && (voters & wants->stopping) != 0) {
+        node_set successors = able_to_serve_alone(map) & unchanged(map, base) & ~wants->spared;
+        voters = successors != 0 ? node_bit(node_set_first(successors)) : voters;
+    }
     progress->changed |= voters != map->voters;
     map->voters = voters;
 }
