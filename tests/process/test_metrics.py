@@ -63,7 +63,7 @@ class Metrics(cluster.ClusterTest):
 
     def test_what_the_board_and_the_docs_name_is_there(self) -> None:
         names = {re.split("[{ ]", name)[0] for name in self.measure()}
-        for file in ("packaging/grafana.json", "docs/monitoring.md"):
+        for file in ("packaging/grafana.json", "packaging/prometheus-rules.yaml", "docs/monitoring.md"):
             with open(os.path.join(ROOT, file), encoding="utf-8") as stream:
                 text = stream.read()
             if file.endswith(".json"):

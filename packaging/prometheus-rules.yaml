@@ -1,0 +1,64 @@
+# Alerting rules for Brusio. docs/monitoring.md explains them.
+groups:
+  - name: brusio
+    rules:
+      - alert: BrusioKeyspaceUnavailable
+        expr: brusio_keyspace_served == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Some keys of keyspace {{ $labels.keyspace }} are unavailable.
+          description: Run `brusio nodes` to see which nodes are missing.
+      - alert: BrusioNoFailureTolerance
+        expr: brusio_nodes_that_may_fail == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Another failure would make some keys of keyspace {{ $labels.keyspace }} unavailable.
+          description: Start the nodes that are down, or add nodes.
+      - alert: BrusioNodeCutOff
+        expr: brusio_cut_off_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: The node at {{ $labels.instance }} cannot reach a quorum.
+          description: Check the network between the nodes.
+      - alert: BrusioBrokenLink
+        expr: brusio_broken_links > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The node at {{ $labels.instance }} cannot exchange messages with another running node.
+          description: Run `brusio nodes` to see which link is broken, and check the firewalls and routes.
+      - alert: BrusioSlowDisk
+        expr: brusio_disk_slow == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of the node at {{ $labels.instance }} is slow.
+          description: Check the disk and what else uses it.
+      - alert: BrusioStoreAlmostFull
+        expr: brusio_store_room_bytes < 1e9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The node at {{ $labels.instance }} can store less than 1 GB before it refuses writes.
+          description: Delete keys, enlarge the disk or raise store-bytes-max.
+      - alert: BrusioReplicasNotRebuilt
+        expr: brusio_slots_awaited > 0 and brusio_slots_awaited >= max_over_time(brusio_slots_awaited[5m])
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The node at {{ $labels.instance }} lacks replicas and has made no progress for an hour.
+          description: Check `brusio nodes` and the node's log.
+      - alert: BrusioPeerRefusals
+        expr: increase(brusio_peer_refusals_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A process without the cluster key is connecting to the node at {{ $labels.instance }}.
+          description: Look for a node with an old cluster key.
+      - alert: BrusioCertificateExpiring
+        expr: brusio_certificate_end_seconds - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: The TLS certificate of the node at {{ $labels.instance }} expires in less than three weeks.
+          description: Renew the certificate and reload the service.
