@@ -22,7 +22,8 @@ class Optimistic(seeds.SeedsTest):
 
 class Liveness(unittest.TestCase):
     def test_each_kind_of_lasting_fault(self) -> None:
-        ran = subprocess.run([seeds.CHECKED, "liveness", "--seeds", "5..8"], capture_output=True, text=True, check=False)
+        command = [seeds.CHECKED, "liveness", "--seeds", "5..8"]
+        ran = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual((ran.returncode, ran.stdout), (0, "4 seeds passed, 0 failed\n"), ran.stderr)
 
 

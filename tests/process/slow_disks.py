@@ -1,0 +1,42 @@
+"""Makes the disks of individual nodes slow, with a preloaded library that delays fdatasync."""
+
+import os
+import subprocess
+
+import daemons
+
+SOURCE = r"""
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+int fdatasync(int fd)
+{
+    if (access(getenv("SLOW_DISK_SWITCH"), F_OK) == 0)
+        usleep(500 * 1000);
+    return (int)syscall(SYS_fdatasync, fd);
+}
+"""
+
+
+class SlowDisks:
+    """Create it before the nodes start. Every disk is fast until `set_slow` is called."""
+
+    def __init__(self, nodes: daemons.Daemons) -> None:
+        self.nodes = nodes
+        library = nodes.path("slow_disk.so")
+        subprocess.run(["gcc", "-shared", "-fPIC", "-x", "c", "-o", library, "-"], input=SOURCE.encode(), check=True)
+        # By default, the address sanitizer insists on being the first library.
+        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+        nodes.prefixes = [[*nodes.prefixes[node - 1], "env", f"LD_PRELOAD={library}", f"ASAN_OPTIONS={sanitizer}",
+                           f"SLOW_DISK_SWITCH={self.switch(node)}"] for node in nodes.numbers()]
+
+    def switch(self, node: int) -> str:
+        return str(self.nodes.path(f"slow-disk-{node}"))
+
+    def set_slow(self, node: int) -> None:
+        with open(self.switch(node), "wb"):
+            pass
+
+    def set_fast(self, node: int) -> None:
+        os.remove(self.switch(node))
