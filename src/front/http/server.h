@@ -23,6 +23,7 @@
 #include "front/entry/token.h"
 #include "front/entry/trusted_proxies.h"
 #include "host/host.h"
+#include "port/compaction.h"
 
 // At once; fewer where the process may not open enough descriptors.
 #define HTTP_CONNECTIONS_MAX 1024
@@ -47,6 +48,7 @@ struct http_server_config {
     // How many bytes users may still add; NULL: not known.
     uint64_t (*room_bytes)(void *context);
     void *measure_context;       // of both
+    struct compactor compactor;  // of the data store; may be all zero
     const struct routes *routes; // of an application, beside the server's own; borrowed, or NULL
     uint32_t connections_max;    // at most HTTP_CONNECTIONS_MAX, the default
     uint32_t idle_timeout_s;     // a connection that asks nothing more is closed; 60

@@ -6,6 +6,7 @@
 #include "cli/backup/dump_commands.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_membership.h"
+#include "cli/commands/compact_command.h"
 #include "cli/commands/demo.h"
 #include "cli/commands/keyspace_commands.h"
 #include "cli/commands/kv_commands.h"
@@ -360,6 +361,19 @@ static const struct command nodes[] = {
      .words_max = 1,
      .connects = true,
      .run = lease_command},
+    {.name = "compact",
+     .operands = "[NODE]",
+     .summary = "return unused disk space to the file system",
+     .detail = "Rewrites the store of each node, one node at a time, while the nodes keep\n"
+               "serving. With NODE, compacts only that node. A node needs enough free disk\n"
+               "space for a copy of its data. If you interrupt the command, the current node\n"
+               "finishes its compaction.",
+     .examples = "brusio compact\n"
+                 "brusio compact 2",
+     .options = OPTIONS_OF_CLIENT,
+     .words_max = 1,
+     .connects = true,
+     .run = compact_command},
     {.name = "recover-voters",
      .operands = "--destroyed NODE,... DATA_DIRECTORY...",
      .summary = "recover from a permanent loss of quorum",

@@ -558,6 +558,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
                                         .clock = clock_os_port(daemon->clock),
                                         .measure = measure,
                                         .room_bytes = room_bytes,
+                                        .compactor = store_logged_compactor(daemon->data),
                                         .measure_context = daemon,
                                         .routes = &annotation_routes};
     if (daemon->options->https_certificate != NULL) {

@@ -66,6 +66,12 @@ static void append_store(struct buf *out, const struct daemon_metrics *metrics)
     exposition_add(out, "brusio_store_room_bytes", EXPOSITION_GAUGE,
                    "Bytes that can still be stored before writes are refused.",
                    (double)store_logged_spare_bytes(metrics->data));
+    struct compactor compactor = store_logged_compactor(metrics->data);
+    struct compaction_status space = compactor.status(compactor.self);
+    exposition_add(out, "brusio_store_disk_bytes", EXPOSITION_GAUGE,
+                   "Disk space that the store and its WAL occupy.", (double)space.disk_bytes);
+    exposition_add(out, "brusio_store_used_bytes", EXPOSITION_GAUGE,
+                   "Size of the store's pages that hold data.", (double)space.used_bytes);
     if (statvfs(metrics->directory, &disk) == 0)
         exposition_add(out, "brusio_disk_free_bytes", EXPOSITION_GAUGE,
                        "Free space on the file system of the data directory.",

@@ -9,7 +9,7 @@
 
 struct daemon_metrics {
     const char *directory;
-    const struct store_logged *data;
+    struct store_logged *data;
     const struct net_tcp *net;
 };
 

@@ -85,6 +85,23 @@ void hot_store_fill_no_more(struct hot_store *store)
     store->wanted = 0;
 }
 
+void hot_store_request_trim(struct hot_store *store)
+{
+    store_log_request_trim(&store->log);
+}
+
+enum err hot_store_trim(struct hot_store *store)
+{
+    if (store->failed != ERR_OK)
+        return store->failed;
+    if (store_log_trim(&store->log, store->stored))
+        return ERR_OK;
+    if (store->lacks_room)
+        return ERR_FULL;
+    hot_store_fill(store);
+    return ERR_BUSY;
+}
+
 void hot_store_retry(struct hot_store *store)
 {
     store->lacks_room = false;

@@ -117,6 +117,12 @@ void hot_store_fill(struct hot_store *store);
 // Lets what is still missing there wait again until a shard is due.
 void hot_store_fill_no_more(struct hot_store *store);
 
+// Starts to cut the log's files back to their initial size. Call hot_store_trim until it returns
+// something other than ERR_BUSY. After ERR_OK, the base has everything that was logged before the
+// request. ERR_FULL means that the base has no space for it.
+void hot_store_request_trim(struct hot_store *store);
+WARN_UNUSED enum err hot_store_trim(struct hot_store *store);
+
 // Tries again to fill the base after it had no room.
 void hot_store_retry(struct hot_store *store);
 

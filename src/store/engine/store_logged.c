@@ -4,6 +4,7 @@
 #include "adapter/os/file_os.h"
 #include "store/engine/hot_store.h"
 #include "store/wal/log_syncer.h"
+#include "store/lmdb/store_env.h"
 #include "store/lmdb/store_lmdb.h"
 #include "base/check.h"
 
@@ -13,6 +14,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 // The log takes its room in parts of a table's size.
@@ -31,6 +33,7 @@ struct store_logged {
     _Atomic bool ticked;
     uint64_t last_at_tick; // record
     unsigned idle_ticks;
+    enum err trim; // the result of the last compaction's first phase; ERR_BUSY while it runs
 };
 
 // --- LMDB, behind
@@ -305,11 +308,62 @@ static void tick(struct store_logged *store)
         log_syncer_rest(store->syncer);
 }
 
+static void continue_trim(struct store_logged *store)
+{
+    if (store->trim != ERR_BUSY)
+        return;
+    store->trim = hot_store_trim(store->hot);
+    if (store->trim == ERR_OK)
+        store_lmdb_compact(store->lmdb);
+}
+
+static uint64_t disk_bytes(const struct store_logged *store)
+{
+    static const char *const names[] = {STORE_DATA_FILE, STORE_LOG_FILE_0, STORE_LOG_FILE_1};
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        struct stat file;
+        if (fstatat(store->directory.directory_fd, names[i], &file, 0) == 0)
+            bytes += (uint64_t)file.st_blocks * S_BLKSIZE;
+    }
+    return bytes;
+}
+
+static struct compaction_status compaction_status(void *self)
+{
+    const struct store_logged *store = self;
+    struct compaction_status status = store_lmdb_compaction(store->lmdb);
+    status.disk_bytes = disk_bytes(store);
+    if (store->trim != ERR_OK) {
+        status.state = store->trim == ERR_BUSY ? COMPACTION_RUNNING : COMPACTION_FAILED;
+        status.error = store->trim == ERR_BUSY ? ERR_OK : store->trim;
+    }
+    return status;
+}
+
+static void start_compaction(void *self)
+{
+    struct store_logged *store = self;
+    if (compaction_status(store).state == COMPACTION_RUNNING)
+        return;
+    store->trim = ERR_BUSY;
+    hot_store_request_trim(store->hot);
+    continue_trim(store);
+    hurry(store);
+}
+
+struct compactor store_logged_compactor(struct store_logged *store)
+{
+    return (struct compactor){
+        .start = start_compaction, .status = compaction_status, .self = store};
+}
+
 void store_logged_poll(struct store_logged *store)
 {
     catch_up(store);
     if (atomic_exchange(&store->ticked, false))
         tick(store);
+    continue_trim(store);
     hot_store_poll(store->hot);
     hurry(store);
 }

@@ -23,6 +23,7 @@
 #define BRUSIO_STORE_ENGINE_STORE_LOGGED_H
 
 #include "store/wal/log_syncer.h"
+#include "port/compaction.h"
 #include "port/store.h"
 
 #define STORE_LOGGED_SYNC_INTERVAL_MS 1000
@@ -69,6 +70,10 @@ void store_logged_poll(struct store_logged *store);
 
 // Begins to fill LMDB with what it lacks, unless that is under way.
 void store_logged_flush(struct store_logged *store);
+
+// Returns the interface to compaction, which lives as long as the store. A compaction flushes the
+// memtables, trims the log and then rewrites LMDB's file.
+struct compactor store_logged_compactor(struct store_logged *store);
 
 // The bytes of the hot tables: what LMDB lacks, or has not yet synced.
 size_t store_logged_backlog_bytes(const struct store_logged *store);

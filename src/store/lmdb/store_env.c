@@ -16,7 +16,6 @@
 #define UNWRITTEN_BYTES_MAX ((off_t)1 << 20)
 
 // LMDB's lock file: what it takes for the readers that there may be by default, and more than that.
-#define LOCK_FILE "lock.mdb"
 #define LOCK_FILE_BYTES_LEAST ((off_t)8 << 10)
 #define LOCK_FILE_BYTES ((off_t)16 << 10)
 
@@ -83,7 +82,7 @@ static enum err failure(const struct store_directory *directory, int result, str
 static enum err reserve_lock(const struct store_directory *directory, struct errmsg *detail)
 {
     struct stat status;
-    int fd = openat(directory->fd, LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int fd = openat(directory->fd, STORE_READERS_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int result = fd < 0 || fstat(fd, &status) != 0 ? errno : 0;
     // One that is there has its room, and stays as it is: a full disk may have no more.
     if (result == 0)
@@ -94,7 +93,7 @@ static enum err reserve_lock(const struct store_directory *directory, struct err
     if (result == 0)
         return ERR_OK;
     return errmsg_set(detail, store_env_error(result), "cannot allocate disk space for %s/%s: %s%s",
-                      directory->path, LOCK_FILE, strerror(result),
+                      directory->path, STORE_READERS_FILE, strerror(result),
                       result == ENOSPC ? "; free some space and restart the node" : "");
 }
 
@@ -245,7 +244,8 @@ static uint64_t length_of(const struct store_directory *directory)
 enum err store_env_open(const struct store_directory *directory, bool fresh,
                         uint64_t size_bytes_max, struct store_env *out, struct errmsg *detail)
 {
-    *out = (struct store_env){.file_bytes_max =
+    *out = (struct store_env){.path = directory->path,
+                              .file_bytes_max =
                                   store_budget_file_max(size_bytes_max, length_of(directory))};
     enum err error = check_present(directory, fresh, detail);
     if (error == ERR_OK)
@@ -304,13 +304,12 @@ int store_env_measure(const struct store_env *env, MDB_txn *txn, struct store_bu
 
 void store_env_lost_page(struct store_env *env)
 {
-    const char *path = NULL;
-    if (atomic_exchange(&env->lost_page, true) || mdb_env_get_path(env->lmdb, &path) != MDB_SUCCESS)
+    if (atomic_exchange(&env->lost_page, true))
         return;
     log_line(LOG_ERROR,
              "a page of %s/%s cannot be read: the disk is failing, or another program "
              "truncated or modified the file",
-             path, STORE_DATA_FILE);
+             env->path, STORE_DATA_FILE);
 }
 
 void store_env_close(struct store_env *env)

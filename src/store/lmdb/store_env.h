@@ -20,11 +20,13 @@
 #include <lmdb.h>
 
 #define STORE_DATA_FILE "data.mdb"
+#define STORE_READERS_FILE "lock.mdb" // LMDB's lock file, which has its table of readers
 
 // The tables of the port, and one more, for pieces of long values.
 enum { STORE_ENV_PIECES = STORE_TABLE_COUNT, STORE_ENV_TABLES };
 
 struct store_env {
+    const char *path; // of the store's directory; borrowed
     MDB_env *lmdb;
     MDB_dbi tables[STORE_ENV_TABLES];
     int fd; // LMDB's, of the data file

@@ -1,6 +1,7 @@
 #include "store/lmdb/store_lmdb.h"
 
 #include "adapter/os/page_guard.h"
+#include "store/lmdb/store_copy.h"
 #include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_reader.h"
 #include "store/lmdb/store_writer.h"
@@ -12,7 +13,6 @@
 
 struct store_lmdb {
     struct store_directory directory;
-    struct store_env env;
     struct store_writer *writer;
     uint64_t size_bytes_max;
     uint64_t disk_reserve_bytes;
@@ -25,7 +25,7 @@ struct store_lmdb {
     uint64_t states; // of the writer, as of the last poll
     uint64_t fill;   // the number of the last fill
 
-    struct store_reader reader;
+    struct store_reader *reader; // owned, with its environment; a compaction replaces both
     bool visiting;
 };
 
@@ -69,7 +69,7 @@ static enum err get(void *self, enum store_table table, struct slice key, struct
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
     CHECK(key.length >= 1 && key.length <= STORE_KEY_BYTES_MAX);
-    return store_reader_get(&store->reader, table, key, out);
+    return store_reader_get(store->reader, table, key, out);
 }
 
 static enum err scan(void *self, enum store_table table, struct slice first, struct slice end,
@@ -79,7 +79,7 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     CHECK(!store->visiting);
     CHECK(table < STORE_TABLE_COUNT);
     store->visiting = true;
-    enum err error = store_reader_scan(&store->reader, table, first, end, visit, context);
+    enum err error = store_reader_scan(store->reader, table, first, end, visit, context);
     store->visiting = false;
     return error;
 }
@@ -166,7 +166,7 @@ static void open_guarded(void *context)
     struct opening *opening = context;
     struct store_lmdb *store = opening->store;
     opening->error = store_env_open(&store->directory, opening->fresh, store->size_bytes_max,
-                                    &store->env, opening->detail);
+                                    store->reader->env, opening->detail);
 }
 
 static enum err open_env(struct store_lmdb *store, bool fresh, struct errmsg *detail)
@@ -188,6 +188,8 @@ static enum err open_disk(struct store_lmdb *store, const struct store_lmdb_conf
         error = store_directory_open(config->directory, &store->directory, detail);
     if (error == ERR_OK)
         error = store_directory_check_format(&store->directory, &format, detail);
+    if (error == ERR_OK)
+        store_copy_remove_files(&store->directory);
     if (error == ERR_OK && format == 0)
         error = check_new_disk(store, detail);
     if (error == ERR_OK)
@@ -202,9 +204,9 @@ static enum err open_disk(struct store_lmdb *store, const struct store_lmdb_conf
 static enum err start_reader(struct store_lmdb *store, const struct store_lmdb_config *config,
                              struct errmsg *detail)
 {
-    int result = store_reader_open(&store->reader, &store->env);
-    store->reader.covers = config->covers;
-    store->reader.context = config->context;
+    int result = store_reader_open(store->reader, store->reader->env);
+    store->reader->covers = config->covers;
+    store->reader->context = config->context;
     return errmsg_set(result != MDB_SUCCESS ? detail : NULL, store_env_error(result),
                       "cannot read %s: %s", store->directory.path, mdb_strerror(result));
 }
@@ -212,7 +214,8 @@ static enum err start_reader(struct store_lmdb *store, const struct store_lmdb_c
 static enum err start_writer(struct store_lmdb *store, const struct store_lmdb_config *config,
                              struct errmsg *detail)
 {
-    struct store_writer_config writer_config = {.env = &store->env,
+    struct store_writer_config writer_config = {.directory = &store->directory,
+                                                .env = store->reader->env,
                                                 .size_bytes_max = store->size_bytes_max,
                                                 .disk_reserve_bytes = store->disk_reserve_bytes,
                                                 .backlog_bytes_max = STORE_LMDB_BACKLOG_BYTES_MAX,
@@ -229,6 +232,8 @@ enum err store_lmdb_open(const struct store_lmdb_config *config, struct store_lm
     store->directory = (struct store_directory){.fd = -1, .lock_fd = -1};
     store->disk_reserve_bytes =
         config->disk_reserve_bytes > 0 ? config->disk_reserve_bytes : STORE_RESERVE_DISK_BYTES;
+    store->reader = memory_zeroed(1, sizeof *store->reader);
+    store->reader->env = memory_zeroed(1, sizeof *store->reader->env);
     store->done = config->done;
     store->context = config->context;
     enum err error = open_disk(store, config, detail);
@@ -246,12 +251,32 @@ enum err store_lmdb_open(const struct store_lmdb_config *config, struct store_lm
     return ERR_OK;
 }
 
+void store_lmdb_compact(struct store_lmdb *store)
+{
+    store_writer_compact(store->writer);
+}
+
+struct compaction_status store_lmdb_compaction(const struct store_lmdb *store)
+{
+    return store_writer_compaction(store->writer);
+}
+
+// Makes the next read see everything that is written now, also if it is in a compacted file.
+static void renew_reader(struct store_lmdb *store)
+{
+    bool (*covers)(void *, enum store_table, struct slice) = store->reader->covers;
+    store_reader_reset(store->reader);
+    store->reader = store_writer_exchange_reader(store->writer, store->reader);
+    store->reader->covers = covers;
+    store->reader->context = store->context;
+}
+
 void store_lmdb_poll(struct store_lmdb *store)
 {
     CHECK(!store->visiting);
     struct store_progress progress = store_writer_progress(store->writer);
     if (progress.states != store->states)
-        store_reader_reset(&store->reader); // the next read sees what is now written
+        renew_reader(store);
     store->states = progress.states;
     if (progress.ended == store->reported)
         return;
@@ -269,8 +294,7 @@ void store_lmdb_close(struct store_lmdb *store)
         return;
     if (store->writer != NULL)
         (void)!store_writer_stop(store->writer);
-    store_reader_close(&store->reader);
-    store_env_close(&store->env);
+    store_copy_free_reader(store->reader);
     store_directory_close(&store->directory);
     if (store->open_batch != NULL) {
         store_batch_release(store->open_batch);

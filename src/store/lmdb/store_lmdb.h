@@ -18,6 +18,7 @@
 #define BRUSIO_STORE_LMDB_STORE_LMDB_H
 
 #include "store/common/store_budget.h"
+#include "port/compaction.h"
 #include "port/store.h"
 
 #define STORE_LMDB_SIZE_BYTES_DEFAULT (UINT64_C(64) << 30)
@@ -82,6 +83,13 @@ void store_lmdb_poll(struct store_lmdb *store);
 // What is left of the store, as of the last transaction and, on its disk, of about
 // STORE_ROOM_STALE_MS ago, with nothing taken off for what waits.
 struct store_budget store_lmdb_budget(const struct store_lmdb *store);
+
+// Starts to rewrite the data file without its free pages, unless that is under way. The compaction
+// advances only if store_lmdb_poll is called as usual.
+void store_lmdb_compact(struct store_lmdb *store);
+
+// Sets all fields but `disk_bytes`.
+struct compaction_status store_lmdb_compaction(const struct store_lmdb *store);
 
 // Finishes and syncs what was committed (reporting nothing more), drops the open batch, unlocks the
 // directory. NULL is fine.

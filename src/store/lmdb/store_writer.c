@@ -1,6 +1,7 @@
 #include "store/lmdb/store_writer.h"
 
 #include "adapter/os/page_guard.h"
+#include "store/lmdb/store_copy.h"
 #include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_flush.h"
 #include "base/check.h"
@@ -26,6 +27,7 @@ struct store_writer {
     enum err failed; // the first error, for ever
     struct store_budget budget;
     time_t readers_checked_s;
+    struct store_copy *copy; // NULL unless a compaction is copying
 
     pthread_mutex_t mutex; // guards what follows
     pthread_cond_t work;   // something waits, or `stopping`
@@ -37,6 +39,10 @@ struct store_writer {
     struct store_writer_room room_left;
     struct store_progress progress;
     bool stopping;
+    struct compaction_status compaction;
+    bool wants_copy;                 // a compaction was requested and has not begun
+    struct store_reader *new_reader; // of the compacted file, until the loop takes it
+    struct store_reader *old_reader; // of the replaced file, until this thread closes it
 };
 
 static struct store_batch *batch_of(struct list *link)
@@ -225,6 +231,100 @@ static void end_batch(struct store_writer *writer, struct store_batch *batch, en
     pthread_cond_broadcast(&writer->room);
 }
 
+// --- compaction
+
+static void end_compaction(struct store_writer *writer, enum err error)
+{
+    store_copy_free(writer->copy);
+    writer->copy = NULL;
+    pthread_mutex_lock(&writer->mutex);
+    writer->compaction = (struct compaction_status){
+        .state = error == ERR_OK ? COMPACTION_DONE : COMPACTION_FAILED, .error = error};
+    pthread_mutex_unlock(&writer->mutex);
+    writer->config.notify(writer->config.context);
+}
+
+// Updates the budget's figures about the file. Returns a result of LMDB.
+static int measure_file(struct store_writer *writer)
+{
+    MDB_txn *txn = NULL;
+    writer->budget.file_bytes_max = writer->config.env->file_bytes_max;
+    int result = mdb_txn_begin(writer->config.env->lmdb, NULL, MDB_RDONLY, &txn);
+    if (result == MDB_SUCCESS)
+        result = store_env_measure(writer->config.env, txn, &writer->budget);
+    if (txn != NULL)
+        mdb_txn_abort(txn);
+    look_after_disk(writer);
+    return result;
+}
+
+// The compaction ends later, when the loop has handed back its reader of the old file.
+static enum err switch_to_copy(struct store_writer *writer)
+{
+    struct store_reader *reader;
+    enum err error = store_copy_install(writer->copy, &reader);
+    if (reader == NULL)
+        return error;
+    store_copy_free(writer->copy);
+    writer->copy = NULL;
+    writer->config.env = reader->env;
+    writer->failed = error != ERR_OK ? error : store_env_error(measure_file(writer));
+    pthread_mutex_lock(&writer->mutex);
+    writer->new_reader = reader;
+    pthread_mutex_unlock(&writer->mutex);
+    publish_state(writer);
+    return ERR_OK;
+}
+
+// `batch` has just been written with the result `written`. It is NULL if no batch was waiting.
+static enum err continue_copy(struct store_writer *writer, const struct store_batch *batch,
+                              enum err written)
+{
+    bool has_ended = false;
+    enum err error = written;
+    if (error == ERR_OK && batch != NULL)
+        error = store_copy_mirror(writer->copy, batch);
+    if (error == ERR_OK)
+        error = store_copy_step(writer->copy, &has_ended);
+    pthread_mutex_lock(&writer->mutex);
+    writer->compaction.entries_left = store_copy_entries_left(writer->copy);
+    pthread_mutex_unlock(&writer->mutex);
+    return error == ERR_OK && has_ended ? switch_to_copy(writer) : error;
+}
+
+static void advance_compaction(struct store_writer *writer, const struct store_batch *batch,
+                               enum err written)
+{
+    pthread_mutex_lock(&writer->mutex);
+    bool begins = writer->wants_copy;
+    struct store_reader *old_reader = writer->old_reader;
+    writer->wants_copy = false;
+    writer->old_reader = NULL;
+    pthread_mutex_unlock(&writer->mutex);
+    enum err error = ERR_OK;
+    if (begins) {
+        error = writer->failed != ERR_OK ? writer->failed : written;
+        if (error == ERR_OK)
+            error = store_copy_new(writer->config.directory, writer->config.env, &writer->budget,
+                                   &writer->copy);
+    } else if (writer->copy != NULL) {
+        error = continue_copy(writer, batch, written);
+    } else if (old_reader != NULL) {
+        // Closing a large unlinked file can take long, which is why the loop does not do it.
+        store_copy_free_reader(old_reader);
+        end_compaction(writer, writer->failed);
+    }
+    if (error != ERR_OK)
+        end_compaction(writer, error);
+}
+
+static bool has_compaction_work(const struct store_writer *writer)
+{
+    return writer->wants_copy || writer->copy != NULL || writer->old_reader != NULL;
+}
+
+// --- the thread
+
 // At most until the disk is to be asked again.
 static void wait_for_work(struct store_writer *writer)
 {
@@ -239,11 +339,12 @@ static void *run(void *argument)
     struct store_writer *writer = argument;
     pthread_mutex_lock(&writer->mutex);
     while (!writer->stopping || !list_empty(&writer->waiting)) {
-        if (list_empty(&writer->waiting))
+        if (list_empty(&writer->waiting) && !has_compaction_work(writer))
             wait_for_work(writer);
         struct list *next = list_take_first(&writer->waiting);
         pthread_mutex_unlock(&writer->mutex);
         enum err error = next != NULL ? write_next(writer, batch_of(next)) : ERR_OK;
+        advance_compaction(writer, next != NULL ? batch_of(next) : NULL, error);
         look_after_disk(writer);
         pthread_mutex_lock(&writer->mutex);
         if (next == NULL) {
@@ -273,6 +374,9 @@ static void init_synchronisation(struct store_writer *writer)
 static void free_writer(struct store_writer *writer)
 {
     CHECK(list_empty(&writer->waiting));
+    store_copy_free(writer->copy);
+    store_copy_free_reader(writer->new_reader);
+    store_copy_free_reader(writer->old_reader);
     while (!list_empty(&writer->spares))
         free_batch(batch_of(list_take_first(&writer->spares)));
     pthread_cond_destroy(&writer->work);
@@ -283,17 +387,10 @@ static void free_writer(struct store_writer *writer)
 
 static enum err measure_first(struct store_writer *writer, struct errmsg *detail)
 {
-    MDB_txn *txn = NULL;
     writer->budget = store_budget_endless();
     writer->budget.size_bytes_max = writer->config.size_bytes_max;
-    writer->budget.file_bytes_max = writer->config.env->file_bytes_max;
     writer->budget.disk_reserve_bytes = writer->config.disk_reserve_bytes;
-    int result = mdb_txn_begin(writer->config.env->lmdb, NULL, MDB_RDONLY, &txn);
-    if (result == MDB_SUCCESS)
-        result = store_env_measure(writer->config.env, txn, &writer->budget);
-    if (txn != NULL)
-        mdb_txn_abort(txn);
-    look_after_disk(writer);
+    int result = measure_file(writer);
     writer->room_left.budget = writer->budget;
     return errmsg_set(result != MDB_SUCCESS ? detail : NULL, store_env_error(result),
                       "cannot determine the size of the store: %s", mdb_strerror(result));
@@ -383,6 +480,40 @@ struct store_writer_room store_writer_room(struct store_writer *writer)
     struct store_writer_room room = writer->room_left;
     pthread_mutex_unlock(&writer->mutex);
     return room;
+}
+
+void store_writer_compact(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    if (writer->compaction.state != COMPACTION_RUNNING) {
+        writer->compaction = (struct compaction_status){.state = COMPACTION_RUNNING};
+        writer->wants_copy = true;
+        pthread_cond_signal(&writer->work);
+    }
+    pthread_mutex_unlock(&writer->mutex);
+}
+
+struct compaction_status store_writer_compaction(struct store_writer *writer)
+{
+    pthread_mutex_lock(&writer->mutex);
+    struct compaction_status status = writer->compaction;
+    status.used_bytes = writer->room_left.budget.used_bytes;
+    pthread_mutex_unlock(&writer->mutex);
+    return status;
+}
+
+struct store_reader *store_writer_exchange_reader(struct store_writer *writer,
+                                                  struct store_reader *reader)
+{
+    pthread_mutex_lock(&writer->mutex);
+    struct store_reader *current = writer->new_reader != NULL ? writer->new_reader : reader;
+    if (current != reader) {
+        writer->new_reader = NULL;
+        writer->old_reader = reader;
+        pthread_cond_signal(&writer->work);
+    }
+    pthread_mutex_unlock(&writer->mutex);
+    return current;
 }
 
 enum err store_writer_stop(struct store_writer *writer)

@@ -18,9 +18,11 @@
 #define BRUSIO_STORE_LMDB_STORE_WRITER_H
 
 #include "store/common/store_batch.h"
-#include "store/lmdb/store_env.h"
+#include "port/compaction.h"
+#include "store/lmdb/store_reader.h"
 
 struct store_writer_config {
+    const struct store_directory *directory; // needed only for compaction
     struct store_env *env;
     uint64_t size_bytes_max; // of pages in use
     uint64_t disk_reserve_bytes;
@@ -63,6 +65,19 @@ size_t store_writer_backlog_bytes(struct store_writer *writer);
 
 // As of the last transaction; the disk as of at most STORE_ROOM_STALE_MS before.
 struct store_writer_room store_writer_room(struct store_writer *writer);
+
+// Starts a compaction (store_copy.h), unless one is running. It proceeds between the batches.
+void store_writer_compact(struct store_writer *writer);
+
+// Sets all fields but `disk_bytes`.
+struct compaction_status store_writer_compaction(struct store_writer *writer);
+
+// Once a compaction has replaced the store's file, returns a reader of the new file and takes
+// `reader` in exchange. Otherwise returns `reader`. Each reader owns its environment, and is freed
+// with store_copy_free_reader. Call this after store_writer_progress, because only the new file has
+// the batches that ended after the replacement.
+struct store_reader *store_writer_exchange_reader(struct store_writer *writer,
+                                                  struct store_reader *reader);
 
 // Ends what was given and then the thread, and frees the writer; returns the error that stopped
 // writing, if any.

@@ -141,8 +141,34 @@ enum err store_log_append(struct store_log *log, uint64_t sequence, uint64_t syn
     return error;
 }
 
+void store_log_request_trim(struct store_log *log)
+{
+    for (int i = 0; i < LOG_FILES; i++)
+        log->awaits_trim[i] = true;
+}
+
+// Replay ignores the records that the store beneath has, so the cut need not be synced. A file that
+// cannot be cut just stays long.
+bool store_log_trim(struct store_log *log, uint64_t stored)
+{
+    bool is_done = true;
+    for (int i = 0; i < LOG_FILES; i++) {
+        struct log_file *file = &log->logs[i];
+        if (log->awaits_trim[i] && file->last <= stored) {
+            log->awaits_trim[i] = false;
+            file->end = 0;
+            if (file->length > log->room_bytes &&
+                log->files.ops->cut(log->files.self, file->file, log->room_bytes) == ERR_OK)
+                file->length = log->room_bytes;
+        }
+        is_done &= !log->awaits_trim[i];
+    }
+    return is_done;
+}
+
 void store_log_turn(struct store_log *log, uint64_t stored)
 {
+    store_log_trim(log, stored);
     if (store_log_waits_for(log) > stored)
         return;
     log->active = (log->active + 1) % LOG_FILES;

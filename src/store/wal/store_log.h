@@ -31,8 +31,9 @@ struct store_log {
     unsigned active; // the file that takes records
     unsigned latest; // the one that has the last record
     uint64_t seed;
-    uint64_t room_bytes; // that a file takes at a time
-    bool cramped;        // the disk had no more for the file that takes records
+    uint64_t room_bytes;         // that a file takes at a time
+    bool awaits_trim[LOG_FILES]; // see store_log_request_trim
+    bool cramped;                // the disk had no more for the file that takes records
 };
 
 // Opens what a former log left, in a directory that nobody else uses; ended by store_log_close,
@@ -66,6 +67,14 @@ WARN_UNUSED enum err store_log_append(struct store_log *log, uint64_t sequence, 
 // From now on the other file takes the records, if the store beneath has all that it holds:
 // the records up to number `stored`.
 void store_log_turn(struct store_log *log, uint64_t stored);
+
+// Asks for each file to be cut back to its initial size, as soon as the store beneath has all of
+// its records. store_log_trim and store_log_turn do the work.
+void store_log_request_trim(struct store_log *log);
+
+// Trims the requested files whose records are all at or below `stored`. Returns whether no file is
+// left to trim.
+bool store_log_trim(struct store_log *log, uint64_t stored);
 
 // The other file can take the next records once the store beneath has all up to this one.
 uint64_t store_log_waits_for(const struct store_log *log);

@@ -23,6 +23,7 @@
 #include "front/http/server/event_buffer.h"
 #include "front/http/server/reporter.h"
 #include "host/host.h"
+#include "port/compaction.h"
 
 // What one exchange may hold in any case, so that small requests get through while large ones wait.
 #define FRONT_SMALL_BYTES (16u << 10)
@@ -101,13 +102,14 @@ struct front {
     size_t held_bytes;
     size_t held_bytes_max;
     struct intake_queue intake_queues[INTAKE_STAGES];
-    bool is_secret;         // what clients send and read is encrypted
-    bool resumed;           // an exchange was woken, or may go on, since the server last ran
-    int listener;           // borrowed
-    front_measure *measure; // NULL: nothing
-    front_room *room_bytes; // NULL: not known
-    void *measure_context;  // of both
-    uint64_t pauses;        // of this process, that callers have heard of
+    bool is_secret;             // what clients send and read is encrypted
+    bool resumed;               // an exchange was woken, or may go on, since the server last ran
+    int listener;               // borrowed
+    front_measure *measure;     // NULL: nothing
+    front_room *room_bytes;     // NULL: not known
+    void *measure_context;      // of both
+    struct compactor compactor; // all zero if there is none
+    uint64_t pauses;            // of this process, that callers have heard of
 };
 
 void front_init(struct front *front, struct host *host, struct clock clock);

@@ -52,6 +52,10 @@ void handle_watch(struct exchange *exchange);
 void handle_lease(struct exchange *exchange);
 void handle_lease_change(struct exchange *exchange);
 
+// compaction.c: returning the unused disk space of this node's store.
+void handle_compaction(struct exchange *exchange);
+void handle_compaction_start(struct exchange *exchange);
+
 // counters.c: the epoch and the next keyspace id, which a restore raises.
 void handle_counters(struct exchange *exchange);
 void handle_counters_raise(struct exchange *exchange);
