@@ -1,4 +1,4 @@
-// What operators do: drills, other strategies, removals.
+// What operators do: drills, other strategies, removals, restores.
 #include "sim/faults/fault_parts.h"
 
 static void on_change_reply(void *context, const struct reply *reply)
@@ -74,6 +74,20 @@ bool fault_strategy(struct faults *faults, struct rng *rng)
     // What one has alone is lost with it.
     if (faults->cluster->steady && change.replication_factor < 2)
         change.replication_factor = 2;
+    faults_change(faults, rng, &change);
+    return true;
+}
+
+// Rule 48. A restore skips epochs and keyspace ids while clients and other faults continue.
+bool fault_raise_epoch(struct faults *faults, struct rng *rng)
+{
+    enum { SKIPPED_EPOCHS_MAX = 500, SKIPPED_IDS_MAX = 3 };
+    const struct cluster_map *map = cluster_sim_map(faults->cluster);
+    struct change change = {.kind = CHANGE_COUNTERS,
+                            .epoch = map->epoch + 2 + rng_below(rng, SKIPPED_EPOCHS_MAX)};
+    change.next_keyspace_id = map->next_keyspace_id + (uint32_t)rng_below(rng, SKIPPED_IDS_MAX + 1);
+    if (change.epoch > CLUSTER_SIM_EPOCHS_MAX / 2)
+        return false;
     faults_change(faults, rng, &change);
     return true;
 }

@@ -38,6 +38,7 @@ void fault_start(struct faults *faults, struct sim_node *node);
 // Each is true when the fault took effect.
 bool fault_drill(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_strategy(struct faults *faults, struct rng *rng);
+bool fault_raise_epoch(struct faults *faults, struct rng *rng);
 bool fault_leave(struct faults *faults, const struct fault *fault, struct rng *rng);
 bool fault_damage_page(struct faults *faults, struct fault_event *event, struct rng *rng);
 bool fault_power_of_one(struct faults *faults, const struct fault *fault);

@@ -336,6 +336,8 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
         return fault_lose_disks(faults, event->fault, rng);
     case FAULT_OLD_COPY:
         return fault_copy_stores(event, rng);
+    case FAULT_RAISED_EPOCH:
+        return fault_raise_epoch(faults, rng);
     case FAULT_JOIN:
         return join(faults);
     case FAULT_KIND_COUNT:

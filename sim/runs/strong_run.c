@@ -230,6 +230,8 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
         fault_plan_add(&run->plan, &run->rng, FAULT_PAGE_DAMAGED);
     if (run->only == 0)
         add_ordinary(setting, run);
+    if (run->only == 0 && setting->seed % 5 == 0)
+        fault_plan_add(&run->plan, &run->rng, FAULT_RAISED_EPOCH);
 }
 
 static void draw_plan(const struct strong_run_setting *setting, struct run *run)
@@ -268,6 +270,7 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
     // Soon in some runs, in others not before they end.
     run->cluster.repair_delay_ms =
         rng_one_in(&run->rng, 3) ? 100 + rng_below(&run->rng, 5000) : REPAIR_DELAY_LONG_MS;
+    run->cluster.zone_count = setting->seed % 7 == 0 ? 2 + (unsigned)(setting->seed / 7 % 3) : 0;
     run->cluster.has_entrances = setting->seed % 32 == 0 && !setting->optimistic;
     run->cluster.rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
     if (setting->optimistic) {

@@ -35,6 +35,7 @@
     X(CLEAR_DELETED, "clear-deleted")   /* what deleted keyspaces leave is removed */              \
     X(KNOWN_DATA, "known-data")     /* an older copy claims no data that others know it lacks */   \
     X(KNOWN_VOTES, "known-votes")   /* nor votes where it may have voted before */                 \
+    X(EXCLUSION, "exclusion")       /* broken links and slow disks keep a member down */           \
     X(FRESH_ORIGIN, "fresh-origin") /* a run writes under an origin of its own */                  \
     X(LIVE_FIRST, "live-first")     /* a write names what is live before all else */               \
     X(TIDY_CONTEXT, "tidy-context") /* a header goes only if others cover all it covers */         \

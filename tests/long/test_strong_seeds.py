@@ -35,6 +35,20 @@ class OrdinaryOperation(Strong):
         self.run_all(seeds.FAST, 1, 25, "--only", "old-copy")
 
 
+class Liveness(seeds.SeedsTest):
+    command = ["liveness"]
+
+    def test_writes_continue_during_lasting_faults(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..100")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_both_faults_stall_writes_without_exclusions(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..16", "--break", "exclusion")
+        self.assertIn("failed with one broken link", run.stdout)
+        self.assertIn("failed with one slow disk", run.stdout)
+
+
 class Coverage(Strong):
     def test_what_was_never_met_fails_the_run_and_is_named(self):
         run = self.simulate(seeds.FAST, "--seeds", "3", "--steps", "1", "--coverage")

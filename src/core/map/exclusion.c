@@ -1,5 +1,7 @@
 #include "core/map/exclusion.h"
 
+#include "base/rule.h"
+
 enum {
     // The reports about a crashed node arrive within one heartbeat interval of each other. Until
     // all have arrived, the crash looks like a broken link. This time scales with the lease length.
@@ -146,7 +148,8 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
 struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
                                 node_id self, uint64_t now_us)
 {
-    if (now_us < health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) ||
+    if (!RULE(EXCLUSION) ||
+        now_us < health->links_changed_us + cluster_map_paced_us(map, LINKS_STABLE_US) ||
         !reaches_quorum(health, map, self))
         return (struct exclusion){.node = NODE_NONE};
     node_id id = choose_for_links(health, map);
@@ -158,5 +161,6 @@ struct exclusion exclusion_next(const struct health *health, const struct cluste
 bool exclusion_holds(const struct health *health, const struct cluster_map *map,
                      const struct map_node *node)
 {
-    return is_held_for_links(health, map, node) || is_held_for_disk(health, map, node);
+    return RULE(EXCLUSION) &&
+           (is_held_for_links(health, map, node) || is_held_for_disk(health, map, node));
 }
