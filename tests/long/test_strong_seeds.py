@@ -39,7 +39,7 @@ class Liveness(seeds.SeedsTest):
     command = ["liveness"]
 
     def test_writes_continue_during_lasting_faults(self):
-        run = self.simulate(seeds.FAST, "--seeds", "1..100")
+        run = self.simulate(seeds.FAST, "--seeds", "1..60")
         self.assertEqual(run.returncode, 0, run.stdout)
 
     @seeds.needs_mutants

@@ -55,11 +55,23 @@ static node_set conflicts_of(const struct health *health, const struct cluster_m
     return nodes;
 }
 
+static bool is_every_member_heard(const struct health *health)
+{
+    node_set reporting = health->reporting;
+    for (node_id id = node_set_first(reporting); id != NODE_NONE;
+         id = node_set_after(reporting, id))
+        if (health->members[id].report.unheard != 0)
+            return false;
+    return true;
+}
+
 // Chooses a member without a quorum, or else the member with the most broken links. Among equals,
 // it prefers one that is not a primary, and then the highest id, so that all voters choose the same
 // member.
 static node_id choose_for_links(const struct health *health, const struct cluster_map *map)
 {
+    if (is_every_member_heard(health))
+        return NODE_NONE; // the usual case, which is checked for every heartbeat
     node_set live = cluster_map_live(map) & health_running(health, map);
     node_id chosen = NODE_NONE;
     unsigned chosen_rank = 0;
