@@ -20,6 +20,7 @@ struct caller {
     struct slice name;
     enum role role;
     struct slice prefix; // every key must start with it
+    uint32_t database;   // the number that the client chose with SELECT
 };
 
 enum call_origin {

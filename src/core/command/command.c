@@ -116,7 +116,7 @@ static const struct command *find_subcommand(const struct command *parent, struc
         if (argument_is(name, command->name + length + 1))
             return command;
     for (size_t i = 0; i < length && i < NAME_BYTES_MAX; i++)
-        upper[i] = (char)(parent->name[i] - 'a' + 'A');
+        upper[i] = (char)command_upper(parent->name[i]);
     writer_error(out, "ERR unknown subcommand '%.*s'. Try %s HELP.", quoted_length(name, 0),
                  (const char *)name.bytes, upper);
     return NULL;

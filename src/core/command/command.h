@@ -41,6 +41,8 @@ struct key_range {
     int step;
 };
 
+struct client;
+
 struct command {
     const char *name;               // in lower case; a subcommand is named like "object|encoding"
     void (*run)(struct call *call); // NULL if the command only has subcommands
@@ -53,7 +55,15 @@ struct command {
     // arguments may be invalid in any other way. NULL for most commands.
     struct key_range (*more_keys)(struct arguments arguments);
     const struct command *subcommands; // ends with a NULL name; or NULL
+    // Replaces `run` in commands about a connection or a node, which the Redis front implements.
+    void (*serve)(struct client *client);
 };
+
+// Converts one character of a command's name to upper case.
+static inline uint8_t command_upper(char letter)
+{
+    return (uint8_t)(letter >= 'a' && letter <= 'z' ? letter - 'a' + 'A' : letter);
+}
 
 // Values of `more_keys` for commands in which argument 1 or 2 is the number of keys that follow.
 struct key_range keys_counted_at_1(struct arguments arguments);

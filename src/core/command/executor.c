@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/command/families.h"
+#include "core/command/long_key.h"
 #include "core/command/runner.h"
 #include "core/txn/flush.h"
 #include "core/txn/requests.h"
@@ -12,6 +13,11 @@ static void run(void *context, struct txn *txn, const struct request *request, s
 {
     if (request->kind != REQUEST_RUN) {
         requests_run(txn, request, reply);
+        return;
+    }
+    struct request inner;
+    if (long_key_unwrap(request, &inner)) {
+        requests_run(txn, &inner, reply);
         return;
     }
     *reply = (struct reply){.error = runner_run(context, txn, request->value)};

@@ -10,6 +10,7 @@ void program_append_header(struct buf *out, const struct program_header *header)
     buf_append_u8(out, (uint8_t)header->caller.role);
     buf_append_counted(out, header->caller.name);
     buf_append_counted(out, header->caller.prefix);
+    buf_append_varint(out, header->caller.database);
     buf_append_counted(out, header->attachments);
 }
 
@@ -20,6 +21,7 @@ struct program_header program_read_header(struct cursor *in)
     header.caller.role = (enum role)cursor_varint_max(in, ROLE_COUNT - 1);
     header.caller.name = cursor_counted(in);
     header.caller.prefix = cursor_counted(in);
+    header.caller.database = (uint32_t)cursor_varint_max(in, UINT32_MAX);
     header.attachments = cursor_counted(in);
     return header;
 }

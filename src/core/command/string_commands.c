@@ -1,0 +1,577 @@
+// Commands on string values.
+#include "base/integer.h"
+#include "core/command/command.h"
+#include "core/command/expiry_time.h"
+#include "model/decimal.h"
+#include "model/edit.h"
+
+static void write_value(struct call *call, const struct key *key)
+{
+    if (key->exists && key->type == VALUE_STRING)
+        writer_bytes(call->out, key->value);
+    else
+        writer_null(call->out);
+}
+
+static bool check_length(struct call *call, uint64_t length)
+{
+    if (length > VALUE_BYTES_MAX)
+        writer_error(call->out, "ERR string exceeds maximum allowed size (%u bytes)",
+                     VALUE_BYTES_MAX);
+    return length <= VALUE_BYTES_MAX;
+}
+
+// Replaces a value of any type, and its TTL.
+static void set_value(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms)
+{
+    key_put(txn, key, VALUE_STRING, value, expiry_ms);
+    key_notify(txn, key, EVENT_SET);
+}
+
+// Replaces a string and keeps its TTL.
+static void update_value(struct txn *txn, struct key *key, struct slice value, enum event event)
+{
+    key_put(txn, key, VALUE_STRING, value, key->expiry_ms);
+    key_notify(txn, key, (uint8_t)event);
+}
+
+// --- reads
+
+static void get(struct call *call)
+{
+    struct key key;
+    if (call_open(call, 1, VALUE_STRING, &key))
+        write_value(call, &key);
+}
+
+static void mget(struct call *call)
+{
+    struct key key;
+    writer_array(call->out, call_count(call) - 1);
+    for (size_t i = 1; i < call_count(call) && !call->out->bytes.overflown; i++) {
+        (void)key_open(call->txn, call_argument(call, i), &key);
+        write_value(call, &key);
+    }
+}
+
+static void string_length(struct call *call)
+{
+    struct key key;
+    if (key_stat(call->txn, call_argument(call, 1), &key) && key.type != VALUE_STRING)
+        call_fail(call, ERR_TYPE);
+    else
+        writer_integer(call->out, (int64_t)key.value.length);
+}
+
+// Converts a GETRANGE index to a byte offset. A negative index counts from the end of the value.
+static int64_t to_offset(int64_t index, int64_t length)
+{
+    return index >= 0 ? index : index + length < 0 ? 0 : index + length;
+}
+
+static void getrange(struct call *call)
+{
+    struct key key;
+    int64_t first = 0;
+    int64_t last = 0;
+    if (!call_integer(call, 2, &first) || !call_integer(call, 3, &last) ||
+        !call_open(call, 1, VALUE_STRING, &key))
+        return;
+    int64_t length = (int64_t)key.value.length;
+    bool is_reversed = first < 0 && last < 0 && first > last;
+    first = to_offset(first, length);
+    last = to_offset(last, length);
+    last = last < length ? last : length - 1;
+    if (is_reversed || first > last)
+        writer_text(call->out, "");
+    else
+        writer_bytes(call->out, slice_of(key.value.bytes + first, (size_t)(last - first + 1)));
+}
+
+// --- SET and its variants
+
+struct set_options {
+    enum condition condition;
+    struct slice comparand;
+    bool returns_old;
+    bool keeps_ttl;
+    enum time_form form;
+    size_t time_at; // the position of the time among the arguments
+};
+
+static enum condition condition_at(const struct call *call, size_t i)
+{
+    bool has_next = i + 1 < call_count(call);
+    return call_is(call, i, "nx")                 ? CONDITION_ABSENT
+           : call_is(call, i, "xx")               ? CONDITION_PRESENT
+           : call_is(call, i, "ifeq") && has_next ? CONDITION_VALUE
+           : call_is(call, i, "ifne") && has_next ? CONDITION_OTHER
+                                                  : CONDITION_NONE;
+}
+
+static bool compares(enum condition condition)
+{
+    return condition == CONDITION_VALUE || condition == CONDITION_OTHER;
+}
+
+static bool condition_holds(enum condition condition, struct slice comparand, const struct key *key)
+{
+    if (compares(condition))
+        return (key->exists && slice_equal(key->value, comparand)) ==
+               (condition == CONDITION_VALUE);
+    return condition == CONDITION_NONE || key->exists == (condition == CONDITION_PRESENT);
+}
+
+// Parses EX, PX, EXAT or PXAT at argument `*i`. As in Redis, the same option may be repeated.
+static bool take_time(const struct call *call, size_t *i, struct set_options *options)
+{
+    enum time_form form = expiry_time_form(call, *i);
+    if (form == TIME_NONE || *i + 1 == call_count(call) || options->keeps_ttl ||
+        (options->form != TIME_NONE && options->form != form))
+        return false;
+    options->form = form;
+    options->time_at = ++*i;
+    return true;
+}
+
+static bool parse_set_options(struct call *call, struct set_options *options)
+{
+    for (size_t i = 3; i < call_count(call); i++) {
+        enum condition condition = condition_at(call, i);
+        if (condition != CONDITION_NONE &&
+            (options->condition == CONDITION_NONE || options->condition == condition)) {
+            options->condition = condition;
+            if (compares(condition))
+                options->comparand = call_argument(call, ++i);
+        } else if (call_is(call, i, "get")) {
+            options->returns_old = true;
+        } else if (call_is(call, i, "keepttl") && options->form == TIME_NONE) {
+            options->keeps_ttl = true;
+        } else if (!take_time(call, &i, options)) {
+            return call_syntax_error(call);
+        }
+    }
+    return true;
+}
+
+static void set_with(struct call *call, struct slice value, const struct set_options *options)
+{
+    struct key key;
+    uint64_t expiry_ms = 0;
+    if (options->form != TIME_NONE &&
+        !expiry_time_parse_positive(call, options->time_at, options->form, &expiry_ms))
+        return;
+    if (!check_length(call, value.length))
+        return;
+    if (!options->returns_old && !compares(options->condition))
+        (void)key_stat(call->txn, call_argument(call, 1), &key);
+    else if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    bool applies = condition_holds(options->condition, options->comparand, &key);
+    if (options->returns_old)
+        write_value(call, &key);
+    else if (applies)
+        call_ok(call);
+    else
+        writer_null(call->out);
+    if (!applies)
+        return;
+    set_value(call->txn, &key, value, options->keeps_ttl ? key.expiry_ms : expiry_ms);
+    if (expiry_ms != 0)
+        key_notify(call->txn, &key, EVENT_EXPIRE);
+}
+
+static void set(struct call *call)
+{
+    struct set_options options = {0};
+    if (parse_set_options(call, &options))
+        set_with(call, call_argument(call, 2), &options);
+}
+
+static void setex(struct call *call)
+{
+    set_with(call, call_argument(call, 3), &(struct set_options){.form = TIME_EX, .time_at = 2});
+}
+
+static void psetex(struct call *call)
+{
+    set_with(call, call_argument(call, 3), &(struct set_options){.form = TIME_PX, .time_at = 2});
+}
+
+static void getset(struct call *call)
+{
+    set_with(call, call_argument(call, 2), &(struct set_options){.returns_old = true});
+}
+
+static bool check_pairs(struct call *call)
+{
+    if (call_count(call) % 2 == 0)
+        return call_arity_error(call);
+    for (size_t i = 2; i < call_count(call); i += 2)
+        if (!check_length(call, call_argument(call, i).length))
+            return false;
+    return true;
+}
+
+static void set_pairs(struct call *call)
+{
+    struct key key;
+    for (size_t i = 1; i < call_count(call); i += 2) {
+        (void)key_stat(call->txn, call_argument(call, i), &key);
+        set_value(call->txn, &key, call_argument(call, i + 1), 0);
+    }
+}
+
+static void mset(struct call *call)
+{
+    if (!check_pairs(call))
+        return;
+    set_pairs(call);
+    call_ok(call);
+}
+
+static void msetnx(struct call *call)
+{
+    struct key key;
+    bool are_absent = true;
+    if (!check_pairs(call))
+        return;
+    for (size_t i = 1; i < call_count(call); i += 2)
+        are_absent &= !key_stat(call->txn, call_argument(call, i), &key);
+    if (are_absent)
+        set_pairs(call);
+    writer_integer(call->out, are_absent);
+}
+
+// --- reads that also write
+
+static void getex(struct call *call)
+{
+    struct set_options options = {0};
+    struct key key;
+    uint64_t expiry_ms = 0;
+    bool persists = false;
+    for (size_t i = 2; i < call_count(call); i++) {
+        if (call_is(call, i, "persist") && options.form == TIME_NONE) {
+            persists = true;
+        } else if (persists || !take_time(call, &i, &options)) {
+            call_syntax_error(call);
+            return;
+        }
+    }
+    if (!call_open(call, 1, VALUE_STRING, &key) ||
+        (key.exists && options.form != TIME_NONE &&
+         !expiry_time_parse_positive(call, options.time_at, options.form, &expiry_ms)))
+        return;
+    write_value(call, &key);
+    if (expiry_ms != 0)
+        expiry_time_set(call->txn, &key, (int64_t)expiry_ms);
+    else if (persists)
+        (void)expiry_time_remove(call->txn, &key);
+}
+
+static bool delete_key(struct txn *txn, struct key *key)
+{
+    bool existed = key_remove(txn, key);
+    if (existed)
+        key_notify(txn, key, EVENT_DEL);
+    return existed;
+}
+
+static void getdel(struct call *call)
+{
+    struct key key;
+    if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    write_value(call, &key);
+    (void)delete_key(call->txn, &key);
+}
+
+static void delete_if(struct call *call, enum condition condition, struct slice comparand)
+{
+    struct key key;
+    if (condition == CONDITION_NONE)
+        (void)key_stat(call->txn, call_argument(call, 1), &key);
+    else if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    writer_integer(call->out,
+                   condition_holds(condition, comparand, &key) && delete_key(call->txn, &key));
+}
+
+static void delifeq(struct call *call)
+{
+    delete_if(call, CONDITION_VALUE, call_argument(call, 2));
+}
+
+static void delex(struct call *call)
+{
+    if (call_count(call) == 2)
+        delete_if(call, CONDITION_NONE, slice_of(NULL, 0));
+    else if (call_count(call) == 4 && compares(condition_at(call, 2)))
+        delete_if(call, condition_at(call, 2), call_argument(call, 3));
+    else
+        call_syntax_error(call);
+}
+
+// --- counters
+
+static void add(struct call *call, int64_t amount)
+{
+    char text[INTEGER_TEXT_BYTES_MAX];
+    struct key key;
+    int64_t number = 0;
+    if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    if (key.exists && !integer_read(key.value, &number)) {
+        call_fail(call, ERR_NOT_INTEGER);
+    } else if (__builtin_add_overflow(number, amount, &number)) {
+        call_error(call, "increment or decrement would overflow");
+    } else {
+        update_value(call->txn, &key, slice_of(text, integer_write(number, text)), EVENT_INCRBY);
+        writer_integer(call->out, number);
+    }
+}
+
+static void incr(struct call *call)
+{
+    add(call, 1);
+}
+
+static void decr(struct call *call)
+{
+    add(call, -1);
+}
+
+static void incrby(struct call *call)
+{
+    int64_t amount = 0;
+    if (call_integer(call, 2, &amount))
+        add(call, amount);
+}
+
+static void decrby(struct call *call)
+{
+    int64_t amount = 0;
+    if (!call_integer(call, 2, &amount))
+        return;
+    if (amount == INT64_MIN)
+        call_error(call, "decrement would overflow");
+    else
+        add(call, -amount);
+}
+
+// Returns whether Redis would parse the text as a number, which may be infinite.
+static bool is_float(struct slice text, struct buf *scratch)
+{
+    size_t sign = text.length > 0 && (text.bytes[0] == '+' || text.bytes[0] == '-');
+    struct slice word = sign ? slice_of(text.bytes + 1, text.length - 1) : text;
+    buf_clear(scratch);
+    return argument_is(word, "inf") || argument_is(word, "infinity") ||
+           decimal_add(text, slice_of_text("0"), scratch);
+}
+
+static void incrbyfloat(struct call *call)
+{
+    struct key key;
+    struct buf sum;
+    if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    struct slice old = key.exists ? key.value : slice_of_text("0");
+    buf_init(&sum, 2 * DECIMAL_WHOLE_MAX);
+    if (decimal_add(old, call_argument(call, 2), &sum)) {
+        update_value(call->txn, &key, buf_slice(&sum), EVENT_INCRBYFLOAT);
+        writer_bytes(call->out, buf_slice(&sum));
+    } else if (is_float(old, &sum) && is_float(call_argument(call, 2), &sum)) {
+        call_error(call, "increment would produce NaN or Infinity");
+    } else {
+        call_error(call, "value is not a valid float");
+    }
+    buf_release(&sum);
+}
+
+// --- APPEND and SETRANGE
+
+static void overwrite(struct call *call, struct key *key, uint64_t offset, struct slice bytes,
+                      enum event event)
+{
+    struct buf value;
+    if (!check_length(call, offset + bytes.length))
+        return;
+    buf_init(&value, VALUE_BYTES_MAX);
+    enum err error = edit_make(EDIT_OVERWRITE, (uint32_t)offset, key->value, bytes, &value);
+    if (error != ERR_OK)
+        txn_fail(call->txn, error);
+    update_value(call->txn, key, buf_slice(&value), event);
+    writer_integer(call->out, (int64_t)value.length);
+    buf_release(&value);
+}
+
+static void append(struct call *call)
+{
+    struct key key;
+    if (call_open(call, 1, VALUE_STRING, &key))
+        overwrite(call, &key, key.value.length, call_argument(call, 2), EVENT_APPEND);
+}
+
+static void setrange(struct call *call)
+{
+    struct key key;
+    int64_t offset = 0;
+    if (!call_integer(call, 2, &offset))
+        return;
+    if (offset < 0)
+        call_error(call, "offset is out of range");
+    else if (call_argument(call, 3).length == 0)
+        string_length(call); // an empty write must not create the key
+    else if (call_open(call, 1, VALUE_STRING, &key))
+        overwrite(call, &key, (uint64_t)offset, call_argument(call, 3), EVENT_SETRANGE);
+}
+
+enum { READ = READS | PORTABLE, WRITE = WRITES | PORTABLE, GROW = WRITES | GROWS | PORTABLE };
+
+const struct command string_commands[] = {
+    {"append",
+     append,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key value",
+     .summary = "Append to a value and return the new length"},
+    {"decr", decr, 2, GROW, {1, 1, 1}, .syntax = "key", .summary = "Decrement an integer by 1"},
+    {"decrby",
+     decrby,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key amount",
+     .summary = "Decrement an integer by an amount"},
+    {"delex",
+     delex,
+     -2,
+     WRITE,
+     {1, 1, 1},
+     .syntax = "key [IFEQ|IFNE value]",
+     .summary = "Delete a key if its value equals, or differs from, the given one"},
+    {"delifeq",
+     delifeq,
+     3,
+     WRITE,
+     {1, 1, 1},
+     .syntax = "key value",
+     .summary = "Delete a key if it has the given value"},
+    {"get", get, 2, READ, {1, 1, 1}, .syntax = "key", .summary = "Return a value"},
+    {"getdel",
+     getdel,
+     2,
+     WRITE,
+     {1, 1, 1},
+     .syntax = "key",
+     .summary = "Return a value and delete the key"},
+    {"getex",
+     getex,
+     -2,
+     WRITE,
+     {1, 1, 1},
+     .syntax = "key [EX|PX|EXAT|PXAT time|PERSIST]",
+     .summary = "Return a value and change its expiry"},
+    {"getrange",
+     getrange,
+     4,
+     READ,
+     {1, 1, 1},
+     .syntax = "key first last",
+     .summary = "Return a substring of a value"},
+    {"getset",
+     getset,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key value",
+     .summary = "Set a value and return the previous one"},
+    {"incr", incr, 2, GROW, {1, 1, 1}, .syntax = "key", .summary = "Increment an integer by 1"},
+    {"incrby",
+     incrby,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key amount",
+     .summary = "Increment an integer by an amount"},
+    {"incrbyfloat",
+     incrbyfloat,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key amount",
+     .summary = "Increment a number by a floating-point amount"},
+    {"mget",
+     mget,
+     -2,
+     READ,
+     {1, -1, 1},
+     .syntax = "key [key ...]",
+     .summary = "Return the values of several keys"},
+    {"mset",
+     mset,
+     -3,
+     GROW,
+     {1, -1, 2},
+     .syntax = "key value [key value ...]",
+     .summary = "Set several values"},
+    {"msetnx",
+     msetnx,
+     -3,
+     GROW,
+     {1, -1, 2},
+     .syntax = "key value [key value ...]",
+     .summary = "Set several values if none of the keys exists"},
+    {"psetex",
+     psetex,
+     4,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key milliseconds value",
+     .summary = "Set a value with a TTL in milliseconds"},
+    {"set",
+     set,
+     -3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key value [NX|XX|IFEQ value|IFNE value] [GET] [EX|PX|EXAT|PXAT time|KEEPTTL]",
+     .summary = "Set a value"},
+    {"setex",
+     setex,
+     4,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key seconds value",
+     .summary = "Set a value with a TTL in seconds"},
+    {"setnx",
+     msetnx,
+     3,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key value",
+     .summary = "Set a value if the key does not exist"},
+    {"setrange",
+     setrange,
+     4,
+     GROW,
+     {1, 1, 1},
+     .syntax = "key offset value",
+     .summary = "Overwrite part of a value"},
+    {"strlen",
+     string_length,
+     2,
+     READ,
+     {1, 1, 1},
+     .syntax = "key",
+     .summary = "Return the length of a value"},
+    {"substr",
+     getrange,
+     4,
+     READ,
+     {1, 1, 1},
+     .syntax = "key first last",
+     .summary = "Return a substring of a value"},
+    {NULL},
+};
