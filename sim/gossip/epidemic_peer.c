@@ -200,7 +200,7 @@ static void take(struct epidemic_peer *peer, uint64_t from, const struct message
         gossip_on_message(peer->core, effects, from, message);
         return;
     }
-    struct parcel_stream *stream = parcels_on_piece(&peer->parcels, effects, from, message);
+    struct parcel_stream *stream = parcels_on_piece(&peer->parcels, effects, from, message, false);
     for (; stream != NULL && stream->whole; parcel_stream_go_on(stream)) {
         struct message whole;
         enum err error = message_decode(parcel_stream_whole(stream), &whole);

@@ -22,6 +22,11 @@
     X(COMMIT_ORDER, "commit-order") /* later writes commit after a transaction that read */        \
     X(WATCH_ABSENT, "watch-absent") /* a watch notices a key that was created and deleted */       \
     X(EXPIRY_WHOLE_LIST, "expiry-whole-list") /* expiry waits for down replicas to be dropped */   \
+    X(NO_GAPS, "no-gaps")                     /* a replica applies batches in order */             \
+    X(COMMIT_BY_BATCH, "commit-by-batch")     /* a commit does not cover later batches */          \
+    X(HOLD_READS, "hold-reads")               /* a reply waits for the records that it read */     \
+    X(ASK_LEARNERS, "ask-learners")           /* a takeover collects the learners' tails too */    \
+    X(SYNC_IN_STEP, "sync-in-step")           /* a catch-up answer applies at exactly its batch */ \
     X(JOIN_ID, "join-id")                     /* a promotion is of this very join */               \
     X(LEASE, "lease")                         /* a node serves only while it holds a lease */      \
     X(LEASE_RAN_OUT, "lease-ran-out")         /* restricted only when the grants have run out */   \

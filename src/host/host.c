@@ -276,6 +276,10 @@ static uint64_t batches_end(struct batches *batches, uint64_t number)
 
 void host_turn_end(struct host *host)
 {
+    while (host->node != NULL && host->failure == ERR_OK && node_has_turn_work(host->node)) {
+        struct node_event event = {.kind = NODE_EVENT_TURN_END};
+        run(host, &event);
+    }
     if (host->failure == ERR_OK || host->data_failed)
         commit_open(host, EFFECT_VOTER);
     if (host->failure == ERR_OK)

@@ -254,6 +254,21 @@ bool scan_entry_next(struct cursor *in, struct scan_entry *out);
 // ERR_INVALID or ERR_TOO_LARGE when a field is outside what its comment says.
 WARN_UNUSED enum err request_check(const struct request *request);
 
+// Returns whether the request must run on the primary of its slot.
+static inline bool request_is_write(const struct request *request)
+{
+    return request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE ||
+           request->kind == REQUEST_GROUP || (request->kind == REQUEST_RUN && request->for_primary);
+}
+
+// Returns the slot by which a request to a strong keyspace is routed.
+static inline uint16_t request_slot(const struct request *request)
+{
+    return request->kind == REQUEST_LIST  ? request->cursor.slot
+           : request->kind == REQUEST_RUN ? request->slot
+                                          : slot_of_key(request->key);
+}
+
 // Whether a write has to look at the value that is there.
 static inline bool request_looks_at_value(const struct request *request)
 {

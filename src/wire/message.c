@@ -68,8 +68,17 @@ bool message_is_of_session(enum message_kind kind)
     }
 }
 
+bool message_keeps_order(enum message_kind kind)
+{
+    return kind == MESSAGE_BATCH || kind == MESSAGE_RANGE_SYMBOLS ||
+           kind == MESSAGE_RANGE_RECORDS || kind == MESSAGE_REQUESTS_OPEN ||
+           kind == MESSAGE_FORWARD_CANCEL || message_is_of_session(kind);
+}
+
 enum level message_level(enum message_kind kind)
 {
+    if (kind >= MESSAGE_BATCH && kind <= MESSAGE_FORWARD_CANCEL)
+        return LEVEL_SHARDS;
     IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
     return kind == MESSAGE_POST        ? LEVEL_POSTS
            : kind == MESSAGE_INV_GROUP ? LEVEL_TRANSACTIONS

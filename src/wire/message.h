@@ -63,6 +63,9 @@ bool message_is_optimistic(enum message_kind kind);
 // overtake each other.
 bool message_is_of_session(enum message_kind kind);
 
+// Whether a message of this kind must queue behind the fragmented messages to the same peer.
+bool message_keeps_order(enum message_kind kind);
+
 // The level that this kind came with.
 enum level message_level(enum message_kind kind);
 // The bytes of all slices of a message: next to nothing less than its length once encoded.

@@ -77,7 +77,7 @@ size_t parcel_queue_give(struct parcel_queue *queue, uint64_t now_us, const stru
     struct parcel *parcel = memory_new(sizeof *parcel);
     *parcel =
         (struct parcel){.sequence = message->sequence, .start = queue->end, .kind = message->kind};
-    buf_init(&parcel->bytes, MESSAGE_BYTES_MAX);
+    buf_init(&parcel->bytes, EFFECTS_BYTES_MAX);
     message_encode(&parcel->bytes, message);
     CHECK(!parcel->bytes.overflown);
     list_append(&queue->parcels, &parcel->link);

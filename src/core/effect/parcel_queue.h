@@ -20,6 +20,8 @@
 #include "core/effect/congestion.h"
 #include "wire/message.h"
 
+// The largest message between members. A takeover sends a replica's whole tail as one message.
+#define MEMBER_MESSAGE_BYTES_MAX (768u << 20)
 #define PIECE_BYTES_MAX (32u << 10)
 #define PARCEL_QUEUE_BYTES_MAX (64u << 20)
 // A peer's send queue is discarded if the peer acknowledges nothing for this long.

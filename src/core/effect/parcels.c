@@ -76,7 +76,7 @@ bool parcels_takes(const struct parcels *parcels, uint64_t peer, const struct me
         message->kind == MESSAGE_PIECE || message_is_urgent(message->kind))
         return false;
     return message_slices_length(message) >= PARCEL_BYTES_MIN ||
-           (message_is_of_session(message->kind) && parcels_has(parcels, peer, UINT64_MAX));
+           (message_keeps_order(message->kind) && parcels_has(parcels, peer, UINT64_MAX));
 }
 
 size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t peer,
@@ -89,10 +89,13 @@ size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t p
 }
 
 struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *effects,
-                                       uint64_t store_id, const struct message *message)
+                                       uint64_t store_id, const struct message *message,
+                                       bool is_member)
 {
     struct parcel_peer *peer = find_or_add(parcels, store_id, effects->now_us);
     struct parcel_stream *stream = &peer->stream;
+    if (is_member)
+        stream->message.max = MEMBER_MESSAGE_BYTES_MAX;
     if (!parcel_stream_take(stream, message))
         return NULL;
     peer->heard_us = parcels->moved_us = effects->now_us;

@@ -3,10 +3,10 @@
 // Guarantees
 //  1. A large message is delivered whole, at most once, and in order with the other large messages
 //     to the same peer. It can be lost like any message. Small messages overtake it, except
-//     anti-entropy session messages, which queue behind it.
+//     those for which message_keeps_order is true.
 //  2. A large message takes the sequence number of its last fragment, so the receiver does not
 //     discard it as older than the small messages that overtook it.
-//  3. Memory per peer is bounded in both directions (parcel_queue.h, MESSAGE_BYTES_MAX).
+//  3. Memory per peer is bounded in both directions (parcel_queue.h).
 //
 // Code that waits for the reply to a large message checks here whether the message is still in
 // transit before it resends.
@@ -40,9 +40,11 @@ size_t parcels_give(struct parcels *parcels, struct effects *effects, uint64_t p
                     const struct message *message);
 
 // Accepts a fragment and returns the peer's reassembly stream, or NULL if no message is complete.
-// The caller must consume all complete messages before the next fragment from this peer.
+// The caller must consume all complete messages before the next fragment from this peer. Only a
+// member of the cluster may send messages above MESSAGE_BYTES_MAX.
 struct parcel_stream *parcels_on_piece(struct parcels *parcels, struct effects *effects,
-                                       uint64_t peer, const struct message *message);
+                                       uint64_t peer, const struct message *message,
+                                       bool is_member);
 void parcels_on_taken(struct parcels *parcels, struct effects *effects, uint64_t peer,
                       const struct message_pieces_taken *taken);
 void parcels_tick(struct parcels *parcels, struct effects *effects);

@@ -1,6 +1,7 @@
 #include "core/node/node.h"
 
 #include "base/check.h"
+#include "core/command/executor.h"
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
 #include "core/node/bootstrap.h"
@@ -88,7 +89,7 @@ static void tell_wants(struct node *node, struct effects *effects)
     node->strong.wants_changed = false;
     node->router.changes_dirty = false;
     wants_clear(wants);
-    membership_stop_wants(&node->membership, wants, node->strong.ordered_count == 0,
+    membership_stop_wants(&node->membership, wants, strong_has_finished_writes(&node->strong),
                           effects->now_us);
     strong_wants(&node->strong, wants);
     router_wants(&node->router, wants);
@@ -154,6 +155,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
     node->strong.sync_bytes_per_s = config->sync_bytes_per_s;
+    node->strong.executor = executor_open();
     node->strong.answer = router_answer;
     node->strong.answer_context = &node->router;
     node->rng = rng;
@@ -179,6 +181,7 @@ void node_free(struct node *node)
     coordinator_release(&node->coordinator);
     router_release(&node->router);
     strong_release(&node->strong);
+    executor_close(&node->strong.executor);
     recent_release(&node->posts);
     agreement_release(&node->agreement);
     parcels_release(&node->parcels);
@@ -196,7 +199,9 @@ static bool is_agreement(enum message_kind kind)
 static bool is_of_clients(enum message_kind kind)
 {
     return kind == MESSAGE_FORWARD || kind == MESSAGE_ANSWER || kind == MESSAGE_FORWARD_ASK ||
-           kind == MESSAGE_FORWARD_STATE || kind == MESSAGE_POST || kind == MESSAGE_ENTRANCE;
+           kind == MESSAGE_FORWARD_STATE || kind == MESSAGE_FORWARD_CANCEL ||
+           kind == MESSAGE_REQUESTS_ASK || kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_POST ||
+           kind == MESSAGE_ENTRANCE;
 }
 
 static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
@@ -221,6 +226,14 @@ static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
         router_on_forward_ask(&node->router, effects, peer, message);
     else if (message->kind == MESSAGE_FORWARD_STATE)
         router_on_forward_state(&node->router, effects, &message->forward_state);
+    else if (message->kind == MESSAGE_FORWARD_CANCEL)
+        router_on_forward_cancel(&node->router, effects, peer, &message->forward_cancel);
+    else if (message->kind == MESSAGE_REQUESTS_ASK)
+        router_report_open(&node->router, effects, from->id);
+    else if (message->kind == MESSAGE_REQUESTS_OPEN)
+        strong_on_open_requests(&node->strong, effects,
+                                (struct gateway){peer, message->from_incarnation},
+                                &message->requests_open);
     else if (message->kind == MESSAGE_POST)
         posts_add(&node->posts,
                   &(struct post){.channel = message->post.channel, .text = message->post.text});
@@ -378,7 +391,9 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
 static void on_piece(struct node *node, struct effects *effects, uint64_t peer,
                      const struct message *piece)
 {
-    struct parcel_stream *stream = parcels_on_piece(&node->parcels, effects, peer, piece);
+    bool is_member = cluster_map_node_of_store(&node->agreement.map, peer) != NULL;
+    struct parcel_stream *stream =
+        parcels_on_piece(&node->parcels, effects, peer, piece, is_member);
     for (; stream != NULL && stream->whole; parcel_stream_go_on(stream)) {
         struct message message;
         if (message_decode(parcel_stream_whole(stream), &message) != ERR_OK ||
@@ -456,12 +471,19 @@ static void request_elsewhere(struct node *node, struct effects *effects,
                               const struct node_event *event)
 {
     const struct request *request = event->request;
-    bool here = request->kind <= REQUEST_CHANGE || request->kind == REQUEST_GROUP;
+    bool here = request->kind <= REQUEST_CHANGE || request->kind == REQUEST_GROUP ||
+                request->kind == REQUEST_RUN;
     if (here && (!node->membership.roams || router_takes_of_peers(request)))
         router_request(&node->router, effects, event->handle, event->request);
     else
         effects_reply(effects, event->handle,
                       &(struct reply){.error = here ? ERR_ROAMING : ERR_NOT_FOUND});
+}
+
+static void cancel(struct node *node, struct effects *effects, const struct node_event *event)
+{
+    router_cancel(&node->router, effects, event->request->tag);
+    effects_reply(effects, event->handle, &(struct reply){.error = ERR_OK});
 }
 
 static void post(struct node *node, struct effects *effects, const struct node_event *event)
@@ -523,10 +545,15 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     case NODE_EVENT_REQUEST:
         if (slept)
             effects_reply(effects, event->handle, &(struct reply){.error = ERR_RETRY});
+        else if (event->request->kind == REQUEST_CANCEL)
+            cancel(node, effects, event);
         else if (event->request->kind == REQUEST_POST)
             post(node, effects, event);
         else if (!peering_request(&node->peering, effects, event->handle, event->request))
             request_elsewhere(node, effects, event);
+        break;
+    case NODE_EVENT_TURN_END:
+        strong_end_loop_turn(&node->strong, effects);
         break;
     case NODE_EVENT_STOP:
         membership_stop(&node->membership, event->now_us);
@@ -566,6 +593,11 @@ bool node_read_now(struct node *node, uint64_t now_us, const struct request *req
     agreement->lease.now_us = now_us;
     node->strong.utc_ms = peering_utc_ms(&node->peering, now_us);
     return router_read_now(&node->router, now_us, request, reply);
+}
+
+bool node_has_turn_work(const struct node *node)
+{
+    return strong_has_turn_work(&node->strong);
 }
 
 void node_end_batch(struct node *node, struct effects *effects)
@@ -642,8 +674,7 @@ struct node_status node_status(const struct node *node)
                                 .lease_held = lease_is_held(&node->agreement.lease),
                                 .cut_off_us = router_cut_off_us(&node->router),
                                 .unheard = unheard(node),
-                                .in_flight =
-                                    strong->flights.table.count - strong->flights.kept_count,
+                                .in_flight = strong_in_flight(strong),
                                 .sync_records = strong->sync_records,
                                 .sync_bytes = strong->sync_bytes};
 }

@@ -95,6 +95,7 @@ enum node_event_kind {
     NODE_EVENT_DATA_DURABLE,
     NODE_EVENT_VOTER_SYNCED,
     NODE_EVENT_REQUEST,
+    NODE_EVENT_TURN_END,    // the event loop is about to sleep; the turn's writes become batches
     NODE_EVENT_STOP,        // the process is about to end: leave in good order
     NODE_EVENT_DATA_FAILED, // the data store has failed: leave, and trust nothing of it
     NODE_EVENT_BEACON,      // another node says where it is, or somebody says it after it
@@ -149,6 +150,9 @@ void node_step(struct node *node, const struct node_event *event, struct effects
 // something else.
 bool node_read_now(struct node *node, uint64_t now_us, const struct request *request,
                    struct reply *reply);
+
+// Returns whether the node needs a NODE_EVENT_TURN_END before the event loop sleeps.
+bool node_has_turn_work(const struct node *node);
 
 // The data store's open batch is about to end: adds what each batch says of itself, which is how
 // far the data reach with it. `effects` is carried out before it ends.

@@ -18,12 +18,13 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
     uint64_t moved_us = relay->heard_us;
     if (effects->parcels == NULL)
         return moved_us;
-    if (relay->state == RELAY_HERE && relay_is_large(relay))
+    // Batches commit in order, so a small request can wait behind the transfer of a large one.
+    if (relay->state == RELAY_HERE && (relay_is_large(relay) || router->strong->is_sharded))
         moved_us = effects->parcels->moved_us;
     else if (relay->state == RELAY_SENT && relay_is_large(relay) &&
              parcels_sent_us(effects->parcels, store_id) > moved_us)
         moved_us = parcels_sent_us(effects->parcels, store_id);
-    else if (relay->state == RELAY_SENT && !is_write(&relay->request))
+    else if (relay->state == RELAY_SENT && !request_is_write(&relay->request))
         moved_us = parcels_heard_us(effects->parcels, store_id);
     return moved_us;
 }
@@ -34,12 +35,12 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, relay->request.keyspace);
     if (relay->state != RELAY_SENT || keyspace == NULL)
         return false;
-    if (!is_write(&relay->request)) {
+    if (!request_is_write(&relay->request)) {
         relay->retry_us = relay_moved_us(router, effects, relay) + READ_AGAIN_US;
         return router->now_us < relay->retry_us;
     }
     if (!relay_is_large(relay) ||
-        map_keyspace_slot(keyspace, slot_of(&relay->request))->primary != relay->sent_to)
+        map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;
     if (!parcels_has(effects->parcels, relay_store(router, relay->sent_to), relay->sent_sequence)) {

@@ -9,17 +9,6 @@
 #define READ_AGAIN_US (300 * 1000)
 #define WRITE_AGAIN_US (1000 * 1000)
 
-static inline bool is_write(const struct request *request)
-{
-    return request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE ||
-           request->kind == REQUEST_GROUP;
-}
-
-static inline uint16_t slot_of(const struct request *request)
-{
-    return request->kind == REQUEST_LIST ? request->cursor.slot : slot_of_key(request->key);
-}
-
 // Returns the store id (persistent node ID) of a member, or PEER_SEED if there is no such member.
 uint64_t relay_store(const struct router *router, node_id id);
 

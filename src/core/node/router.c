@@ -63,7 +63,7 @@ static void answer_origin(struct effects *effects, uint64_t origin_peer, uint64_
         return;
     }
     struct buf bytes;
-    buf_init(&bytes, MESSAGE_BYTES_MAX);
+    buf_init(&bytes, MEMBER_MESSAGE_BYTES_MAX);
     struct reply told = *reply;
     told.error = error_for(effects, reply->error);
     reply_encode(&bytes, &told);
@@ -93,7 +93,7 @@ static void finish_error(struct router *router, struct effects *effects, struct 
 static void note_try(struct router *router, struct relay *relay)
 {
     struct request *request = &relay->request;
-    if (!is_write(request) || relay->origin_peer != 0)
+    if (!request_is_write(request) || relay->origin_peer != 0)
         return;
     if (operation_id_is_zero(request->operation))
         request->operation =
@@ -101,6 +101,12 @@ static void note_try(struct router *router, struct relay *relay)
     if (request->first_epoch == 0) {
         request->first_epoch = relay->sent_epoch;
         request->first_stamp = relay->sent_stamp;
+    }
+    // An attempt from before LEVEL_SHARDS has left no receipt, so such a write gets no number.
+    if (request->number == 0 && request->first_epoch == 0 && router->strong->is_sharded) {
+        request->number = ++router->last_number;
+        request->gateway = (struct gateway){router->agreement->identity.store_id,
+                                            router->agreement->identity.incarnation};
     }
     relay->lost_try |= relay->sent_epoch != 0 && stamp_is_zero(relay->sent_stamp);
     if (relay->lost_try)
@@ -115,7 +121,7 @@ static void forward(struct router *router, struct effects *effects, struct relay
     // A late answer to an earlier try is not taken for one to this.
     relays_renew_id(&router->relays, relay);
     note_try(router, relay);
-    buf_init(&bytes, MESSAGE_BYTES_MAX);
+    buf_init(&bytes, MEMBER_MESSAGE_BYTES_MAX);
     IF_MADE_UP(relay->request.made_up = cluster_map_speaks(&router->agreement->map, LEVEL_MADE_UP);)
     request_encode(&bytes, &relay->request);
     struct message message = {.kind = MESSAGE_FORWARD,
@@ -125,10 +131,13 @@ static void forward(struct router *router, struct effects *effects, struct relay
     relay->state = RELAY_SENT;
     relay->sent_to = to;
     relay->sent_sequence = effects->sequence;
-    uint64_t again_us = is_write(&relay->request) ? WRITE_AGAIN_US : READ_AGAIN_US;
+    uint64_t again_us = request_is_write(&relay->request) ? WRITE_AGAIN_US : READ_AGAIN_US;
     // After a large write its primary is asked, which has to be before this node gives up.
-    if (!is_write(&relay->request) || !relay_is_large(relay))
+    if (!request_is_write(&relay->request) || !relay_is_large(relay))
         again_us = cluster_map_paced_us(&router->agreement->map, again_us);
+    // With long leases too, the primary must be able to confirm a write before its deadline.
+    if (relay->request.number != 0 && again_us > WRITE_AGAIN_US)
+        again_us = WRITE_AGAIN_US;
     relay->retry_us = router->now_us + again_us;
     effects_wake(effects, relay->retry_us);
 }
@@ -138,6 +147,15 @@ static void wait_and_retry(struct router *router, struct effects *effects, struc
     relay->state = RELAY_WAITING;
     relay->retry_us = router->now_us + RETRY_US;
     effects_wake(effects, relay->retry_us);
+}
+
+// The send queue to the primary is full. The request waits for as long as that queue makes
+// progress.
+static void wait_for_link(struct router *router, struct effects *effects, struct relay *relay,
+                          node_id to)
+{
+    relay->heard_us = parcels_sent_us(effects->parcels, relay_store(router, to));
+    wait_and_retry(router, effects, relay);
 }
 
 static void try_here(struct router *router, struct effects *effects, struct relay *relay)
@@ -154,14 +172,24 @@ static bool can_here(const struct router *router, const struct request *request)
         cluster_map_keyspace(&router->agreement->map, request->keyspace);
     if (request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL)
         return true;
-    if (!is_write(request))
-        return strong_serves(strong, request->keyspace, slot_of(request)) &&
+    if (!request_is_write(request))
+        return strong_serves(strong, request->keyspace, request_slot(request)) &&
                !strong_leaves_read(strong, request);
     // A node that has released its epoch queues writes for the next one, unless it is cut off.
     bool awaits_map = router->agreement->releasing && router_cut_off_us(router) == 0;
     return keyspace != NULL && strong->live && !strong->draining &&
            (agreement_serves(router->agreement) || awaits_map) &&
-           map_keyspace_slot(keyspace, slot_of(request))->primary == strong->self;
+           map_keyspace_slot(keyspace, request_slot(request))->primary == strong->self;
+}
+
+// Returns whether this is a read that a replica could not serve, and another node is the primary.
+static bool needs_other_primary(const struct router *router, const struct relay *relay)
+{
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(&router->agreement->map, relay->request.keyspace);
+    return relay->for_primary && router->strong->is_sharded && keyspace != NULL &&
+           map_keyspace_slot(keyspace, request_slot(&relay->request))->primary !=
+               router->strong->self;
 }
 
 // Who else could answer: the primary of a write's slot, any live in-sync replica for the rest. What
@@ -170,7 +198,7 @@ static node_id choose_other(struct router *router, const struct relay *relay,
                             const struct replica_set *set)
 {
     node_set live = cluster_map_live(&router->agreement->map);
-    if (is_write(&relay->request))
+    if (request_is_write(&relay->request))
         return set->primary;
     node_set candidates = set->in_sync & live & ~node_bit(agreement_self(router->agreement));
     bool for_primary = relay->for_primary || strong_leaves_read(router->strong, &relay->request);
@@ -234,7 +262,7 @@ static void try_change(struct router *router, struct effects *effects, struct re
 // A write that has not begun, while writes are held.
 static bool is_held(const struct router *router, const struct relay *relay)
 {
-    return router->now_us < router->held_until_us && is_write(&relay->request) &&
+    return router->now_us < router->held_until_us && request_is_write(&relay->request) &&
            relay->origin_peer == 0 && relay->sent_epoch == 0 && relay->request.first_epoch == 0;
 }
 
@@ -250,7 +278,7 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
         try_change(router, effects, relay);
         return;
     }
-    if (can_here(router, &relay->request)) {
+    if (can_here(router, &relay->request) && !needs_other_primary(router, relay)) {
         try_here(router, effects, relay);
         return;
     }
@@ -259,7 +287,7 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
         finish_error(router, effects, relay, relay->origin_peer != 0 ? ERR_RETRY : ERR_NOT_FOUND);
         return;
     }
-    const struct replica_set *set = map_keyspace_slot(keyspace, slot_of(&relay->request));
+    const struct replica_set *set = map_keyspace_slot(keyspace, request_slot(&relay->request));
     node_set live = cluster_map_live(&router->agreement->map);
     node_id self = agreement_self(router->agreement);
     node_id other = choose_other(router, relay, set);
@@ -276,7 +304,7 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
     else if (relay_is_large(relay) && relay->sent_epoch == 0 && relay->request.first_epoch == 0 &&
              !parcels_have_room(effects->parcels, relay_store(router, other),
                                 relay->request.value.length))
-        finish_error(router, effects, relay, ERR_BUSY);
+        wait_for_link(router, effects, relay, other);
     else
         forward(router, effects, relay, other);
 }
@@ -334,13 +362,15 @@ void router_request(struct router *router, struct effects *effects, uint64_t han
 
 // An earlier try of the same write is still here: its answer will be the answer to this one.
 static bool answers_anew(struct router *router, uint64_t peer, uint64_t id,
-                         const struct operation_id *operation)
+                         const struct request *request)
 {
     for (struct list *link = router->relays.all.next; link != &router->relays.all;
          link = link->next) {
         struct relay *relay = LIST_ITEM(link, struct relay, link);
-        if (relay->origin_peer != peer ||
-            !operation_id_equal(relay->request.operation, *operation) || !is_write(&relay->request))
+        if (relay->origin_peer != peer || relay->request.number != request->number ||
+            !operation_id_equal(relay->request.operation, request->operation) ||
+            !request_is_write(&relay->request) ||
+            relay->request.gateway.incarnation != request->gateway.incarnation)
             continue;
         relay->origin_id = id;
         return true;
@@ -355,16 +385,25 @@ void router_on_forward(struct router *router, struct effects *effects, uint64_t 
     struct reply reply;
     look_at_time(router, effects->now_us);
     if (request_decode(message->request, &request) != ERR_OK ||
-        (request.kind >= REQUEST_CHANGE && request.kind != REQUEST_GROUP))
+        (request.kind >= REQUEST_CHANGE && request.kind != REQUEST_GROUP &&
+         request.kind != REQUEST_RUN))
         return;
-    if (is_write(&request) && !current) {
+    request.gateway = (struct gateway){peer, to_incarnation};
+    if (request_is_write(&request) && !current) {
         reply = (struct reply){.error = ERR_RETRY};
         answer_origin(effects, peer, message->id, to_incarnation, &reply);
         return;
     }
-    if (is_write(&request) && request.first_epoch != 0 &&
-        answers_anew(router, peer, message->id, &request.operation))
+    if (request_is_write(&request) && request.first_epoch != 0 &&
+        answers_anew(router, peer, message->id, &request)) {
+        // While large batches are in transit, the gateway should extend the request's deadline.
+        struct message state = {.kind = MESSAGE_FORWARD_STATE,
+                                .forward_state = {.id = message->id, .here = true}};
+        if (effects->parcels != NULL &&
+            router->now_us < effects->parcels->moved_us + WRITE_AGAIN_US)
+            effects_send(effects, peer, to_incarnation, &state);
         return;
+    }
     if (strong_read_now(router->strong, &request, &reply)) {
         answer_origin(effects, peer, message->id, to_incarnation, &reply);
     } else if (is_busy(router)) {
@@ -416,12 +455,20 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
         relay->sent_stamp = reply->stamp;
     else
         relay->sent_epoch = 0; // this try ends with an answer
-    relay->for_primary |= reply->error == ERR_RETRY && relay->request.kind == REQUEST_READ;
-    if (again && relay->origin_peer == 0)
+    bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
+                           relay->request.kind != REQUEST_LIST;
+    bool was_here = relay->state == RELAY_HERE && !relay->for_primary;
+    relay->for_primary |= is_refused_read;
+    if (is_refused_read && was_here && relay->origin_peer == 0 &&
+        needs_other_primary(router, relay))
+        try_relay(router, effects, relay);
+    else if (reply->error == ERR_RETRY && relay->is_cancelled && relay->request.first_epoch == 0)
+        finish_error(router, effects, relay, ERR_TIMEOUT);
+    else if (again && relay->origin_peer == 0)
         wait_and_retry(router, effects, relay);
     else if (reply->error == ERR_OK && relay->request.kind == REQUEST_LIST)
         on_page(router, effects, relay, reply);
-    else if (is_write(&relay->request) && write_error(relay, reply->error) != reply->error)
+    else if (request_is_write(&relay->request) && write_error(relay, reply->error) != reply->error)
         finish_error(router, effects, relay, ERR_UNKNOWN);
     else
         finish(router, effects, relay, reply);
@@ -453,11 +500,69 @@ static enum err age_error(const struct relay *relay)
 {
     if (relay->state == RELAY_CHANGE)
         return ERR_UNKNOWN;
-    if (!is_write(&relay->request))
+    if (!request_is_write(&relay->request))
         return ERR_TIMEOUT;
     if (relay->origin_peer != 0)
         return relay->state == RELAY_HERE ? ERR_UNKNOWN : ERR_UNAVAILABLE;
     return write_error(relay, ERR_UNAVAILABLE);
+}
+
+static void cancel(struct router *router, struct effects *effects, struct relay *relay)
+{
+    struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
+    bool may_be_taken = relay->request.first_epoch != 0 || relay->sent_epoch != 0;
+    relay->is_cancelled = true;
+    relay->request.wait_ms = 0;
+    if (relay->state == RELAY_SENT)
+        agreement_send(router->agreement, effects, relay->sent_to, &message);
+    else if (relay->state == RELAY_HERE ? strong_withdraw(router->strong, relay->id)
+                                        : !may_be_taken)
+        on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
+}
+
+void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
+{
+    look_at_time(router, effects->now_us);
+    for (struct list *link = router->relays.all.next; link != &router->relays.all;
+         link = link->next) {
+        struct relay *relay = LIST_ITEM(link, struct relay, link);
+        if (relay->origin_peer == 0 && relay->request.kind == REQUEST_RUN &&
+            relay->request.tag == tag) {
+            cancel(router, effects, relay);
+            return;
+        }
+    }
+}
+
+void router_on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
+                              const struct message_forward_cancel *message)
+{
+    look_at_time(router, effects->now_us);
+    for (struct list *link = router->relays.all.next; link != &router->relays.all;
+         link = link->next) {
+        struct relay *relay = LIST_ITEM(link, struct relay, link);
+        if (relay->origin_peer == peer && relay->origin_id == message->id) {
+            cancel(router, effects, relay);
+            return;
+        }
+    }
+}
+
+void router_report_open(const struct router *router, struct effects *effects, node_id to)
+{
+    struct buf numbers;
+    buf_init(&numbers, MESSAGE_BYTES_MAX);
+    for (const struct list *link = router->relays.all.next; link != &router->relays.all;
+         link = link->next) {
+        const struct relay *relay = LIST_ITEM(link, const struct relay, link);
+        if (relay->origin_peer == 0 && relay->request.number != 0)
+            buf_append_varint(&numbers, relay->request.number);
+    }
+    struct message message = {
+        .kind = MESSAGE_REQUESTS_OPEN,
+        .requests_open = {.highest = router->last_number, .numbers = buf_slice(&numbers)}};
+    agreement_send(router->agreement, effects, to, &message);
+    buf_release(&numbers);
 }
 
 void router_on_forward_ask(struct router *router, struct effects *effects, uint64_t peer,
@@ -493,14 +598,24 @@ static void hasten_astray(const struct router *router, struct relay *relay)
     const struct cluster_map *map = &router->agreement->map;
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, relay->request.keyspace);
     const struct map_node *holder = cluster_map_node(map, relay->sent_to);
-    if (relay->state != RELAY_SENT || !is_write(&relay->request) || keyspace == NULL ||
-        map_keyspace_slot(keyspace, slot_of(&relay->request))->primary == relay->sent_to)
+    if (relay->state != RELAY_SENT || !request_is_write(&relay->request) || keyspace == NULL ||
+        map_keyspace_slot(keyspace, request_slot(&relay->request))->primary == relay->sent_to)
         return;
     bool runs = holder != NULL && holder->state != NODE_DOWN;
     // One that is down may have left in good order, and its answer may be on its way.
     uint64_t again_us = router->now_us + (runs ? ASTRAY_AGAIN_US : LEFT_AGAIN_US);
     if (again_us < relay->retry_us)
         relay->retry_us = again_us;
+}
+
+// A request that is still waiting to run on this node is withdrawn, so its outcome is known.
+static void give_up(struct router *router, struct effects *effects, struct relay *relay)
+{
+    if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id)) {
+        relay->state = RELAY_WAITING;
+        relay->sent_epoch = 0;
+    }
+    finish_error(router, effects, relay, age_error(relay));
 }
 
 // Looks at every relay; those that have an answer now are gone afterwards.
@@ -526,6 +641,7 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
                         router_cut_off_us(router) >= CHANGE_CUT_OFF_US;
         if (new_map)
             hasten_astray(router, relay);
+        relay->for_primary &= !new_map;
         bool again =
             (relay->state == RELAY_WAITING && (new_map || router->now_us >= relay->retry_us)) ||
             (relay->state == RELAY_SENT && router->now_us >= relay->retry_us);
@@ -534,7 +650,7 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
         else if (refused != ERR_OK)
             finish_error(router, effects, relay, refused);
         else if (hopeless || router->now_us >= due_us)
-            finish_error(router, effects, relay, age_error(relay));
+            give_up(router, effects, relay);
         else if (again && effects_over_budget(effects))
             effects_wake(effects, router->now_us);
         else if (again && !relay_is_patient(router, effects, relay))

@@ -3,8 +3,8 @@
 //
 // Invariants
 //  1. A request is answered once. A write that may have been taken somewhere is sent again only as
-//     one that may: by its operation id and the epoch of its first try the primary tells whether
-//     it is done, can be done anew, or is past knowing. Reads and listings are sent again freely.
+//     one that may: the primary finds its receipt, or applies it for the first time. Reads and
+//     listings are sent again freely.
 //  2. A change of the map is wished for only while this node holds a lease. What was wished for
 //     ends as done, as refused by a newer map, or as unknown.
 //  3. A request that came from another gateway is only tried here; a write only in the epoch in
@@ -27,7 +27,8 @@ struct router {
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
     struct relays relays;
-    bool changes_dirty; // a change was added: wishes are to be told
+    uint64_t last_number; // of this process's writes (rule 26)
+    bool changes_dirty;   // a change was added: wishes are to be told
 };
 
 void router_init(struct router *router, const struct agreement *agreement, struct strong *strong,
@@ -60,6 +61,15 @@ void router_on_forward_ask(struct router *router, struct effects *effects, uint6
                            const struct message *message);
 void router_on_forward_state(struct router *router, struct effects *effects,
                              const struct message_forward_state *state);
+
+// Ends the wait of a blocking command: one of this node's clients, or one that `peer` forwarded.
+void router_cancel(struct router *router, struct effects *effects, uint64_t tag);
+void router_on_forward_cancel(struct router *router, struct effects *effects, uint64_t peer,
+                              const struct message_forward_cancel *cancel);
+
+// Tells a replica which of this process's writes are still open, so that it can remove the receipts
+// of all others.
+void router_report_open(const struct router *router, struct effects *effects, node_id to);
 
 // The `answer` of core/strong; `context` is the router.
 void router_answer(void *context, struct effects *effects, uint64_t handle,

@@ -25,6 +25,9 @@ struct commit {
     struct stamp stamp;
     // The version that this commit replaced. Zero if there was none or it is unknown.
     struct stamp former;
+    // Up to eight keyspace events (core/txn/keys.h), the newest in the lowest byte; 0 if the write
+    // did not come from a Redis command.
+    uint64_t events;
 };
 
 // Starts recording commits in the change feed.

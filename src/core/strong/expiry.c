@@ -3,7 +3,7 @@
 #include "base/check.h"
 
 struct entry_key {
-    uint8_t bytes[EXPIRY_PREFIX_BYTES + KEY_BYTES_MAX];
+    uint8_t bytes[EXPIRY_PREFIX_BYTES + LONG_NAME_BYTES];
     size_t length;
 };
 
@@ -16,7 +16,7 @@ static void put_be(uint8_t *out, unsigned bytes, uint64_t value)
 static struct slice entry_key_make(struct entry_key *out, uint32_t keyspace, uint64_t at_ms,
                                    uint16_t slot, struct slice key)
 {
-    CHECK(key.length <= KEY_BYTES_MAX);
+    CHECK(key.length <= LONG_NAME_BYTES);
     put_be(out->bytes, 4, keyspace);
     put_be(out->bytes + 4, 8, at_ms);
     put_be(out->bytes + 12, 2, slot);
@@ -31,9 +31,13 @@ bool expiry_parse(struct slice bytes, struct expiry *out)
     struct cursor in = cursor_of(bytes);
     out->keyspace = cursor_u32_be(&in);
     out->at_ms = cursor_u64_be(&in);
-    out->slot = cursor_u16_be(&in);
+    unsigned position = cursor_u16_be(&in);
+    out->kind = (enum store_kind)(position / SLOTS);
+    out->slot = (uint16_t)(position % SLOTS);
     out->key = cursor_bytes(&in, cursor_left(&in));
-    return !in.failed && out->slot < SLOTS && key_is_valid(out->key);
+    return !in.failed && out->kind < RECORD_KIND_COUNT &&
+           (key_is_valid(out->key) ||
+            (out->kind == RECORD_KEY && out->key.length == LONG_NAME_BYTES));
 }
 
 bool expiries_has(const struct expiries *expiries, uint32_t keyspace)
@@ -50,14 +54,15 @@ static void add_keyspace(struct expiries *expiries, uint32_t keyspace)
         expiries->keyspaces[expiries->count++] = keyspace;
 }
 
-enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit *visit,
-                       void *context)
+enum err expiries_scan_from(const struct store *store, uint32_t keyspace, uint64_t from_ms,
+                            struct slice first, store_visit *visit, void *context)
 {
-    struct entry_key first;
+    struct entry_key from;
     struct entry_key end;
     struct slice nothing = slice_of(NULL, 0);
-    return store->ops->scan(store->self, STORE_EXPIRIES,
-                            entry_key_make(&first, keyspace, 0, 0, nothing),
+    if (first.length == 0)
+        first = entry_key_make(&from, keyspace, from_ms, 0, nothing);
+    return store->ops->scan(store->self, STORE_EXPIRIES, first,
                             entry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context);
 }
 
@@ -124,4 +129,14 @@ void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t 
     add_keyspace(expiries, keyspace);
     if (next_ms < expiries->next_ms)
         expiries->next_ms = next_ms;
+}
+
+void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
+                          uint64_t former_ms, uint64_t next_ms)
+{
+    if (former_ms == 0 && next_ms == 0)
+        return;
+    unsigned position = (unsigned)store_key_kind(name) * SLOTS + store_key_slot(name);
+    expiries_move(expiries, effects, store_key_keyspace(name), (uint16_t)position,
+                  store_key_name(name), former_ms, next_ms);
 }

@@ -5,7 +5,7 @@
 // key. If a record is replaced while its own write is still queued, its entry can remain until the
 // old expiry time.
 //
-// due.c deletes the expired records.
+// The slot includes the record's kind, as in a store key. housekeeping.c reads the index.
 #ifndef BRUSIO_CORE_STRONG_EXPIRY_H
 #define BRUSIO_CORE_STRONG_EXPIRY_H
 
@@ -24,6 +24,7 @@ struct expiries {
 struct expiry {
     uint32_t keyspace;
     uint64_t at_ms;
+    enum store_kind kind;
     uint16_t slot;
     struct slice key; // points into the store key that was parsed
 };
@@ -41,9 +42,15 @@ bool expiries_has(const struct expiries *expiries, uint32_t keyspace);
 void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
                    uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms);
 
-// Visits the expiry index entries of a keyspace, the earliest first.
-WARN_UNUSED enum err expiries_scan(const struct store *store, uint32_t keyspace, store_visit *visit,
-                                   void *context);
+// Like expiries_move, for the record with the store key `name`.
+void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
+                          uint64_t former_ms, uint64_t next_ms);
+
+// Visits the entries of a keyspace from the index key `first` on, or from the time `from_ms` on if
+// `first` is empty.
+WARN_UNUSED enum err expiries_scan_from(const struct store *store, uint32_t keyspace,
+                                        uint64_t from_ms, struct slice first, store_visit *visit,
+                                        void *context);
 
 // Parses the store key of an expiry index entry. Returns false if it is malformed.
 bool expiry_parse(struct slice bytes, struct expiry *out);

@@ -1,40 +1,49 @@
 // Adds the commits of strong keyspaces to the change feed (commits.h).
 
 #include "core/strong/strong_parts.h"
+#include "core/txn/flush.h"
+#include "core/txn/keys.h"
 
-struct stamp follow_former(const struct strong *strong, uint32_t keyspace, struct slice key,
-                           const struct flight *flight)
+// Returns false if clients must not see the write.
+static bool describe_key(const struct txn_write *write, struct commit *commit)
 {
-    struct record newest = {.dead = true};
-    if (!recent_is_followed(&strong->commits))
-        return (struct stamp){0};
-    if (flight != NULL)
-        newest = flight->record;
-    else if (record_store_get(strong->data, keyspace, slot_of_key(key), key, &newest) != ERR_OK)
-        newest.dead = true;
-    return newest.dead ? (struct stamp){0} : newest.stamp;
+    struct slice value;
+    uint8_t last_event = (uint8_t)write->events;
+    if (!write->record.dead) {
+        commit->kind = COMMIT_PUT;
+        return store_key_unpack(write->name, &write->record, &commit->key, &value);
+    }
+    commit->kind = last_event == KEY_EVENT_EXPIRED ? COMMIT_EXPIRED : COMMIT_DELETE;
+    commit->key = store_key_is_long(write->name) ? write->long_key : store_key_name(write->name);
+    return last_event != KEY_EVENT_FLUSHED;
 }
 
-// A client's delete has an operation id. A delete caused by expiry has none.
-static enum commit_kind kind_of(const struct record *record)
+void follow_append(struct buf *commits, const struct txn_write *write)
 {
-    return !record->dead                             ? COMMIT_PUT
-           : operation_id_is_zero(record->operation) ? COMMIT_EXPIRED
-                                                     : COMMIT_DELETE;
+    struct commit commit = {.kind = COMMIT_MISSED,
+                            .keyspace = store_key_keyspace(write->name),
+                            .stamp = write->record.stamp,
+                            .former = write->former.stamp,
+                            .events = write->events};
+    bool is_new_flush = flush_is_name(write->name) &&
+                        stamp_compare(flush_decode(&write->record), write->former.stamp) > 0;
+    // A record that replaces its own version was committed before, and a new primary resent it.
+    if (stamp_compare(commit.stamp, commit.former) == 0 ||
+        !(is_new_flush ||
+          (store_key_kind(write->name) == RECORD_KEY && describe_key(write, &commit))))
+        return;
+    buf_append(commits, &commit, sizeof commit);
+    buf_append_slice(commits, commit.key);
 }
 
-void follow_on_commit(struct strong *strong, const struct flight *flight)
+void follow_publish(struct strong *strong, struct slice commits)
 {
-    const struct record *record = &flight->record;
-    struct commit commit = {.kind = kind_of(record),
-                            .keyspace = flight->keyspace,
-                            .key = flight_key(flight),
-                            .stamp = record->stamp,
-                            .former = flight->former};
-    // Skip a record that has the same version as the one it replaced. Such a record had already
-    // committed here and was resent by a new primary, so watchers have seen it.
-    if (stamp_compare(record->stamp, flight->former) != 0)
+    struct commit commit;
+    for (struct cursor in = cursor_of(commits); cursor_left(&in) > 0;) {
+        memcpy(&commit, cursor_bytes(&in, sizeof commit).bytes, sizeof commit);
+        commit.key = cursor_bytes(&in, commit.key.length);
         commits_add(&strong->commits, &commit);
+    }
 }
 
 bool strong_has_all(const struct strong *strong, uint32_t id)

@@ -71,10 +71,12 @@ uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slo
 void prefix_on_swept(const struct strong *strong, struct effects *effects, uint32_t keyspace,
                      uint16_t slot, struct stamp greatest)
 {
+    // Batches arrive in order, so a version of this epoch is above everything noted so far.
+    bool is_newest = strong->is_sharded && stamp_epoch(greatest) == strong_epoch(strong);
     // What this process noted may not be in the store yet, and the store has what others did.
     if (!RULE(PREFIX_SWEPT) ||
         greatest.counter < slot_pasts_deleted(&strong->pasts, keyspace, slot) ||
-        stamp_compare(greatest, swept_at(strong->data, keyspace, slot)) <= 0)
+        (!is_newest && stamp_compare(greatest, swept_at(strong->data, keyspace, slot)) <= 0))
         return;
     struct name name = swept_name(keyspace, slot);
     struct buf bytes;

@@ -1,57 +1,20 @@
 #include "core/strong/strong.h"
 
 #include "base/check.h"
-#include "base/rule.h"
+#include "core/strong/execute.h"
+#include "core/strong/failover.h"
+#include "core/strong/housekeeping.h"
+#include "core/strong/learner.h"
+#include "core/strong/legacy/legacy.h"
+#include "core/strong/primary.h"
+#include "core/strong/replica.h"
 #include "core/strong/strong_parts.h"
+#include "core/strong/sync_range.h"
+#include "core/strong/sync_source.h"
 
-#include <stdlib.h>
-
-enum {
-    RESEND_US = 60 * 1000,
-    PENDING_AGE_MAX_US = 6 * 1000 * 1000,
-    RESENDS_PER_TICK_MAX = 512,
-    MARKS_BYTES_MAX = 256 << 20
-};
+enum { SETTLE_US_MAX = 150 * 1000, SETTLE_ASK_US = 10 * 1000, SCRATCH_KEPT_BYTES = 1 << 20 };
 
 // --- start
-
-static bool load_mark(void *context, struct slice name, struct slice value)
-{
-    (void)value;
-    buf_append_counted(context, name);
-    return true;
-}
-
-// A marked record is in flight as it was before the restart: persisted, and not known to be
-// committed.
-static void load_flight(struct strong *strong, struct slice name, uint64_t now_us)
-{
-    uint32_t keyspace;
-    uint16_t slot;
-    struct slice key;
-    struct record record;
-    if (!store_key_parse(name, &keyspace, &slot, &key) ||
-        record_store_get(strong->data, keyspace, slot, key, &record) != ERR_OK)
-        return;
-    struct flight *flight = flights_add(&strong->flights, keyspace, slot, key, now_us);
-    flight_restore(&strong->flights, flight, &record);
-}
-
-static enum err load_marks(struct strong *strong, uint64_t now_us)
-{
-    struct buf names;
-    buf_init(&names, MARKS_BYTES_MAX);
-    enum err error = strong->data->ops->scan(strong->data->self, STORE_MARKS, slice_of(NULL, 0),
-                                             slice_of(NULL, 0), load_mark, &names);
-    struct cursor in = cursor_of(buf_slice(&names));
-    while (RULE(KEEP_MARKS) && error == ERR_OK && cursor_left(&in) > 0)
-        load_flight(strong, cursor_counted(&in), now_us);
-    flights_find_groups(&strong->flights);
-    if (names.overflown)
-        error = ERR_CORRUPT;
-    buf_release(&names);
-    return error;
-}
 
 enum err strong_init(struct strong *strong, const struct agreement *agreement,
                      const struct store *data, uint64_t seed, uint64_t now_us)
@@ -60,36 +23,53 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     strong->agreement = agreement;
     strong->data = data;
     rng_init(&strong->rng, seed);
-    flights_init(&strong->flights);
-    pendings_init(&strong->pendings);
-    list_init(&strong->parked);
-    turn_init(&strong->turn);
-    list_init(&strong->commit_queue);
-    list_init(&strong->takeover_left);
+    txn_init(&strong->txn);
+    tail_init(&strong->tail, data);
+    intents_init(&strong->intents);
+    receipts_init(&strong->receipts);
+    shards_init(&strong->shards);
+    waiting_init(&strong->waiting);
+    buf_init(&strong->scratch, MEMBER_MESSAGE_BYTES_MAX);
+    strong->housekeeping = housekeeping_new();
+    strong->learner = learner_new();
+    strong->sync_range_items = SYNC_RANGE_ITEMS;
     strong->clears = true;
-    for (unsigned id = 0; id <= NODES_MAX; id++)
-        buf_init(&strong->takeover_after[id], STORE_KEY_BYTES_MAX);
-    strong->joiner = joiner_new();
-    strong->authorities = authorities_new();
-    enum err error = expiries_init(&strong->expiries, data);
+    strong->is_sharded = cluster_map_speaks(&agreement->map, LEVEL_SHARDS);
+    enum err error = strong->is_sharded ? ERR_OK : legacy_init(strong, now_us);
+    if (error == ERR_OK)
+        error = expiries_init(&strong->expiries, data);
     if (error == ERR_OK)
         error = sweep_load(strong);
-    return error != ERR_OK ? error : load_marks(strong, now_us);
+    // The stored cluster map can be older than the data, so new write intents are always loaded.
+    return error != ERR_OK ? error
+                           : intents_load(&strong->intents, &strong->tail, strong->is_sharded,
+                                          receipts_load, &strong->receipts);
 }
 
 void strong_release(struct strong *strong)
 {
-    struct pending *pending;
-    while ((pending = pendings_oldest(&strong->pendings)) != NULL)
-        pendings_remove(&strong->pendings, pending);
-    turn_release(&strong->turn);
-    flights_release(&strong->flights);
+    if (!strong->is_sharded)
+        legacy_release(strong);
+    waiting_abandon_held(strong, NULL);
+    waiting_release(&strong->waiting);
+    sync_source_reset(strong);
+    shards_discard(strong);
+    learner_free(strong->learner);
+    housekeeping_free(strong->housekeeping);
+    promotions_release(&strong->promotions);
+    receipts_release(&strong->receipts);
+    intents_release(&strong->intents);
+    tail_release(&strong->tail);
+    txn_release(&strong->txn);
+    buf_release(&strong->scratch);
     slot_pasts_release(&strong->pasts);
-    for (unsigned id = 0; id <= NODES_MAX; id++)
-        buf_release(&strong->takeover_after[id]);
     recent_release(&strong->commits);
-    joiner_free(strong->joiner);
-    authorities_free(strong->authorities);
+}
+
+struct buf *strong_scratch(struct strong *strong)
+{
+    buf_clear(&strong->scratch);
+    return &strong->scratch;
 }
 
 // --- a new map
@@ -108,55 +88,6 @@ static struct holding *holding_of(struct strong *strong, uint32_t keyspace)
         strong->holding_count++;
     }
     return &strong->holdings[at];
-}
-
-static void give_back_writes(struct strong *strong, struct effects *effects, struct flight *flight)
-{
-    struct list kept;
-    struct list *link;
-    list_init(&kept);
-    while ((link = list_take_first(&flight->waiting)) != NULL) {
-        struct pending *pending = LIST_ITEM(link, struct pending, link);
-        if (strong->live && pending->request.kind == REQUEST_READ)
-            list_append(&kept, &pending->link);
-        else
-            strong_answer_error(strong, effects, pending, ERR_RETRY);
-    }
-    list_move_all(&flight->waiting, &kept);
-}
-
-static void revise_flight(struct strong *strong, struct effects *effects, struct flight *flight)
-{
-    const struct replica_set *set = strong_slot(strong, flight->keyspace, flight->slot);
-    node_set holders = set != NULL ? set->in_sync | set->joining : 0;
-    bool joining = set != NULL && node_set_has(set->joining, strong->self);
-    strong->ordered_count -= flight->ordered;
-    flight->ordered = false;
-    flight->ack_owed = false;
-    list_remove(&flight->commit_link);
-    if (flight->kept) {
-        // It remembers one join only: what came by INV before a later one is an older record like
-        // any other.
-        if (!joining || flight->epoch < set->join_epoch)
-            flight_end(&strong->flights, effects, flight);
-        return;
-    }
-    if (!strong->live) {
-        // As if dead: what it holds in flight is told when it comes back, or dropped when it joins
-        // anew.
-        abandon_writers(strong, effects, flight);
-        give_back_writes(strong, effects, flight);
-        return;
-    }
-    if (!node_set_has(holders, strong->self) || (joining && flight->epoch < set->join_epoch)) {
-        // The record stays in the store. A later sync leaves it there if the primary has it too.
-        if (set != NULL && flight->record.dead)
-            sweep_add_tombstone(strong, effects, flight->keyspace, flight->slot);
-        abandon_flight(strong, effects, flight);
-        return;
-    }
-    if (set->primary != strong->self)
-        give_back_writes(strong, effects, flight);
 }
 
 // Data of slots that this node holds no more, by the newest map, is to be swept.
@@ -195,7 +126,37 @@ static void sweep_on_map(struct strong *strong)
         sweep_keyspace_on_map(strong, &map->keyspaces[i]);
 }
 
-static void look_at_parked(struct strong *strong, struct effects *effects);
+// The open batches are written as if they had been sealed just before the new map arrived. The held
+// requests are retried by their gateways, and find their receipts.
+static void end_epoch(struct strong *strong, struct effects *effects)
+{
+    struct list *all = &strong->shards.all;
+    for (struct list *link = all->next; link != all; link = link->next)
+        primary_seal(strong, effects, LIST_ITEM(link, struct shard, link));
+    waiting_abandon_held(strong, effects);
+    sync_source_reset(strong);
+    shards_discard(strong);
+}
+
+static void place_records(struct strong *strong, struct effects *effects)
+{
+    if (strong->is_sharded)
+        shards_place(strong, effects);
+    else if (cluster_map_speaks(&strong->agreement->map, LEVEL_SHARDS))
+        legacy_upgrade(strong, effects);
+    else
+        legacy_revise(strong, effects);
+}
+
+static void begin_epoch(struct strong *strong, struct effects *effects)
+{
+    strong->sweep_next.length = 0;
+    housekeeping_on_map(strong);
+    learner_on_map(strong, effects);
+    failover_begin(strong, effects);
+    execute_unblock_all(strong);
+    execute_waiting(strong, effects);
+}
 
 void strong_on_map(struct strong *strong, struct effects *effects)
 {
@@ -203,21 +164,18 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     const struct identity *identity = &strong->agreement->identity;
     const struct map_node *node = cluster_map_node_of_store(map, identity->store_id);
     bool named = node != NULL && node->incarnation == identity->incarnation;
+    end_epoch(strong, effects);
     strong->self = named ? node->id : NODE_NONE;
     strong->live = named && node->state == NODE_UP && !strong->failed;
     strong->sequence = 0;
     strong->stuck = 0;
     strong->settle_us = 0;
-    strong->settle_wanted = 0;
+    strong->ready = false;
     follow_on_map(strong);
     slot_pasts_on_map(&strong->pasts, map, strong->live ? strong->self : NODE_NONE);
     wants_clear(&strong->wants);
-    struct flight *next;
-    for (struct flight *flight = flights_next(&strong->flights, NULL); flight != NULL;
-         flight = next) {
-        next = flights_next(&strong->flights, flight);
-        revise_flight(strong, effects, flight);
-    }
+    promotion_on_map(strong);
+    place_records(strong, effects);
     if (named)
         sweep_on_map(strong);
     if (named && !strong->failed) {
@@ -226,11 +184,11 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     }
     if (strong->sweep_count > 0)
         strong->sweep_token = effects_token(effects, EFFECT_DATA);
-    authorities_on_map(strong);
-    joiner_on_map(strong, effects);
-    takeover_begin(strong, effects);
+    if (strong->is_sharded)
+        begin_epoch(strong, effects);
+    else
+        legacy_begin_epoch(strong, effects);
     strong->wants_changed = true;
-    look_at_parked(strong, effects);
     clear_on_map(strong, effects);
 }
 
@@ -248,163 +206,89 @@ void strong_on_data_failed(struct strong *strong, struct effects *effects)
 
 // --- requests
 
-static void read_in_flight(struct strong *strong, struct effects *effects, uint64_t since_us,
-                           uint64_t handle, const struct request *request, struct flight *flight)
-{
-    if (!flight->committed || strong_is_due(strong, flight->record.expiry_ms)) {
-        struct pending *pending = pendings_add(&strong->pendings, handle, request, since_us);
-        list_append(&flight->waiting, &pending->link);
-        return;
-    }
-    struct reply reply = strong_reply_of(&flight->record);
-    strong_add_watermark(strong, request, &reply);
-    strong->answer(strong->answer_context, effects, handle, &reply);
-}
-
-// By this node's clock it has expired. Its end is the primary's to order, and what the read then
-// waits for.
-static void read_due(struct strong *strong, struct effects *effects, uint64_t since_us,
-                     uint64_t handle, const struct request *request)
-{
-    enum err error = primary_end_due(strong, effects, request->keyspace, slot_of_key(request->key),
-                                     request->key);
-    struct flight *flight = flights_find(&strong->flights, request->keyspace, request->key);
-    if (error == ERR_OK && flight != NULL) {
-        read_in_flight(strong, effects, since_us, handle, request, flight);
-    } else if (error == ERR_BUSY) {
-        struct pending *pending = pendings_add(&strong->pendings, handle, request, since_us);
-        list_append(&strong->parked, &pending->link);
-    } else {
-        strong->answer(strong->answer_context, effects, handle,
-                       &(struct reply){.error = ERR_RETRY});
-    }
-}
-
-static void read_request(struct strong *strong, struct effects *effects, uint64_t since_us,
-                         uint64_t handle, const struct request *request)
-{
-    struct reply reply;
-    uint16_t slot = slot_of_key(request->key);
-    if (strong_read_now(strong, request, &reply)) {
-        strong->answer(strong->answer_context, effects, handle, &reply);
-    } else if (!strong_serves(strong, request->keyspace, slot)) {
-        strong->answer(strong->answer_context, effects, handle,
-                       &(struct reply){.error = ERR_RETRY});
-    } else {
-        struct flight *flight = flights_find(&strong->flights, request->keyspace, request->key);
-        if (flight == NULL || flight->kept)
-            read_due(strong, effects, since_us, handle, request);
-        else
-            read_in_flight(strong, effects, since_us, handle, request, flight);
-    }
-}
-
-static void dispatch(struct strong *strong, struct effects *effects, uint64_t since_us,
-                     uint64_t handle, const struct request *request)
-{
-    if (strong->pendings.count >= PENDINGS_MAX || strong->pendings.bytes >= PENDINGS_BYTES_MAX) {
-        strong->answer(strong->answer_context, effects, handle, &(struct reply){.error = ERR_BUSY});
-        strong_end_turn(strong, effects, handle);
-    } else if (request->kind == REQUEST_READ) {
-        read_request(strong, effects, since_us, handle, request);
-    } else if (request->kind == REQUEST_LIST) {
-        listing_request(strong, effects, since_us, handle, request);
-    } else if (request->kind == REQUEST_GROUP) {
-        group_request(strong, effects, since_us, handle, request);
-    } else {
-        primary_request(strong, effects, since_us, handle, request);
-    }
-}
-
-static void look_at_parked(struct strong *strong, struct effects *effects)
-{
-    struct list parked;
-    struct list *link;
-    list_init(&parked);
-    list_move_all(&parked, &strong->parked);
-    strong->look_at_parked = false;
-    while (!effects_over_budget(effects) && (link = list_take_first(&parked)) != NULL) {
-        struct pending *pending = LIST_ITEM(link, struct pending, link);
-        pendings_detach(&strong->pendings, pending);
-        dispatch(strong, effects, pending->since_us, pending->handle, &pending->request);
-        free(pending);
-    }
-    if (!list_empty(&parked)) {
-        list_move_all(&strong->parked, &parked);
-        strong->look_at_parked = true;
-        effects_wake(effects, 0);
-    }
-}
-
 void strong_request(struct strong *strong, struct effects *effects, uint64_t handle,
                     const struct request *request)
 {
-    dispatch(strong, effects, effects->now_us, handle, request);
-    if (strong->look_at_parked)
-        look_at_parked(strong, effects);
+    if (strong->is_sharded)
+        execute_request(strong, effects, handle, request);
+    else
+        legacy_request(strong, effects, handle, request);
+}
+
+bool strong_withdraw(struct strong *strong, uint64_t handle)
+{
+    struct queued_request *waiter = waiting_find(&strong->waiting, handle);
+    if (waiter != NULL)
+        waiting_remove(&strong->waiting, waiter);
+    return waiter != NULL;
 }
 
 void strong_give_back(struct strong *strong, struct effects *effects)
 {
-    struct list *end = &strong->pendings.by_age;
-    struct list *next;
-    for (struct list *link = end->next; link != end; link = next) {
-        struct pending *pending = LIST_ITEM(link, struct pending, age_link);
-        next = link->next;
-        if (!pending->decided)
-            strong_answer_error(strong, effects, pending, ERR_RETRY);
-    }
+    if (strong->is_sharded)
+        execute_give_back(strong, effects);
+    else
+        legacy_give_back(strong, effects);
+}
+
+void strong_add_receipt(struct strong *strong, struct shard *shard, const struct receipt_data *data,
+                        uint64_t batch)
+{
+    struct receipt *receipt = receipts_add(&strong->receipts, &shard->receipts, data);
+    if (receipt == NULL)
+        return;
+    receipt->batch = batch;
+    receipt->epoch = strong_epoch(strong);
+}
+
+void strong_on_open_requests(struct strong *strong, struct effects *effects, struct gateway gateway,
+                             const struct message_requests_open *report)
+{
+    receipts_on_report(&strong->receipts, effects, gateway, report);
 }
 
 // --- messages, completions, time
+
+struct shard *strong_message_shard(struct strong *strong, uint64_t keyspace, uint64_t slot)
+{
+    return strong->live && keyspace <= UINT32_MAX && slot < SLOTS
+               ? shard_of(strong, (uint32_t)keyspace, (unsigned)slot)
+               : NULL;
+}
 
 static void route(struct strong *strong, struct effects *effects, node_id from,
                   const struct message *message)
 {
     switch (message->kind) {
-    case MESSAGE_INV:
-        backup_on_inv(strong, effects, from, &message->inv);
+    case MESSAGE_BATCH:
+        replica_on_batch(strong, effects, from, &message->batch);
         break;
-    case MESSAGE_INV_GROUP:
-        backup_on_inv_group(strong, effects, from, &message->inv_group);
+    case MESSAGE_BATCH_ACK:
+        primary_on_batch_ack(strong, effects, from, &message->batch_ack);
         break;
-    case MESSAGE_INV_AGAIN:
-        backup_on_inv_again(strong, effects, from, &message->inv_again);
+    case MESSAGE_BATCH_COMMIT:
+        replica_on_commit(strong, effects, from, &message->batch_commit);
         break;
-    case MESSAGE_INV_WANT:
-        primary_on_inv_want(strong, effects, from, &message->inv_want);
+    case MESSAGE_TAIL_WANT:
+        failover_on_tail_want(strong, effects, from);
         break;
-    case MESSAGE_ACK:
-        primary_on_ack(strong, effects, from, &message->ack);
+    case MESSAGE_TAIL:
+        failover_on_tail(strong, effects, from, &message->tail);
         break;
-    case MESSAGE_VAL:
-        backup_on_val(strong, effects, from, &message->val);
+    case MESSAGE_RANGE_OPEN:
+        sync_source_on_open(strong, effects, from, &message->range_open);
         break;
-    case MESSAGE_CHECK:
-        primary_on_check(strong, effects, from, &message->check);
+    case MESSAGE_RANGE_SYMBOLS:
+        learner_on_symbols(strong, effects, from, &message->range_symbols);
         break;
-    case MESSAGE_TAKEOVER_WANT:
-        takeover_on_want(strong, effects, from, &message->takeover_want);
+    case MESSAGE_RANGE_MORE:
+        sync_source_on_more(strong, effects, from, &message->range_more);
         break;
-    case MESSAGE_TAKEOVER:
-        if (strong->ready && node_set_has(strong->settle_wanted, from))
-            settle_on_records(strong, effects, from, &message->takeover);
-        takeover_on_records(strong, effects, from, &message->takeover);
+    case MESSAGE_RANGE_FETCH:
+        sync_source_on_fetch(strong, effects, from, &message->range_fetch);
         break;
-    case MESSAGE_SYNC_OPEN:
-        authority_on_open(strong, effects, from, &message->sync_open);
-        break;
-    case MESSAGE_SYNC_SYMBOLS:
-        joiner_on_symbols(strong, effects, &message->sync_symbols);
-        break;
-    case MESSAGE_SYNC_MORE:
-        authority_on_more(strong, effects, from, &message->sync_more);
-        break;
-    case MESSAGE_SYNC_FETCH:
-        authority_on_fetch(strong, effects, from, &message->sync_fetch);
-        break;
-    case MESSAGE_SYNC_RECORDS:
-        joiner_on_records(strong, effects, &message->sync_records);
+    case MESSAGE_RANGE_RECORDS:
+        learner_on_records(strong, effects, from, &message->range_records);
         break;
     default:
         break;
@@ -414,87 +298,172 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
 void strong_on_message(struct strong *strong, struct effects *effects, node_id from,
                        const struct message *message)
 {
+    if (!strong->is_sharded) {
+        legacy_on_message(strong, effects, from, message);
+        return;
+    }
     route(strong, effects, from, message);
-    if (strong->look_at_parked)
-        look_at_parked(strong, effects);
-    effects_wake(effects, effects->now_us + RESEND_US);
+    execute_waiting(strong, effects);
 }
 
 void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t token)
 {
-    struct flight *flight;
+    struct list *active = &strong->shards.active;
     strong->durable_token = token;
     strong->acked_us[strong->self] = effects->now_us;
-    while ((flight = flights_next_persisted(&strong->flights, token)) != NULL)
-        persisted_flight(strong, effects, flight);
-    joiner_on_durable(strong, effects, token);
-    if (strong->look_at_parked)
-        look_at_parked(strong, effects);
-}
-
-static void resend(struct strong *strong, struct effects *effects)
-{
-    for (unsigned i = 0; i < RESENDS_PER_TICK_MAX && !list_empty(&strong->flights.by_age); i++) {
-        struct flight *flight = LIST_ITEM(strong->flights.by_age.next, struct flight, age_link);
-        if (effects->now_us < flight->touched_us + RESEND_US) {
-            effects_wake(effects, flight->touched_us + RESEND_US);
-            return;
-        }
-        if (effects_over_budget(effects))
-            break;
-        stuck_look_at_flight(strong, effects, flight, effects->now_us);
-        if (flight->ordered)
-            primary_send_again(strong, effects, flight);
-        else
-            backup_send_check(strong, effects, flight);
+    if (!strong->is_sharded) {
+        legacy_on_durable(strong, effects, token);
+        return;
     }
-    effects_wake(effects, list_empty(&strong->flights.by_age) ? UINT64_MAX : effects->now_us);
+    tail_on_durable(&strong->tail, token);
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (!shard_update_durable(strong, shard))
+            continue;
+        if (shard->is_primary)
+            primary_advance(strong, effects, shard);
+        else
+            replica_acknowledge(strong, effects, shard);
+    }
+    learner_on_durable(strong, effects);
+    execute_waiting(strong, effects);
 }
 
-static void expire(struct strong *strong, struct effects *effects)
+void strong_end_loop_turn(struct strong *strong, struct effects *effects)
 {
-    struct pending *pending;
-    uint64_t moved_us = effects->parcels != NULL ? effects->parcels->moved_us : 0;
-    while ((pending = pendings_oldest(&strong->pendings)) != NULL &&
-           effects->now_us >= parcels_deadline_us(pending->since_us, PENDING_AGE_MAX_US, moved_us))
-        strong_answer_error(strong, effects, pending,
-                            pending->decided && pending->wrote ? ERR_UNKNOWN : ERR_TIMEOUT);
-    if (pending != NULL)
-        effects_wake(effects, parcels_deadline_us(pending->since_us, PENDING_AGE_MAX_US, moved_us));
+    struct list *active = &strong->shards.active;
+    struct list *next;
+    for (struct list *link = active->next; link != active; link = next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        next = link->next;
+        if (shard->is_primary)
+            primary_end_turn(strong, effects, shard);
+        if (list_empty(&shard->entries) && list_empty(&shard->batches))
+            list_remove(link);
+    }
+    strong->shards.has_turn_work = false;
+    if (strong->expiries.count > 0 && strong->expiries.next_ms <= strong->utc_ms)
+        housekeeping_schedule(strong, effects);
+}
+
+static void tick_shards(struct strong *strong, struct effects *effects)
+{
+    struct list *active = &strong->shards.active;
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (list_empty(&shard->batches))
+            continue;
+        if (effects->now_us >= shard->touched_us + SHARD_PROBE_US) {
+            shard->touched_us = effects->now_us;
+            if (shard->is_primary)
+                primary_on_timeout(strong, effects, shard);
+            else
+                replica_acknowledge(strong, effects, shard);
+        }
+        effects_wake(effects, shard->touched_us + SHARD_PROBE_US);
+    }
+}
+
+static void tick_sharded(struct strong *strong, struct effects *effects)
+{
+    failover_tick(strong, effects);
+    tick_shards(strong, effects);
+    receipts_tick(&strong->receipts, effects, strong->agreement);
+    learner_tick(strong, effects);
+    housekeeping_tick(strong, effects);
+    execute_tick(strong, effects);
+    execute_waiting(strong, effects);
+    strong_end_loop_turn(strong, effects);
+    if (strong->scratch.capacity > SCRATCH_KEPT_BYTES)
+        buf_release(&strong->scratch);
 }
 
 void strong_tick(struct strong *strong, struct effects *effects)
 {
-    takeover_tick(strong, effects);
     stuck_look(strong, effects, effects->now_us);
-    resend(strong, effects);
-    expire(strong, effects);
-    joiner_tick(strong, effects);
-    due_tick(strong, effects);
+    if (strong->is_sharded)
+        tick_sharded(strong, effects);
+    else
+        legacy_tick(strong, effects);
     sweep_tick(strong, effects);
     clear_tick(strong, effects);
-    if (strong->look_at_parked)
-        look_at_parked(strong, effects);
     strong_invariants(strong);
+}
+
+// --- draining before a planned stop (rule 34)
+
+void strong_settle(struct strong *strong, uint64_t now_us)
+{
+    if (strong->settle_us != 0)
+        return;
+    strong->settle_us = now_us;
+    strong->settle_sent_us = 0;
+    strong->settle_wanted = strong_peers(strong);
+}
+
+bool strong_has_settled(struct strong *strong, struct effects *effects)
+{
+    uint64_t end_us =
+        strong->settle_us + cluster_map_paced_us(&strong->agreement->map, SETTLE_US_MAX);
+    if (strong->settle_us == 0)
+        return false;
+    if (!strong->live || effects->now_us >= end_us)
+        return true;
+    bool may_ask =
+        strong->ready && strong_has_finished_writes(strong) &&
+        (strong->settle_sent_us == 0 || effects->now_us >= strong->settle_sent_us + SETTLE_ASK_US);
+    if (may_ask)
+        strong->settle_sent_us = effects->now_us;
+    effects_wake(effects, effects->now_us + SETTLE_ASK_US);
+    return strong->is_sharded ? failover_is_drained(strong, effects, may_ask)
+                              : legacy_is_drained(strong, effects, may_ask);
+}
+
+// --- status
+
+size_t strong_in_flight(const struct strong *strong)
+{
+    return strong->is_sharded ? strong->tail.uncommitted
+                              : strong->flights.table.count - strong->flights.kept_count;
+}
+
+bool strong_has_finished_writes(const struct strong *strong)
+{
+    const struct list *active = &strong->shards.active;
+    for (const struct list *link = active->next; link != active; link = link->next) {
+        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
+        if (shard->is_primary && strong->ready && !list_empty(&shard->entries))
+            return false;
+    }
+    return strong->is_sharded || strong->ordered_count == 0;
 }
 
 void strong_wants(const struct strong *strong, struct wants *out)
 {
     for (unsigned i = 0; i < strong->wants.shrink_count; i++)
         wants_add_shrink(out, strong->wants.shrinks[i].keyspace, &strong->wants.shrinks[i].slots);
-    if (strong->sequence >= STAMP_SEQUENCE_MAX - PENDINGS_MAX)
-        out->bump = true;
+    out->bump |= strong_needs_new_epoch(strong);
     wants_add_stuck(out, strong->self, strong->stuck);
-    group_wants(strong, out);
-    joiner_wants(strong, out);
+    if (strong->is_sharded)
+        housekeeping_wants(strong, out);
+    else
+        legacy_wants(strong, out);
+    promotion_wants(strong, out);
 }
 
 void strong_invariants(const struct strong *strong)
 {
-    flights_invariants(&strong->flights);
+    const struct list *active = &strong->shards.active;
     CHECK(!strong->live || strong->self != NODE_NONE);
     CHECK(!strong->ready || strong->live);
     CHECK(!strong->ready || strong->takeover_wanted == 0);
-    CHECK(strong->ordered_count <= strong->flights.table.count);
-    CHECK(strong->ordered_count == 0 || strong->ready);
+    if (!strong->is_sharded)
+        legacy_invariants(strong);
+    CHECK(!strong->live || !strong->is_sharded || list_empty(&strong->tail.unplaced));
+    for (const struct list *link = active->next; link != active; link = link->next) {
+        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
+        CHECK(shard->durable <= shard->applied);
+        CHECK(shard->committed <= shard->applied || shard->committed == 1);
+        CHECK(shard_newest_batch(shard) <= shard->applied + 1);
+    }
 }

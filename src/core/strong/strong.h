@@ -1,27 +1,24 @@
-// Strong keyspaces at one node: primary-ordered, write-all-in-sync, read-any-live.
+// Strong keyspaces on one node: primary-backup replication of ordered batches.
 //
-// The shape is Hermes' invalidations (Katsarakis et al., ASPLOS 2020) under PacificA's separation
-// of data and configuration (Lin et al., 2008): the map says who holds a slot, and this module
-// moves records among them.
+// The cluster map says which nodes hold a slot. The slot's primary runs each transaction on its
+// newest records, and replicates the resulting records in numbered batches (shard.h). Every in-sync
+// replica that holds a lease serves reads. As in Hermes (Katsarakis et al., ASPLOS 2020), a read of
+// an uncommitted record waits for the commit. As in PacificA (Lin et al., 2008), consensus decides
+// only the configuration.
 //
-// Promise: an acknowledged write is held by every in-sync replica of its slot, so that any one of
-// them gives it back; reads are linearizable; a deleted key does not return.
+// Guarantees: every in-sync replica has every acknowledged write, transactions are strictly
+// serializable, and a retried write is applied at most once.
 //
 // Invariants
-//  1. Nothing is read from, ordered at or acknowledged by a node that the newest map it knows does
-//     not name as live, by its incarnation; and nothing is read from or ordered at it while it
-//     holds no lease.
-//  2. A read is answered only from a valid key (no flight), or when the key's flight commits.
-//  3. A record commits when the primary has persisted it and every list member, the down ones
-//     included, and every joiner has acknowledged it in the current epoch.
-//  4. A primary orders nothing before it has re-sent, in this epoch, the greatest in-flight record
-//     of each key.
-//  5. What sync brings never overrides what came by INV since the join, except by a greater stamp.
-//  6. A record that expires ends by a delete that its primary orders, and nobody takes it for ended
-//     before.
+//  1. A node reads, orders and acknowledges only while the newest map that it knows lists its
+//     process as live. It reads and orders only while it holds a lease.
+//  2. No reply leaves before every record that its transaction read or wrote is committed.
+//  3. A primary orders nothing before its takeover in this epoch (failover.h), and nothing while an
+//     in-sync replica or a learner is down.
+//  4. An expired record is removed by a delete that its primary orders.
 //
-// It does not route: a request that this node cannot answer is given back with ERR_RETRY, and had
-// no effect.
+// This module does not route requests. One that this node cannot answer gets ERR_RETRY and had no
+// effect. Below LEVEL_SHARDS, the protocol in legacy/ runs instead.
 #ifndef BRUSIO_CORE_STRONG_STRONG_H
 #define BRUSIO_CORE_STRONG_STRONG_H
 
@@ -30,19 +27,12 @@
 #include "core/map/wants.h"
 #include "core/strong/commits.h"
 #include "core/strong/expiry.h"
-#include "core/strong/flight.h"
-#include "core/strong/pending.h"
+#include "core/strong/legacy/flight.h"
+#include "core/strong/legacy/pending.h"
+#include "core/strong/legacy/turn.h"
+#include "core/strong/promotion.h"
 #include "core/strong/slot_past.h"
-#include "core/strong/turn.h"
-
-// At one primary at once; past it requests are answered ERR_BUSY.
-#define FLIGHTS_ORDERED_MAX 4096
-#define FLIGHTS_BYTES_MAX (256u << 20) // past it a primary orders nothing new
-#define PENDINGS_MAX 16384
-#define PENDINGS_BYTES_MAX (512u << 20)
-
-struct joiner;
-struct authorities;
+#include "core/strong/waiting.h"
 
 // Slots whose leftovers must be looked at: certificates, or data of slots that moved away.
 struct sweep {
@@ -69,28 +59,32 @@ struct strong {
     node_id self;      // NODE_NONE unless the map names this incarnation
     bool live;         // and calls it up
     uint64_t sequence; // of the last stamp in this epoch
-    struct flights flights;
-    struct pendings pendings;
-    struct list parked; // pending requests that wait for the takeover or the next map
-    struct turn turn;   // of a group that others overtook
-    unsigned ordered_count;
-    // Flights in stamp order, starting at the oldest barrier that has not committed (rule 46).
-    struct list commit_queue;
+
+    bool is_sharded;          // the cluster has reached LEVEL_SHARDS
+    struct executor executor; // set by the node
+    struct txn txn;
+    struct tail tail;
+    struct intents intents;
+    struct receipts receipts;
+    struct shards shards;
+    struct waiting waiting;
+    struct buf scratch;
+    struct housekeeping *housekeeping;
+    struct learner *learner;
+    struct promotions promotions;
+    struct sync_session *sync_sessions[NODES_MAX + 1]; // by learner
+    size_t sync_range_items;                           // SYNC_RANGE_ITEMS, or fewer in tests
+    struct store_key sweep_next; // where the removal of a slot's leftovers continues
+    uint16_t swept_slot;         // the last delete that was noted for rule 28
+    struct stamp swept_stamp;
 
     node_set takeover_wanted; // peers whose in-flight records are still to come
     bool ready;               // the takeover is done, or nothing was to be taken over
     uint64_t takeover_us;     // when it began
     uint64_t takeover_sent_us;
-    struct list takeover_left; // flights that are still to be re-sent (by their age_link)
-    struct buf takeover_after[NODES_MAX + 1]; // how far each peer has told
-    node_set takeover_whole;                  // whose next record is large, and not here
-    uint64_t told_count;                      // answers to others that take over
 
     uint64_t settle_us; // since when it settles, to leave its slots to others; 0: it does not
     uint64_t settle_sent_us;
-    node_set settle_wanted; // replicas that may have something in flight of this node's slots
-
-    bool look_at_parked;
 
     node_set full; // who says that its store has no room for what users add
     bool draining; // orders nothing new: the node is about to leave
@@ -102,8 +96,6 @@ struct strong {
 
     struct wants wants; // of slots that cannot commit before the list shrinks
     bool wants_changed;
-    struct joiner *joiner;
-    struct authorities *authorities;
     struct sweep sweeps[KEYSPACES_MAX];
     unsigned sweep_count;
     uint64_t sweep_token;   // what was written before the newest map is durable from here on
@@ -124,6 +116,23 @@ struct strong {
     uint64_t sync_bytes_per_s; // at most, over a while; 0: without a bound
     uint64_t sync_records;     // records and bytes that came by sync since the start
     uint64_t sync_bytes;
+
+    // The state of legacy/, which is valid only while `is_sharded` is false.
+    struct flights flights;
+    struct pendings pendings;
+    struct list parked; // pending requests that wait for the takeover or the next map
+    bool look_at_parked;
+    struct turn turn; // of a group that others overtook
+    unsigned ordered_count;
+    // Flights in stamp order, starting at the oldest barrier that has not committed (rule 46).
+    struct list commit_queue;
+    struct list takeover_left; // flights that are still to be re-sent (by their age_link)
+    struct buf takeover_after[NODES_MAX + 1]; // how far each peer has told
+    node_set takeover_whole;                  // whose next record is large, and not here
+    uint64_t told_count;                      // answers to others that take over
+    node_set settle_wanted; // replicas that may have something in flight of this node's slots
+    struct joiner *joiner;
+    struct authorities *authorities;
 };
 
 // `agreement` and `data` are borrowed until strong_release. Reads the in-flight marks.
@@ -150,6 +159,27 @@ void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t 
 // `handle` names it in the answer, which may come at once.
 void strong_request(struct strong *strong, struct effects *effects, uint64_t handle,
                     const struct request *request);
+
+// Withdraws a request that has not run yet. Returns false if it has run or is unknown. A withdrawn
+// request has had no effect and gets no answer.
+bool strong_withdraw(struct strong *strong, uint64_t handle);
+
+// Must be called at the end of each turn of the event loop while strong_has_turn_work is true. The
+// turn's writes become one batch per shard.
+void strong_end_loop_turn(struct strong *strong, struct effects *effects);
+static inline bool strong_has_turn_work(const struct strong *strong)
+{
+    return strong->shards.has_turn_work;
+}
+
+// A gateway's answer to the question which of its requests are still open (receipts.h).
+void strong_on_open_requests(struct strong *strong, struct effects *effects, struct gateway gateway,
+                             const struct message_requests_open *report);
+
+// Returns the number of records that this node does not know to be committed.
+size_t strong_in_flight(const struct strong *strong);
+// Returns whether every write that this node has ordered as a primary is committed.
+bool strong_has_finished_writes(const struct strong *strong);
 
 // A read that can be answered on the spot: true, and the answer in `reply`, whose slices borrow
 // from the store.

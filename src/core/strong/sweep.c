@@ -5,9 +5,10 @@
 // flight is never touched: its write may be queued behind what the store shows.
 
 #include "base/check.h"
+#include "core/strong/legacy/legacy.h"
 #include "core/strong/strong_parts.h"
 
-enum { SLOTS_PER_TICK = 64, SWEEP_INTERVAL_US = 20 * 1000 };
+enum { SLOTS_PER_TICK = 64, RECORDS_PER_TICK = 4096, SWEEP_INTERVAL_US = 20 * 1000 };
 
 void sweep_add(struct strong *strong, uint32_t keyspace, unsigned slot)
 {
@@ -70,65 +71,32 @@ enum err sweep_load(struct strong *strong)
 
 // --- sweeping
 
-struct sweeping {
-    struct strong *strong;
-    struct effects *effects;
-    uint32_t keyspace;
-    uint16_t slot;
-    bool all;              // everything goes, not certificates only
-    struct stamp greatest; // of the certificates that went
-};
-
-static bool sweep_record(void *context, struct slice key, const struct record *record)
-{
-    struct sweeping *sweeping = context;
-    struct flight *flight = flights_find(&sweeping->strong->flights, sweeping->keyspace, key);
-    if ((!sweeping->all && !record->dead) || (flight != NULL && !flight->kept))
-        return true;
-    struct store_key name;
-    store_key_make(&name, sweeping->keyspace, sweeping->slot, key);
-    effects_remove(sweeping->effects, EFFECT_DATA, STORE_RECORDS, store_key_slice(&name));
-    expiries_move(&sweeping->strong->expiries, sweeping->effects, sweeping->keyspace,
-                  sweeping->slot, key, record->expiry_ms, 0);
-    if (sweeping->all)
-        effects_remove(sweeping->effects, EFFECT_DATA, STORE_MARKS, store_key_slice(&name));
-    if (record->dead && !sweeping->all)
-        repeats_on_retired(sweeping->effects, sweeping->keyspace, sweeping->slot, key, record);
-    if (record->dead && stamp_compare(record->stamp, sweeping->greatest) > 0)
-        sweeping->greatest = record->stamp;
-    return true;
-}
-
 // True when the slot is done with, false when its time has not come.
 static bool sweep_slot(struct strong *strong, struct effects *effects, uint32_t keyspace,
-                       uint16_t slot)
+                       uint16_t slot, unsigned *budget)
 {
     const struct replica_set *set = strong_slot(strong, keyspace, slot);
     node_set holders = set != NULL ? set->in_sync | set->joining | set->target : 0;
     bool held = node_set_has(holders, strong->self);
     if (held && (set->joining != 0 || !node_set_has(set->in_sync, strong->self)))
         return false;
-    struct sweeping sweeping = {
-        .strong = strong, .effects = effects, .keyspace = keyspace, .slot = slot, .all = !held};
-    if (record_store_scan(strong->data, keyspace, slot, slice_of(NULL, 0), sweep_record,
-                          &sweeping) != ERR_OK)
+    if (!(strong->is_sharded ? leftovers_remove(strong, effects, keyspace, slot, !held, budget)
+                             : legacy_sweep_slot(strong, effects, keyspace, slot, !held)))
         return false;
     struct note_key note;
     effects_remove(effects, EFFECT_DATA, STORE_META, note_key_make(&note, keyspace, slot));
-    if (sweeping.all)
+    if (!held)
         prefix_forget(effects, keyspace, slot);
-    else
-        prefix_on_swept(strong, effects, keyspace, slot, sweeping.greatest);
     return true;
 }
 
 static unsigned sweep_some(struct strong *strong, struct effects *effects, struct sweep *sweep,
-                           unsigned most)
+                           unsigned most, unsigned *budget)
 {
     unsigned done = 0;
-    for (unsigned slot = slot_set_next(&sweep->slots, 0); slot < SLOTS && done < most;
+    for (unsigned slot = slot_set_next(&sweep->slots, 0); slot < SLOTS && done<most && * budget> 0;
          slot = slot_set_next(&sweep->slots, slot + 1)) {
-        if (sweep_slot(strong, effects, sweep->keyspace, (uint16_t)slot)) {
+        if (sweep_slot(strong, effects, sweep->keyspace, (uint16_t)slot, budget)) {
             slot_set_remove(&sweep->slots, slot);
             done++;
         }
@@ -142,12 +110,13 @@ void sweep_tick(struct strong *strong, struct effects *effects)
         return;
     unsigned done = 0;
     unsigned kept = 0;
+    unsigned budget = RECORDS_PER_TICK;
     for (unsigned i = 0; i < strong->sweep_count; i++) {
-        done += sweep_some(strong, effects, &strong->sweeps[i], SLOTS_PER_TICK - done);
+        done += sweep_some(strong, effects, &strong->sweeps[i], SLOTS_PER_TICK - done, &budget);
         if (slot_set_count(&strong->sweeps[i].slots) > 0)
             strong->sweeps[kept++] = strong->sweeps[i];
     }
     strong->sweep_count = kept;
-    if (done > 0 && kept > 0)
+    if ((done > 0 || budget == 0) && kept > 0)
         effects_wake(effects, effects->now_us + SWEEP_INTERVAL_US);
 }

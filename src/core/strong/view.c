@@ -1,6 +1,8 @@
 // This node's role in each slot according to the newest cluster map, and the reads that it can
 // serve locally.
 
+#include "base/rule.h"
+#include "core/strong/legacy/legacy.h"
 #include "core/strong/strong_parts.h"
 
 uint64_t strong_epoch(const struct strong *strong)
@@ -50,53 +52,33 @@ node_set strong_peers(const struct strong *strong)
     return peers & cluster_map_live(map) & ~node_bit(strong->self);
 }
 
-uint64_t strong_expiry(const struct strong *strong, uint32_t keyspace, uint16_t slot,
-                       struct slice key, const struct flight *flight)
+node_set strong_learners(const struct strong *strong)
 {
-    struct record record;
-    if (flight != NULL)
-        return flight->record.expiry_ms;
-    if (!expiries_has(&strong->expiries, keyspace) ||
-        record_store_get(strong->data, keyspace, slot, key, &record) != ERR_OK)
-        return 0;
-    return record.expiry_ms;
+    const struct cluster_map *map = &strong->agreement->map;
+    node_set learners = 0;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            learners |= map->keyspaces[i].sets[j].joining;
+    return learners;
 }
 
-void strong_write(struct strong *strong, struct effects *effects, struct flight *flight,
-                  uint64_t former_ms, const struct record *record)
+struct gateway strong_gateway(const struct strong *strong)
 {
-    flight_write(&strong->flights, effects, flight, record);
-    expiries_move(&strong->expiries, effects, flight->keyspace, flight->slot, flight_key(flight),
-                  former_ms, record->expiry_ms);
+    const struct identity *identity = &strong->agreement->identity;
+    return (struct gateway){.store_id = identity->store_id, .incarnation = identity->incarnation};
 }
 
-void strong_answer(struct strong *strong, struct effects *effects, struct pending *pending,
-                   const struct reply *reply)
+struct stamp strong_flushed(const struct strong *strong, uint32_t keyspace)
 {
-    strong->answer(strong->answer_context, effects, pending->handle, reply);
-    strong_end_turn(strong, effects, pending->handle);
-    pendings_remove(&strong->pendings, pending);
+    const struct shard *shard = shard_find(strong, keyspace, 0);
+    return shard != NULL ? shard->flushed : (struct stamp){0};
 }
 
-void strong_look_at_waiting(struct strong *strong, struct effects *effects)
+uint64_t strong_watermark(const struct strong *strong, uint32_t keyspace, struct slice key)
 {
-    if (list_empty(&strong->turn.waiting))
-        return;
-    list_move_all(&strong->parked, &strong->turn.waiting);
-    strong->look_at_parked = true;
-    effects_wake(effects, effects->now_us);
-}
-
-void strong_end_turn(struct strong *strong, struct effects *effects, uint64_t handle)
-{
-    if (turn_end(&strong->turn, handle))
-        strong_look_at_waiting(strong, effects);
-}
-
-void strong_answer_error(struct strong *strong, struct effects *effects, struct pending *pending,
-                         enum err error)
-{
-    strong_answer(strong, effects, pending, &(struct reply){.error = error});
+    uint64_t epoch_start = stamp_make(strong_epoch(strong), 0, strong->self).counter;
+    uint64_t deleted = slot_pasts_key_deleted(&strong->pasts, keyspace, key);
+    return deleted > epoch_start ? deleted : epoch_start;
 }
 
 void strong_add_watermark(const struct strong *strong, const struct request *request,
@@ -104,39 +86,42 @@ void strong_add_watermark(const struct strong *strong, const struct request *req
 {
     if (request->condition != CONDITION_ABSENT || reply->error != ERR_NOT_FOUND)
         return;
-    uint64_t epoch_start = stamp_make(strong_epoch(strong), 0, strong->self).counter;
-    uint64_t deleted = slot_pasts_key_deleted(&strong->pasts, request->keyspace, request->key);
-    if (reply->stamp.counter > deleted)
-        deleted = reply->stamp.counter;
-    reply->stamp = (struct stamp){.counter = deleted > epoch_start ? deleted : epoch_start};
+    uint64_t deleted = strong_watermark(strong, request->keyspace, request->key);
+    reply->stamp =
+        (struct stamp){.counter = reply->stamp.counter > deleted ? reply->stamp.counter : deleted};
 }
 
-static void read_here(const struct strong *strong, const struct request *request, uint16_t slot,
-                      struct reply *reply)
+// Returns whether a strong read of the key would see nothing that is uncommitted.
+static bool is_settled(const struct strong *strong, const struct request *request,
+                       const struct shard *shard, const struct tail_entry *entry)
 {
-    struct record record;
-    *reply = (struct reply){
-        .error = record_store_get(strong->data, request->keyspace, slot, request->key, &record)};
-    if (reply->error == ERR_OK && record.dead)
-        reply->error = ERR_NOT_FOUND;
-    else if (reply->error == ERR_OK)
-        *reply = strong_reply_of(&record);
+    if (!strong->is_sharded)
+        return !legacy_is_in_flight(strong, request->keyspace, request->key);
+    return (entry == NULL || entry->is_committed || !RULE(HOLD_READS)) &&
+           (shard == NULL || shard->flush_batch <= shard->committed);
 }
 
 bool strong_read_now(const struct strong *strong, const struct request *request,
                      struct reply *reply)
 {
-    if (request->kind != REQUEST_READ)
+    struct store_key name;
+    struct record record;
+    if (request->kind != REQUEST_READ || !key_is_valid(request->key))
         return false;
     uint16_t slot = slot_of_key(request->key);
-    if (request->consistency == CONSISTENCY_STRONG) {
-        if (!strong_serves(strong, request->keyspace, slot))
-            return false;
-        struct flight *flight = flights_find(&strong->flights, request->keyspace, request->key);
-        if (flight != NULL && !flight->kept)
-            return false;
-    }
-    read_here(strong, request, slot, reply);
+    store_key_make(&name, request->keyspace, slot, request->key);
+    const struct shard *shard = shard_find(strong, request->keyspace, slot);
+    const struct tail_entry *entry = tail_find(&strong->tail, store_key_slice(&name));
+    if (request->consistency == CONSISTENCY_STRONG &&
+        (!strong_serves(strong, request->keyspace, slot) ||
+         !is_settled(strong, request, shard, entry)))
+        return false;
+    *reply =
+        (struct reply){.error = tail_read(&strong->tail, entry, store_key_slice(&name), &record)};
+    if (reply->error == ERR_OK && shard != NULL && record.stamp.counter < shard->flushed.counter)
+        return false;
+    if (reply->error == ERR_OK)
+        *reply = strong_reply_of(&record);
     strong_add_watermark(strong, request, reply);
     if (!strong_is_due(strong, reply->expiry_ms))
         return true;
@@ -147,13 +132,5 @@ bool strong_read_now(const struct strong *strong, const struct request *request,
 
 bool strong_leaves_read(const struct strong *strong, const struct request *request)
 {
-    uint16_t slot = slot_of_key(request->key);
-    const struct replica_set *set = strong_slot(strong, request->keyspace, slot);
-    if (request->kind != REQUEST_READ || !expiries_has(&strong->expiries, request->keyspace) ||
-        set == NULL || strong_is_primary(strong, set))
-        return false;
-    const struct flight *flight = flights_find(&strong->flights, request->keyspace, request->key);
-    return (flight == NULL || flight->kept) &&
-           strong_is_due(strong,
-                         strong_expiry(strong, request->keyspace, slot, request->key, NULL));
+    return !strong->is_sharded && legacy_leaves_read(strong, request);
 }

@@ -125,7 +125,8 @@ static void append_count(struct buf *out, const struct resp *resp, uint32_t data
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
     // Optimistic (eventually consistent) keyspaces have no expiry index.
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
-        expiries_scan(strong->data, database, add_life, &lives) == ERR_OK)
+        expiries_scan_from(strong->data, database, 0, slice_of(NULL, 0), add_life, &lives) ==
+            ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64, lives.count);
     buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);

@@ -122,7 +122,7 @@ static void deliver_one(struct bench *bench)
         parcels_on_taken(&end->parcels, &end->effects, store_of(1 - to), &message.pieces_taken);
     } else {
         struct parcel_stream *stream =
-            parcels_on_piece(&end->parcels, &end->effects, store_of(1 - to), &message);
+            parcels_on_piece(&end->parcels, &end->effects, store_of(1 - to), &message, false);
         for (; stream != NULL && stream->whole; parcel_stream_go_on(stream))
             take_whole(end, parcel_stream_whole(stream));
     }

@@ -116,7 +116,11 @@ static void carry(struct node_bench *bench, unsigned number)
 static void step(struct node_bench *bench, unsigned number, struct node_event *event)
 {
     event->now_us = bench->now_us;
-    node_step(bench->nodes[number].node, event, &bench->nodes[number].effects);
+    struct node *node = bench->nodes[number].node;
+    struct node_event turn_end = {.kind = NODE_EVENT_TURN_END, .now_us = bench->now_us};
+    node_step(node, event, &bench->nodes[number].effects);
+    if (node_has_turn_work(node))
+        node_step(node, &turn_end, &bench->nodes[number].effects);
     carry(bench, number);
 }
 

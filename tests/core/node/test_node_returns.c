@@ -161,7 +161,7 @@ TEST(test_node_returns__any_one_of_five_has_everything_after_a_drill)
     struct node_bench *bench = node_bench_new(5);
     for (unsigned recovered = 1; recovered <= 5; recovered++) {
         char key[16];
-        bench->lost_kind = MESSAGE_VAL;
+        bench->lost_kind = MESSAGE_BATCH_COMMIT;
         for (unsigned i = 0; i < 10; i++) {
             snprintf(key, sizeof key, "drill-%u", i);
             put_ok(bench, 1, key, "1");

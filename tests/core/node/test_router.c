@@ -40,7 +40,7 @@ TEST(test_router__a_write_goes_to_its_primary)
 }
 
 // The primary took it and died before it could answer: the next one has the record in flight, and
-// finishes it; the gateway learns by its id that it is done. It is done once.
+// finishes it; the gateway gets the reply from the receipt. It is done once.
 TEST(test_router__a_write_that_its_primary_took_is_finished_by_the_next)
 {
     struct node_bench *bench = node_bench_new(3);
@@ -61,8 +61,7 @@ TEST(test_router__a_write_that_its_primary_took_is_finished_by_the_next)
     node_bench_free(bench);
 }
 
-// The primary died and never had it: the version there is older than the first try, so nothing
-// happened, and it is done now.
+// The primary died and never had it. There is no receipt, so the next primary applies it.
 TEST(test_router__a_write_that_never_arrived_is_done_by_the_next_primary)
 {
     struct node_bench *bench = node_bench_new(3);
@@ -76,20 +75,19 @@ TEST(test_router__a_write_that_never_arrived_is_done_by_the_next_primary)
     node_bench_free(bench);
 }
 
-// It never arrived either, but the version is as young as the first try: it may have come after.
-TEST(test_router__a_young_version_leaves_the_outcome_unknown)
+// The same holds if the key was written in the epoch of the first attempt.
+TEST(test_router__a_recent_version_does_not_hide_the_outcome)
 {
     struct node_bench *bench = node_bench_new(3);
     const char *key = node_bench_key_of(bench, 2);
     put_ok(bench, 1, key, "old");
     node_bench_kill(bench, 2);
     uint64_t put = node_bench_put(bench, 1, key, "new");
-    assert_int_equal(node_bench_await(bench, put), ERR_UNKNOWN);
-    assert_true(holds(bench, 3, key, "old"));
+    assert_int_equal(node_bench_await(bench, put), ERR_OK);
+    assert_true(holds(bench, 3, key, "new"));
     node_bench_free(bench);
 }
 
-// There never was a version, and nothing was deleted where the next primary has seen everything.
 TEST(test_router__a_write_of_a_new_key_is_done_by_the_next_primary)
 {
     struct node_bench *bench = node_bench_new(3);
@@ -101,8 +99,7 @@ TEST(test_router__a_write_of_a_new_key_is_done_by_the_next_primary)
     node_bench_free(bench);
 }
 
-// The key is absent, but a delete is as young as the first try: the write may have been before it.
-TEST(test_router__a_young_delete_leaves_the_outcome_unknown)
+TEST(test_router__a_recent_delete_does_not_hide_the_outcome)
 {
     struct node_bench *bench = node_bench_new(3);
     const char *key = node_bench_key_of(bench, 2);
@@ -113,20 +110,18 @@ TEST(test_router__a_young_delete_leaves_the_outcome_unknown)
     node_bench_run(bench, 200 * BENCH_MS);
     node_bench_kill(bench, 2);
     uint64_t put = node_bench_put(bench, 1, key, "new");
-    assert_int_equal(node_bench_await(bench, put), ERR_UNKNOWN);
-    uint64_t read = node_bench_read(bench, 1, key, CONSISTENCY_STRONG);
-    assert_int_equal(node_bench_await(bench, read), ERR_NOT_FOUND);
+    assert_int_equal(node_bench_await(bench, put), ERR_OK);
+    assert_true(holds(bench, 3, key, "new"));
     node_bench_free(bench);
 }
 
-// The version is as young, but the primary that gave the write up says which one it would have
-// been: what is there is older, so nothing happened, and it is done now.
+// The primary leaves with a batch that no replica has received.
 TEST(test_router__a_write_that_was_given_up_is_done_by_the_next_primary)
 {
     struct node_bench *bench = node_bench_new(3);
     const char *key = node_bench_key_of(bench, 2);
     put_ok(bench, 1, key, "old");
-    bench->lost_kind = MESSAGE_INV;
+    bench->lost_kind = MESSAGE_BATCH;
     uint64_t put = node_bench_put(bench, 1, key, "new");
     node_bench_run(bench, 20 * BENCH_MS);
     uint64_t failed = node_bench_change(bench, 1, CHANGE_FAIL, 2);
@@ -138,7 +133,7 @@ TEST(test_router__a_write_that_was_given_up_is_done_by_the_next_primary)
     node_bench_free(bench);
 }
 
-// Taken, answered, and overwritten by another: the lost answer is not made up.
+// The answer is lost and the key is overwritten. The retry gets the original reply.
 TEST(test_router__an_overwritten_write_is_not_done_twice)
 {
     struct node_bench *bench = node_bench_new(3);
@@ -150,7 +145,7 @@ TEST(test_router__an_overwritten_write_is_not_done_twice)
     node_bench_run(bench, 10 * BENCH_MS);
     bench->lost_kind = MESSAGE_KIND_COUNT;
     put_ok(bench, 2, key, "second");
-    assert_int_equal(node_bench_await(bench, put), ERR_UNKNOWN);
+    assert_int_equal(node_bench_await(bench, put), ERR_OK);
     assert_true(holds(bench, 3, key, "second"));
     node_bench_free(bench);
 }
@@ -160,7 +155,7 @@ TEST(test_router__a_repeated_try_joins_the_first)
 {
     struct node_bench *bench = node_bench_new(3);
     const char *key = node_bench_key_of(bench, 2);
-    bench->lost_kind = MESSAGE_ACK;
+    bench->lost_kind = MESSAGE_BATCH_ACK;
     uint64_t put = node_bench_put(bench, 1, key, "1");
     node_bench_run(bench, 1500 * BENCH_MS); // the gateway asks again after one second
     assert_int_equal(node_bench_error(bench, put), ERR_COUNT);

@@ -11,8 +11,8 @@
 #ifndef BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 #define BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 
-#include "core/strong/joiner.h"
-#include "core/strong/strong_parts.h"
+#include "core/strong/legacy/joiner.h"
+#include "core/strong/legacy/legacy_parts.h"
 #include "memory_disk.h"
 
 #define BENCH_NODES_MAX 4

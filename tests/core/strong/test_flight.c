@@ -1,4 +1,4 @@
-#include "core/strong/flight.h"
+#include "core/strong/legacy/flight.h"
 
 #include "core/strong/record_store.h"
 #include "testing.h"

@@ -102,7 +102,7 @@ static bool wants_to_part(struct strong_bench *bench)
     struct strong *strong = &bench->nodes[P]->strong;
     bench->nodes[P]->agreement.map.keyspaces[0].keyspace.primaries = PRIMARIES_SPREAD;
     wants_clear(&strong->wants);
-    group_wants(strong, &strong->wants);
+    legacy_wants(strong, &strong->wants);
     return strong->wants.part_count > 0;
 }
 

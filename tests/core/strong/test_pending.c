@@ -1,4 +1,4 @@
-#include "core/strong/pending.h"
+#include "core/strong/legacy/pending.h"
 #include "testing.h"
 
 TEST(test_pending__copies_what_the_request_borrows)

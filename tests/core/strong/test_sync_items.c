@@ -1,4 +1,4 @@
-#include "core/strong/sync_items.h"
+#include "core/strong/legacy/sync_items.h"
 
 #include "memory_disk.h"
 #include "testing.h"

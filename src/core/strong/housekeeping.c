@@ -1,0 +1,258 @@
+#include "core/strong/housekeeping.h"
+
+#include "base/check.h"
+#include "core/strong/shard_view.h"
+#include "core/strong/strong_parts.h"
+#include "core/txn/keys.h"
+
+#include <stdlib.h>
+
+enum {
+    VISITS_PER_STEP = 1024,
+    STEP_BYTES_MAX = 1 << 20, // housekeeping waits while a shard's tail is this large
+    BUSY_AGAIN_MS = 2,
+    IDLE_AGAIN_MS = 20,
+    // A pass over the expiry index starts this long before the previous one ended, to find entries
+    // that the store did not show yet. Once per FULL_PASS_MS it starts at the beginning.
+    OVERLAP_MS = 50,
+    FULL_PASS_MS = 1000,
+    // A node that is not the primary checks whether an index entry is stale only after this time.
+    STALE_MS = 5000
+};
+
+// The position in one keyspace's expiry index.
+struct pass {
+    uint8_t next[STORE_KEY_BYTES_MAX];
+    size_t next_length; // 0 between passes
+    uint64_t from_ms;
+    uint64_t full_ms; // when the last full pass started
+};
+
+struct housekeeping {
+    struct pass passes[KEYSPACES_MAX]; // by the keyspace's index in the cluster map
+    uint64_t earliest_ms;              // no step runs before this time
+};
+
+struct housekeeping *housekeeping_new(void)
+{
+    return memory_zeroed(1, sizeof(struct housekeeping));
+}
+
+void housekeeping_free(struct housekeeping *housekeeping)
+{
+    free(housekeeping);
+}
+
+void housekeeping_on_map(struct strong *strong)
+{
+    memset(strong->housekeeping, 0, sizeof *strong->housekeeping);
+    strong->expiries.next_ms = 0;
+}
+
+enum progress { SKIPPED, DONE, THROTTLED };
+
+static enum progress run_job(struct strong *strong, struct shard *shard, struct slice name)
+{
+    struct shard_view view;
+    bool is_key = store_key_kind(name) == RECORD_KEY;
+    if (shard_view_check_primary(strong, shard) != ERR_OK)
+        return SKIPPED;
+    if (shard->has_down_member) {
+        if (is_key)
+            shard_want_shrink(strong, shard, store_key_slot(name));
+        return SKIPPED;
+    }
+    if (shard->bytes >= STEP_BYTES_MAX)
+        return THROTTLED;
+    struct txn *txn = shard_view_begin(&view, strong, shard, store_key_slot(name), true, false);
+    if (is_key)
+        key_collect(txn, name);
+    else
+        strong->executor.run_task(strong->executor.context, txn, name);
+    enum err error = txn_commit(txn);
+    shard_view_end(&view);
+    return error == ERR_OK ? DONE : SKIPPED;
+}
+
+static enum progress take_entry(struct strong *strong, struct effects *effects,
+                                const struct expiry *expiry)
+{
+    struct store_key store_key;
+    store_key_of(&store_key, expiry->keyspace, expiry->kind, expiry->slot, expiry->key);
+    struct slice name = store_key_slice(&store_key);
+    struct shard *shard = shard_of(strong, expiry->keyspace, expiry->slot);
+    if (!shard->is_primary && expiry->at_ms + STALE_MS >= strong->utc_ms)
+        return SKIPPED;
+    const struct tail_entry *entry = tail_find(&strong->tail, name);
+    if (tail_former(&strong->tail, entry, name).expiry_ms == expiry->at_ms)
+        return run_job(strong, shard, name);
+    // A write in the tail has already replaced the index entry. Otherwise the entry is stale.
+    if (entry == NULL)
+        expiries_move_record(&strong->expiries, effects, name, expiry->at_ms, 0);
+    return SKIPPED;
+}
+
+struct step {
+    const struct strong *strong;
+    struct buf due; // length-prefixed keys of the expiry index
+    unsigned visits;
+    uint64_t next_ms; // the time of the first entry that is not due, if the scan has reached it
+};
+
+static bool visit(void *context, struct slice name, struct slice value)
+{
+    struct step *step = context;
+    struct expiry expiry;
+    (void)value;
+    if (!expiry_parse(name, &expiry))
+        return true;
+    if (!strong_is_due(step->strong, expiry.at_ms)) {
+        step->next_ms = expiry.at_ms;
+        return false;
+    }
+    buf_append_counted(&step->due, name);
+    return ++step->visits <= VISITS_PER_STEP;
+}
+
+static void scan_due(const struct strong *strong, uint32_t keyspace, struct pass *pass,
+                     struct step *step)
+{
+    if (pass->next_length == 0 && strong->utc_ms - pass->full_ms >= FULL_PASS_MS) {
+        pass->full_ms = strong->utc_ms;
+        pass->from_ms = 0;
+    }
+    if (expiries_scan_from(strong->data, keyspace, pass->from_ms,
+                           slice_of(pass->next, pass->next_length), visit, step) != ERR_OK)
+        buf_clear(&step->due);
+}
+
+// Handles the next due entries of a keyspace. Returns when its next step is due, and sets
+// `has_worked` if it has written anything.
+static uint64_t step_keyspace(struct strong *strong, struct effects *effects, uint32_t keyspace,
+                              struct pass *pass, bool *has_worked)
+{
+    struct step step = {.strong = strong, .next_ms = UINT64_MAX};
+    struct expiry expiry;
+    buf_init(&step.due, (size_t)(VISITS_PER_STEP + 1) * (STORE_KEY_BYTES_MAX + 2));
+    scan_due(strong, keyspace, pass, &step);
+    pass->next_length = 0;
+    struct cursor in = cursor_of(buf_slice(&step.due));
+    for (unsigned i = 0; cursor_left(&in) > 0 && pass->next_length == 0; i++) {
+        struct slice name = cursor_counted(&in);
+        enum progress progress = i < VISITS_PER_STEP && expiry_parse(name, &expiry)
+                                     ? take_entry(strong, effects, &expiry)
+                                     : THROTTLED;
+        *has_worked |= progress == DONE;
+        if (progress == THROTTLED) {
+            memcpy(pass->next, name.bytes, name.length);
+            pass->next_length = name.length;
+        }
+    }
+    buf_release(&step.due);
+    if (pass->next_length == 0)
+        pass->from_ms = strong->utc_ms - OVERLAP_MS;
+    return step.visits > 0 ? strong->utc_ms : step.next_ms;
+}
+
+// --- giving the slots of a single-primary keyspace separate primaries
+
+static bool is_parting(const struct keyspace *keyspace)
+{
+    return keyspace->together && !keyspace_has_one_primary(keyspace);
+}
+
+static bool take_first(void *context, struct slice name, const struct record *record)
+{
+    (void)record;
+    store_key_copy(context, name);
+    return false;
+}
+
+// Runs the tasks that must finish before the slots may part, and then lets them part.
+static void prepare_parting(struct strong *strong, struct effects *effects, struct shard *shard)
+{
+    static const uint8_t tag = SYSTEM_SPANS;
+    struct store_key first;
+    struct store_key end;
+    struct store_key found = {.length = 0};
+    if (!shard->is_primary || shard->may_part || shard->has_down_member)
+        return;
+    store_key_of(&first, shard->keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
+    store_key_of(&end, shard->keyspace, RECORD_SYSTEM, 1, slice_of(NULL, 0));
+    if (tail_scan(&strong->tail, store_key_slice(&first), store_key_slice(&end), take_first,
+                  &found) != ERR_OK)
+        return;
+    if (found.length > 0) {
+        (void)run_job(strong, shard, store_key_slice(&found));
+        shard->spanned = shard_newest_batch(shard);
+    } else if (shard->committed >= shard->spanned) {
+        shard->may_part = strong->wants_changed = true;
+    }
+    effects_wake(effects, effects->now_us + BUSY_AGAIN_MS * UINT64_C(1000));
+}
+
+void housekeeping_wants(const struct strong *strong, struct wants *out)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    for (unsigned i = 0; i < map->keyspace_count && strong->ready; i++) {
+        const struct keyspace *keyspace = &map->keyspaces[i].keyspace;
+        const struct shard *shard = shard_find(strong, keyspace->id, 0);
+        struct slot_set slots;
+        if (!is_parting(keyspace) || shard == NULL || !shard->is_primary)
+            continue;
+        // A replica that is down may hold a transaction across slots that no other node has.
+        if (shard->has_down_member) {
+            slot_set_clear(&slots);
+            slot_set_add(&slots, 0);
+            wants_add_shrink(out, keyspace->id, &slots);
+        } else if (shard->may_part) {
+            wants_add_part(out, keyspace->id);
+        }
+    }
+}
+
+static void step_all(struct strong *strong, struct effects *effects)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    struct housekeeping *housekeeping = strong->housekeeping;
+    uint64_t next_ms = strong->utc_ms + FULL_PASS_MS;
+    bool has_worked = false;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        uint32_t keyspace = map->keyspaces[i].keyspace.id;
+        if (!expiries_has(&strong->expiries, keyspace))
+            continue;
+        uint64_t due_ms =
+            step_keyspace(strong, effects, keyspace, &housekeeping->passes[i], &has_worked);
+        next_ms = due_ms < next_ms ? due_ms : next_ms;
+    }
+    strong->expiries.next_ms = next_ms;
+    housekeeping->earliest_ms = strong->utc_ms + (has_worked ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
+}
+
+// Returns when the next step is due. A clock that was set back delays it by at most a second.
+static uint64_t next_step_ms(const struct strong *strong)
+{
+    uint64_t due_ms = latest_us(strong->expiries.next_ms, strong->housekeeping->earliest_ms, 0);
+    return due_ms > strong->utc_ms + FULL_PASS_MS ? strong->utc_ms : due_ms;
+}
+
+void housekeeping_schedule(const struct strong *strong, struct effects *effects)
+{
+    uint64_t due_ms = latest_us(next_step_ms(strong), strong->utc_ms, 0);
+    effects_wake(effects, effects->now_us + (due_ms - strong->utc_ms) * 1000);
+}
+
+void housekeeping_tick(struct strong *strong, struct effects *effects)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    if (!strong->ready)
+        return;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        if (is_parting(&map->keyspaces[i].keyspace))
+            prepare_parting(strong, effects, shard_of(strong, map->keyspaces[i].keyspace.id, 0));
+    if (strong->expiries.count == 0 || strong->utc_ms == 0)
+        return;
+    if (strong->utc_ms >= next_step_ms(strong))
+        step_all(strong, effects);
+    housekeeping_schedule(strong, effects);
+}

@@ -1,0 +1,119 @@
+#include "core/strong/key_listing.h"
+
+#include "base/check.h"
+#include "core/strong/strong_parts.h"
+#include "core/txn/keys.h"
+
+#include <stdlib.h>
+
+enum { VISITS_MAX = 65536, VISITED_BYTES_MAX = 64 << 20, PAGE_BYTES_MAX = 1 << 20 };
+
+struct page {
+    const struct request *request;
+    struct stamp flushed;
+    struct buf entries;
+    unsigned count;
+    unsigned visits;
+    size_t visited_bytes;
+    bool is_full;
+    struct store_key last;
+};
+
+static bool visit(void *context, struct slice name, const struct record *record)
+{
+    struct page *page = context;
+    struct list_entry entry = {.stamp = record->stamp};
+    struct slice value;
+    if (key_is_visible(record, page->flushed, 0) &&
+        store_key_unpack(name, record, &entry.key, &value) &&
+        slice_begins(entry.key, page->request->prefix)) {
+        entry.value_bytes = value.length;
+        list_entry_append(&page->entries, &entry);
+        page->count++;
+    }
+    page->visited_bytes += record->value.length;
+    page->is_full = page->count >= page->request->limit || ++page->visits >= VISITS_MAX ||
+                    page->visited_bytes >= VISITED_BYTES_MAX ||
+                    page->entries.length >= PAGE_BYTES_MAX;
+    if (page->is_full)
+        store_key_copy(&page->last, name);
+    return !page->is_full;
+}
+
+static unsigned first_slot_not_served(const struct strong *strong, const struct request *request)
+{
+    unsigned slot = request->cursor.slot;
+    if (!strong_serves(strong, request->keyspace, request->cursor.slot))
+        return slot;
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(&strong->agreement->map, request->keyspace);
+    while (slot < SLOTS &&
+           node_set_has(map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync, strong->self))
+        slot++;
+    return slot;
+}
+
+// Collects the newest batch of each shard that the listing may read. Returns NULL if the batch 1 of
+// such a shard is not committed yet.
+static struct dependency *find_dependencies(struct strong *strong, uint32_t keyspace, size_t *count)
+{
+    const struct list *active = &strong->shards.active;
+    size_t capacity = 1;
+    for (const struct list *link = active->next; link != active; link = link->next)
+        capacity++;
+    struct dependency *found = memory_new(capacity * sizeof *found);
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (shard->keyspace != keyspace || list_empty(&shard->entries) ||
+            !node_set_has(shard->set->in_sync, strong->self))
+            continue;
+        if (shard->committed == 0) {
+            free(found);
+            return NULL;
+        }
+        found[(*count)++] = (struct dependency){shard, shard_newest_batch(shard)};
+    }
+    return found;
+}
+
+static struct reply read_page(const struct strong *strong, struct page *page, unsigned end_slot)
+{
+    const struct request *request = page->request;
+    struct store_key first;
+    struct store_key end;
+    store_key_make(&first, request->keyspace, request->cursor.slot, request->cursor.key);
+    if (request->cursor.key.length > 0)
+        store_key_after(&first, store_key_slice(&first));
+    store_key_make(&end, request->keyspace, end_slot, slice_of(NULL, 0));
+    struct reply reply = {.error = tail_scan(&strong->tail, store_key_slice(&first),
+                                             store_key_slice(&end), visit, page),
+                          .cursor.slot = (uint16_t)end_slot};
+    reply.entries = buf_slice(&page->entries);
+    if (page->is_full) {
+        reply.cursor.slot = store_key_slot(store_key_slice(&page->last));
+        reply.cursor.key = store_key_name(store_key_slice(&page->last));
+    }
+    return reply;
+}
+
+bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t handle,
+                     const struct request *request)
+{
+    unsigned end_slot = first_slot_not_served(strong, request);
+    size_t count = 0;
+    if (end_slot == request->cursor.slot) {
+        strong->answer(strong->answer_context, effects, handle,
+                       &(struct reply){.error = ERR_RETRY});
+        return true;
+    }
+    struct dependency *dependencies = find_dependencies(strong, request->keyspace, &count);
+    if (dependencies == NULL)
+        return false;
+    struct page page = {.request = request, .flushed = strong_flushed(strong, request->keyspace)};
+    buf_init(&page.entries, PAGE_BYTES_MAX + LONG_KEY_BYTES_MAX + RECORD_OVERHEAD_MAX);
+    struct reply reply = read_page(strong, &page, end_slot);
+    waiting_hold(strong, effects, handle, &reply, dependencies, count);
+    buf_release(&page.entries);
+    free(dependencies);
+    return true;
+}

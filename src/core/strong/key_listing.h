@@ -1,0 +1,14 @@
+// Answers a REQUEST_LIST with one page of keys, from the consecutive slots that this node serves.
+//
+// A listing reads the newest records, and its reply waits for the batches that are in flight. Each
+// key is therefore as fresh as a read of it, and a steady stream of writes cannot starve a listing.
+#ifndef BRUSIO_CORE_STRONG_KEY_LISTING_H
+#define BRUSIO_CORE_STRONG_KEY_LISTING_H
+
+#include "core/strong/strong.h"
+
+// Returns false if the request must wait for a takeover.
+bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t handle,
+                     const struct request *request);
+
+#endif

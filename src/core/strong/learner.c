@@ -1,0 +1,434 @@
+#include "core/strong/learner.h"
+
+#include "base/check.h"
+#include "base/rule.h"
+#include "core/strong/local_write.h"
+#include "core/strong/strong_parts.h"
+#include "core/strong/sync_range.h"
+
+#include <stdlib.h>
+
+enum {
+    RESEND_FIRST_US = 20 * 1000, // doubles with each resend
+    RESENDS_MAX = 5,
+    FETCH_ITEMS_MAX = 2048,
+    SYMBOLS_FEW = 512,
+    UNFLUSHED_BYTES_MAX = 32 << 20 // fetching pauses while the tail is this large
+};
+
+enum phase { IDLE, SETTLING, OPENING, DECODING, FETCHING, PACING, PERSISTING };
+
+struct learner {
+    enum phase phase;
+    uint32_t keyspace;
+    struct slot_set slots; // all in one shard
+    uint64_t join_epoch;
+    node_id source;
+    uint64_t source_incarnation;
+    struct store_key next; // the start of the current range
+    struct stamp newest;   // the primary's newest version when it last answered
+
+    uint64_t session;
+    uint64_t salt;
+    struct sync_range range;
+    struct riblt_decoder decoder;
+    bool wants_all;        // the learner has nothing in the range, so it fetches by position
+    size_t remote_count;   // the number of records that only the primary has
+    size_t fetched;        // how many of those, and then of the learner's own, have been answered
+    size_t asked;          // how many the current fetch asks for
+    uint64_t fetch_number; // identifies the current fetch
+
+    uint64_t token;
+    uint64_t sent_us;
+    unsigned resends;
+};
+
+struct learner *learner_new(void)
+{
+    struct learner *learner = memory_zeroed(1, sizeof *learner);
+    sync_range_init(&learner->range);
+    riblt_decoder_init(&learner->decoder, 0);
+    return learner;
+}
+
+static void forget_range(struct learner *learner)
+{
+    sync_range_release(&learner->range);
+    riblt_decoder_release(&learner->decoder);
+}
+
+void learner_free(struct learner *learner)
+{
+    if (learner != NULL)
+        forget_range(learner);
+    free(learner);
+}
+
+static const struct shard *shard_of_session(struct strong *strong)
+{
+    return shard_of(strong, strong->learner->keyspace, slot_set_next(&strong->learner->slots, 0));
+}
+
+// Waits until all earlier writes are durable, and then continues in learner_on_durable.
+static void wait_for_store(struct learner *learner, struct effects *effects, enum phase phase)
+{
+    forget_range(learner);
+    learner->phase = phase;
+    learner->token = effects_token(effects, EFFECT_DATA);
+}
+
+// --- choosing the slots
+
+static uint64_t incarnation_of(const struct strong *strong, node_id id)
+{
+    return cluster_map_node(&strong->agreement->map, id)->incarnation;
+}
+
+// Keeps those of the learner's slots that still need catch-up and share the shard of the first such
+// slot. Returns that shard's replica set, or NULL if no slot remains.
+static const struct replica_set *narrow_slots(struct strong *strong)
+{
+    struct learner *learner = strong->learner;
+    const struct replica_set *chosen = NULL;
+    for (unsigned slot = slot_set_next(&learner->slots, 0); slot < SLOTS;
+         slot = slot_set_next(&learner->slots, slot + 1)) {
+        const struct replica_set *set = strong_slot(strong, learner->keyspace, (uint16_t)slot);
+        if ((chosen == NULL || set == chosen) &&
+            promotion_is_pending(strong, learner->keyspace, (uint16_t)slot))
+            chosen = set;
+        else
+            slot_set_remove(&learner->slots, slot);
+    }
+    return chosen;
+}
+
+static void begin_slots(struct strong *strong, struct effects *effects)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    struct learner *learner = strong->learner;
+    const struct replica_set *set = NULL;
+    forget_range(learner);
+    learner->phase = IDLE;
+    for (unsigned i = 0; strong->promotions.is_learner && set == NULL && i < map->keyspace_count;
+         i++) {
+        learner->keyspace = map->keyspaces[i].keyspace.id;
+        memset(&learner->slots, 0xff, sizeof learner->slots);
+        set = narrow_slots(strong);
+    }
+    if (set == NULL)
+        return;
+    learner->join_epoch = set->join_epoch;
+    learner->source = set->primary;
+    learner->source_incarnation = incarnation_of(strong, set->primary);
+    store_key_make(&learner->next, learner->keyspace, 0, slice_of(NULL, 0));
+    wait_for_store(learner, effects, SETTLING);
+}
+
+void learner_on_map(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    const struct replica_set *set = learner->phase != IDLE ? narrow_slots(strong) : NULL;
+    if (set == NULL || set->join_epoch != learner->join_epoch || set->primary != learner->source ||
+        incarnation_of(strong, set->primary) != learner->source_incarnation)
+        begin_slots(strong, effects);
+    else if (learner->phase != PERSISTING)
+        wait_for_store(learner, effects, SETTLING);
+}
+
+// --- asking the primary
+
+static void send_open(struct strong *strong, struct effects *effects)
+{
+    const struct learner *learner = strong->learner;
+    struct buf *slots = strong_scratch(strong);
+    slot_set_encode(slots, &learner->slots);
+    struct message message = {.kind = MESSAGE_RANGE_OPEN,
+                              .range_open = {.session = learner->session,
+                                             .salt = learner->salt,
+                                             .keyspace = learner->keyspace,
+                                             .join_epoch = learner->join_epoch,
+                                             .applied = shard_of_session(strong)->applied,
+                                             .count = learner->range.count,
+                                             .first = store_key_slice(&learner->next),
+                                             .end = store_key_slice(&learner->range.end),
+                                             .slots = buf_slice(slots)}};
+    agreement_send(strong->agreement, effects, learner->source, &message);
+}
+
+static void send_more(struct strong *strong, struct effects *effects)
+{
+    const struct learner *learner = strong->learner;
+    uint32_t received = learner->decoder.received;
+    // The number of symbols doubles at first. Later it grows by a quarter, to waste fewer of them.
+    uint32_t count = received < SYMBOLS_FEW ? received : received / 4;
+    struct message message = {
+        .kind = MESSAGE_RANGE_MORE,
+        .range_more = {.session = learner->session,
+                       .first = received,
+                       .count = count < RIBLT_BATCH_SYMBOLS_MAX ? count : RIBLT_BATCH_SYMBOLS_MAX}};
+    agreement_send(strong->agreement, effects, learner->source, &message);
+}
+
+static const struct range_item *own_item(const struct learner *learner, size_t position)
+{
+    return sync_range_find(&learner->range,
+                           learner->decoder.local_only.items[position - learner->remote_count]);
+}
+
+// Returns whether the learner still has a record that only it had when it listed the range. If not,
+// a batch or an earlier fetch has replaced the record.
+static bool is_unchanged(const struct strong *strong, const struct range_item *item)
+{
+    if (item == NULL)
+        return false;
+    struct slice name = sync_range_name(&strong->learner->range, item);
+    struct txn_former now = tail_former(&strong->tail, tail_find(&strong->tail, name), name);
+    return stamp_compare(now.stamp, item->stamp) == 0;
+}
+
+static size_t difference_count(const struct learner *learner)
+{
+    return learner->remote_count + learner->decoder.local_only.count;
+}
+
+static void send_fetch(struct strong *strong, struct effects *effects)
+{
+    const struct learner *learner = strong->learner;
+    struct buf *bytes = strong_scratch(strong);
+    bool is_remote = learner->fetched < learner->remote_count;
+    for (size_t i = learner->fetched; !learner->wants_all && i < learner->fetched + learner->asked;
+         i++) {
+        const struct range_item *item = is_remote ? NULL : own_item(learner, i);
+        if (is_remote)
+            riblt_item_encode(bytes, learner->decoder.remote_only.items[i]);
+        else
+            buf_append_counted(bytes, is_unchanged(strong, item)
+                                          ? sync_range_name(&learner->range, item)
+                                          : slice_of(NULL, 0));
+    }
+    struct message message = {.kind = MESSAGE_RANGE_FETCH,
+                              .range_fetch = {.session = learner->session,
+                                              .number = learner->fetch_number,
+                                              .wants_all = learner->wants_all,
+                                              .first = learner->fetched}};
+    *(is_remote ? &message.range_fetch.hashes : &message.range_fetch.names) = buf_slice(bytes);
+    agreement_send(strong->agreement, effects, learner->source, &message);
+}
+
+// The resend timer does not run while a large question or answer is in transit.
+static uint64_t resend_at_us(const struct strong *strong, const struct effects *effects)
+{
+    const struct learner *learner = strong->learner;
+    uint64_t peer = strong_store(strong, learner->source);
+    uint64_t timeout_us = (uint64_t)RESEND_FIRST_US << learner->resends;
+    uint64_t latest = learner->sent_us + ((uint64_t)RESEND_FIRST_US << RESENDS_MAX);
+    uint64_t moved_us = latest_us(learner->sent_us, parcels_sent_us(effects->parcels, peer),
+                                  parcels_heard_us(effects->parcels, peer));
+    return moved_us + timeout_us < latest ? moved_us + timeout_us : latest;
+}
+
+static void ask(struct strong *strong, struct effects *effects, enum phase phase)
+{
+    struct learner *learner = strong->learner;
+    learner->phase = phase;
+    learner->sent_us = effects->now_us;
+    effects_wake(effects, resend_at_us(strong, effects));
+    if (phase == OPENING)
+        send_open(strong, effects);
+    else if (phase == DECODING)
+        send_more(strong, effects);
+    else
+        send_fetch(strong, effects);
+}
+
+static void keyspace_end(const struct learner *learner, struct store_key *out)
+{
+    store_key_of(out, learner->keyspace, RECORD_KIND_COUNT - 1, SLOTS, slice_of(NULL, 0));
+}
+
+static void open_range(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    struct store_key end;
+    keyspace_end(learner, &end);
+    learner->session = rng_u64(&strong->rng) >> 1;
+    learner->salt = rng_u64(&strong->rng) >> 1;
+    learner->resends = 0;
+    riblt_decoder_init(&learner->decoder, learner->salt);
+    const struct range_bounds bounds = {.slots = &learner->slots,
+                                        .first = store_key_slice(&learner->next),
+                                        .end = store_key_slice(&end),
+                                        .items_max = strong->sync_range_items,
+                                        .salt = learner->salt};
+    if (sync_range_list(&learner->range, strong->data, &bounds) == ERR_OK)
+        ask(strong, effects, OPENING);
+    else
+        learner->phase = IDLE; // the read error stops the node
+}
+
+// The learner has everything up to the primary's newest version, including the deletes before its
+// join. It notes that version for the comparison of replicas after a power loss (rule 28).
+static void note_progress(struct strong *strong, struct effects *effects)
+{
+    const struct learner *learner = strong->learner;
+    for (unsigned slot = slot_set_next(&learner->slots, 0); slot < SLOTS;
+         slot = slot_set_next(&learner->slots, slot + 1))
+        prefix_on_swept(strong, effects, learner->keyspace, (uint16_t)slot, learner->newest);
+}
+
+static void finish_range(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    struct store_key end;
+    keyspace_end(learner, &end);
+    learner->next = learner->range.end;
+    bool is_last = slice_equal(store_key_slice(&learner->next), store_key_slice(&end));
+    if (is_last)
+        note_progress(strong, effects);
+    wait_for_store(learner, effects, is_last ? PERSISTING : SETTLING);
+}
+
+static void fetch_next(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    size_t total = difference_count(learner);
+    while (learner->fetched >= learner->remote_count && learner->fetched < total &&
+           !is_unchanged(strong, own_item(learner, learner->fetched)))
+        learner->fetched++;
+    if (learner->fetched == total) {
+        finish_range(strong, effects);
+    } else if (effects->now_us < strong->promotions.paced_us ||
+               (strong->tail.bytes >= UNFLUSHED_BYTES_MAX && !list_empty(&strong->tail.flushing))) {
+        learner->phase = PACING;
+        effects_wake(effects, latest_us(strong->promotions.paced_us, effects->now_us, 0));
+    } else {
+        size_t end = learner->fetched < learner->remote_count ? learner->remote_count : total;
+        learner->asked = end - learner->fetched;
+        if (!learner->wants_all && learner->asked > FETCH_ITEMS_MAX)
+            learner->asked = FETCH_ITEMS_MAX;
+        learner->fetch_number++;
+        ask(strong, effects, FETCHING);
+    }
+}
+
+// --- the primary's answers
+
+// The first answer says where the primary's range ends. Returns false if it is malformed.
+static bool begin_decoding(struct learner *learner, const struct message_range_symbols *symbols)
+{
+    struct sync_range *range = &learner->range;
+    if (slice_compare(symbols->end, store_key_slice(&learner->next)) <= 0 ||
+        slice_compare(symbols->end, store_key_slice(&range->end)) > 0 ||
+        symbols->end.length > STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES ||
+        symbols->end.length < STORE_KEY_PREFIX_BYTES || symbols->count > SYNC_RANGE_ITEMS)
+        return false;
+    sync_range_cut(range, symbols->end);
+    learner->newest = symbols->newest;
+    learner->wants_all = range->count == 0;
+    learner->remote_count = symbols->count;
+    for (size_t i = 0; i < range->count; i++)
+        if (riblt_decoder_add(&learner->decoder, range->items[i].hash) != ERR_OK)
+            return false;
+    sync_range_sort(range);
+    return true;
+}
+
+static enum err decode(struct learner *learner, struct slice bytes)
+{
+    struct riblt_symbols batch = {0};
+    enum err error = riblt_symbols_decode(bytes, &batch);
+    if (error == ERR_OK)
+        error = riblt_decoder_take(&learner->decoder, &batch);
+    riblt_symbols_release(&batch);
+    learner->remote_count = learner->decoder.remote_only.count;
+    return error == ERR_MISMATCH && learner->decoder.received > 0 ? ERR_OK : error;
+}
+
+void learner_on_symbols(struct strong *strong, struct effects *effects, node_id from,
+                        const struct message_range_symbols *symbols)
+{
+    struct learner *learner = strong->learner;
+    bool is_first = learner->phase == OPENING;
+    if ((!is_first && learner->phase != DECODING) || from != learner->source ||
+        symbols->session != learner->session)
+        return;
+    // Records that are equal on both sides may be uncommitted, so the learner needs their batches.
+    if (is_first && shard_of_session(strong)->applied < symbols->batch && RULE(SYNC_IN_STEP))
+        return;
+    learner->resends = 0;
+    learner->fetched = 0;
+    if ((is_first && !begin_decoding(learner, symbols)) ||
+        (!learner->wants_all && decode(learner, symbols->symbols) != ERR_OK))
+        wait_for_store(learner, effects, SETTLING);
+    else if (learner->wants_all || riblt_decoder_done(&learner->decoder))
+        fetch_next(strong, effects);
+    else
+        ask(strong, effects, DECODING);
+}
+
+static bool apply_records(struct strong *strong, struct effects *effects, struct slice writes)
+{
+    const struct learner *learner = strong->learner;
+    struct cursor in = cursor_of(writes);
+    struct txn_write write;
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+        const struct tail_entry *entry = tail_find(&strong->tail, write.name);
+        if (store_key_keyspace(write.name) != learner->keyspace ||
+            !slot_set_has(&learner->slots, store_key_slot(write.name)) ||
+            (entry != NULL && !entry->is_committed))
+            continue;
+        local_write_committed(strong, effects, write.name, &write.record);
+        strong->sync_records += !write.record.dead;
+        strong->sync_bytes += write.name.length + write.record.value.length;
+    }
+    (void)effects_token(effects, EFFECT_DATA);
+    return !in.failed;
+}
+
+void learner_on_records(struct strong *strong, struct effects *effects, node_id from,
+                        const struct message_range_records *records)
+{
+    struct learner *learner = strong->learner;
+    if (learner->phase != FETCHING || from != learner->source ||
+        records->session != learner->session || records->number != learner->fetch_number ||
+        (shard_of_session(strong)->applied != records->batch && RULE(SYNC_IN_STEP)))
+        return;
+    if (records->fetched == 0 || records->fetched > learner->asked ||
+        !apply_records(strong, effects, records->writes)) {
+        wait_for_store(learner, effects, SETTLING);
+        return;
+    }
+    promotion_pace(strong, effects->now_us, records->writes.length);
+    learner->resends = 0;
+    learner->fetched += records->fetched;
+    fetch_next(strong, effects);
+}
+
+void learner_on_durable(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    if (learner->phase == PACING) {
+        fetch_next(strong, effects);
+    } else if (learner->phase == SETTLING && strong->durable_token >= learner->token) {
+        open_range(strong, effects);
+    } else if (learner->phase == PERSISTING && strong->durable_token >= learner->token) {
+        promotion_on_synced(strong, learner->keyspace, &learner->slots, learner->join_epoch);
+        begin_slots(strong, effects);
+    }
+}
+
+void learner_tick(struct strong *strong, struct effects *effects)
+{
+    struct learner *learner = strong->learner;
+    if (learner->phase == PACING) {
+        fetch_next(strong, effects);
+    } else if (learner->phase == OPENING || learner->phase == DECODING ||
+               learner->phase == FETCHING) {
+        if (effects->now_us < resend_at_us(strong, effects)) {
+            effects_wake(effects, resend_at_us(strong, effects));
+            return;
+        }
+        learner->resends += learner->resends < RESENDS_MAX;
+        ask(strong, effects, learner->phase);
+    }
+}

@@ -1,0 +1,82 @@
+// Removes the records of a slot that has moved to other nodes, and the tombstones that releases
+// before LEVEL_SHARDS left in the store. The work is done in bounded steps (sweep.c).
+
+#include "core/strong/local_write.h"
+#include "core/strong/strong_parts.h"
+
+enum { STEP_BYTES_MAX = 32 << 20, PENDING_REMOVALS_MAX = 16384 };
+
+struct step {
+    const struct strong *strong;
+    bool removes_all;
+    unsigned budget;
+    size_t bytes;
+    // length-prefixed store keys, each followed by its record if that is dead
+    struct buf found;
+    struct store_key next; // empty unless the budget has run out
+};
+
+static bool visit(void *context, struct slice name, struct slice value)
+{
+    struct step *step = context;
+    struct record record;
+    if (!store_key_is_valid(name))
+        return true;
+    if (step->budget == 0) {
+        store_key_copy(&step->next, name);
+        return false;
+    }
+    step->bytes += value.length;
+    step->budget = step->bytes < STEP_BYTES_MAX ? step->budget - 1 : 0;
+    bool is_dead = record_decode(value, &record) == ERR_OK && record.dead;
+    if ((step->removes_all || is_dead) && tail_find(&step->strong->tail, name) == NULL) {
+        buf_append_counted(&step->found, name);
+        buf_append_counted(&step->found, step->removes_all ? slice_of(NULL, 0) : value);
+    }
+    return true;
+}
+
+static void remove_found(struct strong *strong, struct effects *effects, struct slice found)
+{
+    struct record record;
+    for (struct cursor in = cursor_of(found); cursor_left(&in) > 0;) {
+        struct slice name = cursor_counted(&in);
+        if (record_decode(cursor_counted(&in), &record) == ERR_OK)
+            local_write_remove_tombstone(strong, effects, name, &record);
+        else
+            local_write_committed(strong, effects, name, &(struct record){.dead = true});
+    }
+    if (found.length > 0)
+        (void)effects_token(effects, EFFECT_DATA);
+}
+
+bool leftovers_remove(struct strong *strong, struct effects *effects, uint32_t keyspace,
+                      uint16_t slot, bool removes_all, unsigned *budget)
+{
+    struct step step = {.strong = strong, .removes_all = removes_all, .budget = *budget};
+    struct slice next = store_key_slice(&strong->sweep_next);
+    bool resumes =
+        next.length > 0 && store_key_keyspace(next) == keyspace && store_key_slot(next) == slot;
+    enum err error = ERR_OK;
+    if (strong->tail.entries.count - strong->tail.uncommitted >= PENDING_REMOVALS_MAX) {
+        *budget = 0;
+        return false;
+    }
+    buf_init(&step.found, STEP_BYTES_MAX);
+    for (unsigned kind = resumes ? store_key_kind(next) : RECORD_KEY;
+         kind < RECORD_KIND_COUNT && step.next.length == 0 && error == ERR_OK; kind++) {
+        struct store_key first;
+        struct store_key end;
+        store_key_of(&first, keyspace, (enum store_kind)kind, slot, slice_of(NULL, 0));
+        store_key_of(&end, keyspace, (enum store_kind)kind, slot + 1u, slice_of(NULL, 0));
+        bool is_resumed = resumes && kind == store_key_kind(next);
+        error = strong->data->ops->scan(strong->data->self, STORE_RECORDS,
+                                        is_resumed ? next : store_key_slice(&first),
+                                        store_key_slice(&end), visit, &step);
+    }
+    remove_found(strong, effects, buf_slice(&step.found));
+    buf_release(&step.found);
+    strong->sweep_next = step.next;
+    *budget = step.budget;
+    return error == ERR_OK && step.next.length == 0;
+}

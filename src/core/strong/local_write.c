@@ -1,0 +1,72 @@
+#include "core/strong/local_write.h"
+
+#include "core/strong/repeats.h"
+#include "core/strong/strong_parts.h"
+#include "core/txn/keys.h"
+
+static void write_entry(struct strong *strong, struct effects *effects, struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    if (write->record.dead)
+        effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
+    else
+        effects_put(effects, EFFECT_DATA, STORE_RECORDS, write->name, entry->encoded);
+    expiries_move_record(&strong->expiries, effects, write->name, write->former.expiry_ms,
+                         write->record.expiry_ms);
+    entry->token = effects->tokens[EFFECT_DATA] + 1;
+}
+
+void local_write_replicated(struct strong *strong, struct effects *effects,
+                            struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    write_entry(strong, effects, entry);
+    if (!write->record.dead)
+        return;
+    // One transaction can delete thousands of pages of a slot, and one note covers them all.
+    uint16_t slot = store_key_slot(write->name);
+    if (slot != strong->swept_slot || stamp_compare(write->record.stamp, strong->swept_stamp) != 0)
+        prefix_on_swept(strong, effects, store_key_keyspace(write->name), slot,
+                        write->record.stamp);
+    strong->swept_slot = slot;
+    strong->swept_stamp = write->record.stamp;
+}
+
+void local_write_committed(struct strong *strong, struct effects *effects, struct slice name,
+                           const struct record *record)
+{
+    struct tail_entry *old = tail_find(&strong->tail, name);
+    struct txn_write write = {
+        .name = name, .record = *record, .former = tail_former(&strong->tail, old, name)};
+    struct tail_entry *entry = tail_put(&strong->tail, old, &write);
+    write_entry(strong, effects, entry);
+    tail_retire(&strong->tail, entry, strong->durable_token);
+}
+
+void local_write_remove_tombstone(struct strong *strong, struct effects *effects, struct slice name,
+                                  const struct record *tombstone)
+{
+    uint32_t keyspace = store_key_keyspace(name);
+    uint16_t slot = store_key_slot(name);
+    effects_remove(effects, EFFECT_DATA, STORE_RECORDS, name);
+    repeats_on_retired(effects, keyspace, slot, store_key_name(name), tombstone);
+    slot_pasts_note_delete(&strong->pasts, keyspace, slot, tombstone->stamp);
+    prefix_on_swept(strong, effects, keyspace, slot, tombstone->stamp);
+}
+
+void local_write_note_delete(struct strong *strong, const struct txn_write *write)
+{
+    uint32_t keyspace = store_key_keyspace(write->name);
+    uint16_t slot = store_key_slot(write->name);
+    struct stamp stamp = write->record.stamp;
+    slot_pasts_note_delete(&strong->pasts, keyspace, slot, stamp);
+    if (store_key_kind(write->name) != RECORD_KEY)
+        return;
+    // A flushed key has been absent for clients since the flush. Its removal must not fail the
+    // watches that began after the flush, so it counts with the version of the key's last write.
+    if (write->events == KEY_EVENT_FLUSHED && write->former.exists)
+        stamp = write->former.stamp;
+    slot_pasts_note_key_delete(
+        &strong->pasts, keyspace, slot,
+        store_key_is_long(write->name) ? write->long_key : store_key_name(write->name), stamp);
+}

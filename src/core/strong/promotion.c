@@ -1,0 +1,114 @@
+#include "core/strong/promotion.h"
+
+#include "base/check.h"
+#include "core/strong/strong_parts.h"
+
+#include <stdlib.h>
+
+// After an idle period, catch-up may use the bandwidth of this much time at once.
+enum { BURST_US = 100 * 1000 };
+
+void promotions_release(struct promotions *promotions)
+{
+    for (unsigned i = 0; i < promotions->count; i++)
+        free(promotions->synced[i]);
+    promotions->count = 0;
+}
+
+static struct synced_slots *find(const struct promotions *promotions, uint32_t keyspace)
+{
+    for (unsigned i = 0; i < promotions->count; i++)
+        if (promotions->synced[i]->keyspace == keyspace)
+            return promotions->synced[i];
+    return NULL;
+}
+
+static bool is_synced(const struct strong *strong, uint32_t keyspace, unsigned slot,
+                      uint64_t join_epoch)
+{
+    const struct synced_slots *synced = find(&strong->promotions, keyspace);
+    return synced != NULL && synced->join_epochs[slot] == join_epoch;
+}
+
+void promotion_on_map(struct strong *strong)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    struct promotions *promotions = &strong->promotions;
+    unsigned kept = 0;
+    for (unsigned i = 0; i < promotions->count; i++) {
+        if (cluster_map_keyspace(map, promotions->synced[i]->keyspace) != NULL)
+            promotions->synced[kept++] = promotions->synced[i];
+        else
+            free(promotions->synced[i]);
+    }
+    promotions->count = kept;
+    promotions->is_learner = strong->live && node_set_has(strong_learners(strong), strong->self);
+}
+
+bool promotion_is_pending(const struct strong *strong, uint32_t keyspace, uint16_t slot)
+{
+    const struct replica_set *set = strong_slot(strong, keyspace, slot);
+    return strong->live && set != NULL && node_set_has(set->joining, strong->self) &&
+           set->primary != NODE_NONE && !is_synced(strong, keyspace, slot, set->join_epoch);
+}
+
+void promotion_on_synced(struct strong *strong, uint32_t keyspace, const struct slot_set *slots,
+                         uint64_t join_epoch)
+{
+    struct promotions *promotions = &strong->promotions;
+    struct synced_slots *synced = find(promotions, keyspace);
+    if (synced == NULL) {
+        CHECK(promotions->count < KEYSPACES_MAX);
+        synced = memory_zeroed(1, sizeof *synced);
+        synced->keyspace = keyspace;
+        promotions->synced[promotions->count++] = synced;
+    }
+    for (unsigned slot = slot_set_next(slots, 0); slot < SLOTS;
+         slot = slot_set_next(slots, slot + 1))
+        synced->join_epochs[slot] = join_epoch;
+    strong->wants_changed = true;
+}
+
+void promotion_pace(struct strong *strong, uint64_t now_us, size_t bytes)
+{
+    struct promotions *promotions = &strong->promotions;
+    if (strong->sync_bytes_per_s == 0)
+        return;
+    promotions->paced_us =
+        latest_us(promotions->paced_us, now_us > BURST_US ? now_us - BURST_US : 0, 0) +
+        (uint64_t)bytes * 1000000 / strong->sync_bytes_per_s;
+}
+
+// Collects the finished slots that have the lowest join epoch above `after_epoch`.
+static bool next_promotion(const struct strong *strong, const struct map_keyspace *keyspace,
+                           struct want_promote *promote, uint64_t after_epoch)
+{
+    uint64_t lowest = UINT64_MAX;
+    slot_set_clear(&promote->slots);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        const struct replica_set *set = map_keyspace_slot(keyspace, (uint16_t)slot);
+        if (!node_set_has(set->joining, strong->self) || set->join_epoch <= after_epoch ||
+            set->join_epoch > lowest ||
+            !is_synced(strong, keyspace->keyspace.id, slot, set->join_epoch))
+            continue;
+        if (set->join_epoch < lowest)
+            slot_set_clear(&promote->slots);
+        lowest = set->join_epoch;
+        slot_set_add(&promote->slots, slot);
+    }
+    promote->join_epoch = lowest;
+    return lowest != UINT64_MAX;
+}
+
+void promotion_wants(const struct strong *strong, struct wants *out)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    for (unsigned i = 0; strong->promotions.is_learner && i < map->keyspace_count; i++) {
+        struct want_promote promote = {.keyspace = map->keyspaces[i].keyspace.id,
+                                       .node = strong->self,
+                                       .incarnation = strong->agreement->identity.incarnation};
+        for (uint64_t epoch = 0; next_promotion(strong, &map->keyspaces[i], &promote, epoch);
+             epoch = promote.join_epoch)
+            wants_add_promote(out, &promote);
+    }
+}

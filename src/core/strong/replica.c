@@ -1,0 +1,109 @@
+#include "core/strong/replica.h"
+
+#include "base/rule.h"
+#include "core/strong/strong_parts.h"
+
+static void send_ack(struct strong *strong, struct effects *effects, const struct shard *shard,
+                     bool has_gap, uint64_t round)
+{
+    struct message message = {.kind = MESSAGE_BATCH_ACK,
+                              .batch_ack = {.keyspace = shard->keyspace,
+                                            .slot = shard->slot,
+                                            .applied = shard->applied,
+                                            .durable = shard->durable,
+                                            .committed = shard->committed,
+                                            .round = round,
+                                            .has_gap = has_gap}};
+    if (shard->set->primary != NODE_NONE)
+        agreement_send(strong->agreement, effects, shard->set->primary, &message);
+}
+
+void replica_acknowledge(struct strong *strong, struct effects *effects, const struct shard *shard)
+{
+    send_ack(strong, effects, shard, false, 0);
+}
+
+// Returns the shard if this node replicates it and `from` is its primary.
+static struct shard *followed_shard(struct strong *strong, node_id from, uint64_t keyspace,
+                                    uint64_t slot)
+{
+    struct shard *shard = strong_message_shard(strong, keyspace, slot);
+    return shard != NULL && !shard->is_primary && shard->set->primary == from &&
+                   node_set_has(shard->set->in_sync | shard->set->joining, strong->self)
+               ? shard
+               : NULL;
+}
+
+static bool is_well_formed(const struct shard *shard, const struct message_batch *batch)
+{
+    struct cursor writes = cursor_of(batch->writes);
+    struct cursor receipts = cursor_of(batch->receipts);
+    struct txn_write write;
+    struct receipt_data receipt;
+    while (cursor_left(&writes) > 0 && tail_decode_write(&writes, &write))
+        writes.failed |= !shard_has(shard, write.name);
+    while (cursor_left(&receipts) > 0 && receipt_decode(&receipts, &receipt))
+        receipts.failed |= receipt.keyspace != shard->keyspace ||
+                           map_keyspace_slot(shard->placement, receipt.slot) != shard->set;
+    return !writes.failed && !receipts.failed;
+}
+
+static void apply(struct strong *strong, struct effects *effects, struct shard *shard,
+                  const struct message_batch *batch)
+{
+    // An in-sync replica has exactly the primary's state before a single new batch, so it can take
+    // the replaced records from the message instead of reading them from its store.
+    bool trusts_former = batch->first == batch->last && batch->last > 1 &&
+                         node_set_has(shard->set->in_sync, strong->self);
+    struct cursor in = cursor_of(batch->writes);
+    struct txn_write write;
+    struct receipt_data data;
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+        struct tail_entry *old = tail_find(&strong->tail, write.name);
+        if (old != NULL && !old->is_committed &&
+            stamp_compare(old->write.record.stamp, write.record.stamp) == 0)
+            continue;
+        if (!trusts_former)
+            write.former = tail_former(&strong->tail, old, write.name);
+        shard_store(strong, effects, shard, shard_add(strong, shard, old, &write, batch->last));
+    }
+    struct list *before = shard->receipts.previous;
+    for (in = cursor_of(batch->receipts); cursor_left(&in) > 0 && receipt_decode(&in, &data);)
+        strong_add_receipt(strong, shard, &data, batch->last);
+    shard_finish_batch(strong, effects, shard, batch->last, true, before->next);
+}
+
+// Only an empty batch 1 can be committed before this node has received it.
+static void take_commit(struct strong *strong, struct effects *effects, struct shard *shard,
+                        uint64_t committed)
+{
+    if (committed > shard->committed && (committed <= shard->applied || committed == 1))
+        shard_commit(strong, effects, shard, committed);
+}
+
+void replica_on_batch(struct strong *strong, struct effects *effects, node_id from,
+                      const struct message_batch *batch)
+{
+    struct shard *shard = followed_shard(strong, from, batch->keyspace, batch->slot);
+    if (shard == NULL)
+        return;
+    bool is_probe = batch->first > batch->last;
+    bool has_gap = batch->first > shard->applied + 1 && (is_probe || RULE(NO_GAPS));
+    bool applies =
+        !has_gap && !is_probe && batch->last > shard->applied && is_well_formed(shard, batch);
+    take_commit(strong, effects, shard, batch->committed);
+    if (applies)
+        apply(strong, effects, shard, batch);
+    if (applies && batch->last <= shard->committed)
+        shard_commit(strong, effects, shard, shard->committed);
+    if (!applies)
+        send_ack(strong, effects, shard, has_gap, batch->round);
+}
+
+void replica_on_commit(struct strong *strong, struct effects *effects, node_id from,
+                       const struct message_batch_commit *commit)
+{
+    struct shard *shard = followed_shard(strong, from, commit->keyspace, commit->slot);
+    if (shard != NULL)
+        take_commit(strong, effects, shard, commit->committed);
+}

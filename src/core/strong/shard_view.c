@@ -1,0 +1,143 @@
+#include "core/strong/shard_view.h"
+
+#include "base/rule.h"
+#include "core/strong/repeats.h"
+#include "core/strong/strong_parts.h"
+
+// A primary keeps this many versions of an epoch in reserve for the request that it is running.
+#define SEQUENCE_RESERVE (UINT64_C(1) << 28)
+
+static void depend_on(struct shard_view *view, uint64_t batch)
+{
+    if (batch > view->batch && batch > view->shard->committed)
+        view->batch = batch;
+}
+
+static enum err get(void *source, struct slice name, struct record *out)
+{
+    struct shard_view *view = source;
+    const struct tail *tail = &view->strong->tail;
+    const struct tail_entry *entry = tail_find(tail, name);
+    if (entry != NULL && !entry->is_committed && RULE(HOLD_READS))
+        depend_on(view, entry->batch);
+    enum err error = tail_read(tail, entry, name, out);
+    if (error == ERR_NOT_FOUND && entry == NULL && store_key_kind(name) == RECORD_SYSTEM)
+        return repeats_read(view->strong->data, name, out);
+    return error;
+}
+
+static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
+                     void *context)
+{
+    struct shard_view *view = source;
+    depend_on(view, shard_newest_batch(view->shard));
+    return tail_scan(&view->strong->tail, first, end, visit, context);
+}
+
+// Appends the events `newer` to `older`. The oldest events are dropped if there are more than
+// eight.
+static uint64_t join_events(uint64_t older, uint64_t newer)
+{
+    for (uint64_t rest = newer; rest != 0; rest >>= 8)
+        older <<= 8;
+    return older | newer;
+}
+
+static void write_record(void *source, const struct txn_write *write)
+{
+    struct shard_view *view = source;
+    struct strong *strong = view->strong;
+    uint64_t open = view->shard->applied + 1;
+    struct tail_entry *old = tail_find(&strong->tail, write->name);
+    struct txn_write merged = *write;
+    if (old != NULL && !old->is_committed && old->batch == open) {
+        merged.former = old->write.former;
+        merged.events = join_events(old->write.events, write->events);
+    }
+    IF_MADE_UP(merged.record.made_up = cluster_map_speaks(&strong->agreement->map, LEVEL_MADE_UP);)
+    (void)shard_add(strong, view->shard, old, &merged, open);
+    waiting_on_write(&strong->waiting, write->name);
+    view->batch = open;
+}
+
+static struct stamp flushed(void *source)
+{
+    struct shard_view *view = source;
+    depend_on(view, view->shard->flush_batch);
+    return view->shard->flushed;
+}
+
+static uint64_t watermark(void *source, struct slice key)
+{
+    const struct shard_view *view = source;
+    return strong_watermark(view->strong, view->shard->keyspace, key);
+}
+
+static bool is_quiet(void *source, struct slice key, uint64_t since)
+{
+    const struct shard_view *view = source;
+    return slot_pasts_key_is_quiet(&view->strong->pasts, view->shard->keyspace, key,
+                                   (struct stamp){.counter = since});
+}
+
+static enum txn_reach reach_of(const struct keyspace *keyspace)
+{
+    if (keyspace_has_one_primary(keyspace))
+        return keyspace->together ? TXN_ALL_SLOTS : TXN_GATHERING;
+    return keyspace->together ? TXN_PARTING : TXN_ONE_SLOT;
+}
+
+struct txn *shard_view_begin(struct shard_view *view, struct strong *strong, struct shard *shard,
+                             uint16_t slot, bool may_write, bool may_wait)
+{
+    static const struct txn_source_ops ops = {.get = get,
+                                              .scan = scan,
+                                              .write = write_record,
+                                              .flushed = flushed,
+                                              .watermark = watermark,
+                                              .is_quiet = is_quiet};
+    *view = (struct shard_view){.strong = strong, .shard = shard};
+    const struct txn_setting setting = {
+        .ops = &ops,
+        .source = view,
+        .rng = &strong->rng,
+        .keyspace = shard->keyspace,
+        .slot = slot,
+        .reach = reach_of(&shard->placement->keyspace),
+        .may_write = may_write,
+        .may_wait = may_wait,
+        .is_full = may_write && ((shard->followers & strong->full) != 0 || strong_is_full(strong)),
+        .now_ms = strong->utc_ms,
+        .stamp = stamp_make(strong_epoch(strong), strong->sequence + 1, strong->self)};
+    txn_begin(&strong->txn, &setting);
+    return &strong->txn;
+}
+
+void shard_view_end(struct shard_view *view)
+{
+    struct strong *strong = view->strong;
+    const struct txn *txn = &strong->txn;
+    if (!txn->has_written)
+        return;
+    strong->sequence = (txn->setting.stamp.counter & STAMP_SEQUENCE_MAX) - 1;
+    if (txn->has_spanned)
+        view->shard->spanned = view->batch;
+    shard_activate(strong, view->shard);
+}
+
+bool strong_needs_new_epoch(const struct strong *strong)
+{
+    return strong->sequence >= STAMP_SEQUENCE_MAX - SEQUENCE_RESERVE;
+}
+
+enum err shard_view_check_primary(const struct strong *strong, const struct shard *shard)
+{
+    const struct agreement *agreement = strong->agreement;
+    if (!shard->is_primary || strong->draining ||
+        (!agreement->releasing && !agreement_serves(agreement)))
+        return ERR_RETRY;
+    return !strong->ready || agreement->releasing || strong->settle_us != 0 ||
+                   strong_needs_new_epoch(strong)
+               ? ERR_BUSY
+               : ERR_OK;
+}
