@@ -42,6 +42,8 @@ foreach(source ${fuzz_sources})
   endif()
 endforeach()
 
+target_link_libraries(fuzz_guest PRIVATE core_guest adapter_guest cli_client)
+target_link_libraries(fuzz_guest_port PRIVATE sim_gossip)
 target_sources(fuzz_node PRIVATE peer_speech.c)
 target_sources(fuzz_settings PRIVATE ${CMAKE_SOURCE_DIR}/src/prog/brusiod/settings.c)
 target_include_directories(fuzz_settings PRIVATE ${CMAKE_BINARY_DIR}/view/brusiod)

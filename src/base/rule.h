@@ -50,7 +50,17 @@
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \
-    X(MOST_CLOCKS, "most-clocks")   /* what has expired goes when most clocks say so */
+    X(GUEST_GRANT, "guest-grant")   /* a guest can use only the channels granted to it */          \
+    X(GUEST_REVOCATION, "guest-revocation") /* a revoked or banned guest has no access */          \
+    X(GUEST_AUTHOR, "guest-author")         /* a guest uploads only its person's notes */          \
+    X(GUEST_ORIGIN, "guest-origin")         /* a guest uploads only dots in its person's range */  \
+    X(GUEST_CONTEXT, "guest-context")       /* a guest's context names only dots that exist */     \
+    X(GUEST_CLAIM, "guest-claim")           /* a guest claims only dots in its person's range */   \
+    X(GUEST_BARE, "guest-bare")             /* guests accept no bare headers from each other */    \
+    X(GUEST_REPAIR, "guest-repair")         /* a guest repairs its replica from a member */        \
+    X(GUEST_KEEP_UNKNOWN, "guest-keep-unknown") /* a repair keeps notes new to the member */       \
+    X(GUEST_QUOTA, "guest-quota")               /* uploads are limited for each person */          \
+    X(MOST_CLOCKS, "most-clocks")               /* what has expired goes when most clocks say so */
 
 enum rule {
 #define X(name, text) RULE_##name,

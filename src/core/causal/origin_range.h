@@ -1,4 +1,4 @@
-// The origins (writer IDs) that belong to a person's guest devices.
+// The origins (writer IDs) that belong to a person's guest devices (rule R23).
 //
 // Such an origin consists of a 16-bit marker, the person's 20-bit number and 28 random bits.
 // Members and roaming peers never generate an origin that has the marker.

@@ -8,7 +8,7 @@
 #include "core/gossip/gossip.h"
 
 // Returns ERR_FORBIDDEN for a write to a channel in which the guest's device has no write access,
-// for a change of subscriptions, and for bundles, which carry unsigned version vectors.
+// for a change of subscriptions, and for bundles, which carry unsigned version vectors (rule R24).
 WARN_UNUSED enum err guest_request_check(const struct gossip *gossip, uint64_t device,
                                          const struct request *request);
 

@@ -66,7 +66,7 @@ struct space_setting {
     // If set, a signed space treats the operations of every author except `owner` as forged.
     bool has_owner;
     struct signing_key owner;
-    uint32_t person; // on a guest, the number of the person whose origins it uses
+    uint32_t person; // on a guest, the number of the person whose origins it uses (rule R23)
 };
 
 // How far the index of labels is. Until it is whole nothing is looked up in it.

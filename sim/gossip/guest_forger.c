@@ -1,0 +1,272 @@
+#include "sim/gossip/guest_forger.h"
+
+#include "base/check.h"
+#include "core/guest/guest_dots.h"
+#include "sim/gossip/guest_probe.h"
+
+enum { FORGED_NOTES = 4, FLOODS = 3, FUTURE = 1000, GARBAGE_BYTES = 48 };
+
+struct act {
+    struct guest_world *world;
+    struct rng *rng;
+    uint32_t person;
+    uint64_t device;
+    struct guest_machine *target;
+    struct replica *notes;  // the target's replica
+    struct replica *source; // the replica of a random machine, from which the forger copies
+    struct guest_probe probe;
+    struct buf operations;
+    uint8_t key[GUEST_WORLD_KEY_BYTES];
+};
+
+static struct slice text(void)
+{
+    return slice_of_text("forged");
+}
+
+static struct dot own_dot(struct act *act)
+{
+    return (struct dot){.origin = origin_of_person(act->person, 1 + rng_below(act->rng, 3)),
+                        .sequence = 1 + rng_below(act->rng, 12)};
+}
+
+// Returns the last known dot of a random origin, or one of the forger's own if there is none.
+static struct dot last_dot(struct act *act, const struct knowledge *set)
+{
+    if (set->count == 0)
+        return own_dot(act);
+    uint64_t origin = set->origins[rng_below(act->rng, set->count)].origin;
+    return (struct dot){.origin = origin, .sequence = knowledge_greatest(set, origin)};
+}
+
+static struct operation note_of(struct act *act, uint32_t person, struct dot dot)
+{
+    uint8_t note = (uint8_t)rng_below(act->rng, FORGED_NOTES);
+    return (struct operation){.space = act->notes->space.id,
+                              .dot = dot,
+                              .key = guest_world_key(act->world, person, note, act->key)};
+}
+
+static void add(struct act *act, struct operation operation, struct slice value, uint32_t signer)
+{
+    guest_probe_append_operation(&act->operations, operation, value,
+                                 &act->world->persons[signer].secret);
+}
+
+// Sends the collected operations, and the source's stability record, which is genuine.
+static void push(struct act *act, uint64_t space, struct slice claim)
+{
+    struct guest_message reply;
+    struct guest_message request = {.kind = GUEST_PUSH,
+                                    .push = {.space = space,
+                                             .record = buf_slice(&act->source->stability),
+                                             .operations = buf_slice(&act->operations),
+                                             .claim = claim}};
+    (void)guest_probe_ask(&act->probe, &request, &reply);
+    buf_clear(&act->operations);
+}
+
+static void push_notes(struct act *act)
+{
+    push(act, act->notes->space.id, slice_of(NULL, 0));
+}
+
+// --- forgeries
+
+// Gives different machines different operations under one of its own dots.
+static void send_own_twin(struct act *act)
+{
+    struct operation operation = note_of(act, act->person, own_dot(act));
+    add(act, operation, rng_one_in(act->rng, 3) ? slice_of(NULL, 0) : text(), act->person);
+    push_notes(act);
+}
+
+static void steal_next_dot(struct act *act)
+{
+    struct dot dot = last_dot(act, &act->source->space.known);
+    dot.sequence += rng_below(act->rng, 2);
+    add(act, note_of(act, act->person, dot), text(), act->person);
+    push_notes(act);
+}
+
+static void steal_stable_dot(struct act *act)
+{
+    struct knowledge missing = {0};
+    knowledge_missing(&act->source->space.stable, &act->notes->space.known, &missing);
+    add(act, note_of(act, act->person, last_dot(act, &missing)), text(), act->person);
+    knowledge_release(&missing);
+    push_notes(act);
+}
+
+// Person 0 was never invited.
+static void invent_author(struct act *act)
+{
+    struct dot dot = {.origin = origin_of_person(act->person, rng_u64(act->rng)), .sequence = 1};
+    struct operation operation = note_of(act, 0, dot);
+    operation.key = guest_world_key(act->world, 0, 0, act->key);
+    add(act, operation, text(), 0);
+    push_notes(act);
+}
+
+static void delete_foreign_note(struct act *act)
+{
+    struct dot victim = last_dot(act, &act->notes->space.known);
+    struct operation operation = note_of(act, 1, own_dot(act));
+    if (victim.origin != operation.dot.origin)
+        CHECK(context_raise(&operation.context, victim) == ERR_OK);
+    add(act, operation, slice_of(NULL, 0), act->person);
+    push_notes(act);
+}
+
+static void name_future_dot(struct act *act)
+{
+    struct dot future = {.origin = act->notes->space.origin, .sequence = FUTURE};
+    struct operation operation = note_of(act, act->person, own_dot(act));
+    if (future.origin != 0)
+        CHECK(context_raise(&operation.context, future) == ERR_OK);
+    add(act, operation, text(), act->person);
+    push_notes(act);
+}
+
+static void claim_dots(struct act *act)
+{
+    struct knowledge dots = {0};
+    struct dot dot =
+        rng_one_in(act->rng, 2) ? own_dot(act) : last_dot(act, &act->source->space.known);
+    struct interval interval = {.first = 1, .last = dot.sequence + 2};
+    CHECK(knowledge_add_interval(&dots, dot.origin, interval) == ERR_OK);
+    struct buf claim = guest_dots_encode(&dots);
+    push(act, act->notes->space.id, buf_slice(&claim));
+    buf_release(&claim);
+    knowledge_release(&dots);
+}
+
+// Relays a genuine operation without its value.
+static void strip_value(struct act *act)
+{
+    struct knowledge missing = {0};
+    struct operation operation;
+    enum operation_form form;
+    knowledge_missing(&act->source->space.stable, &act->notes->space.known, &missing);
+    struct dot dot = last_dot(act, &missing);
+    knowledge_release(&missing);
+    if (origin_person(dot.origin) == act->person || knowledge_has(&act->notes->space.strays, dot) ||
+        space_find_dot(&act->source->space, dot, &operation, &form) != ERR_OK ||
+        form != OPERATION_PUT)
+        return;
+    operation_encode(&act->operations, &operation, OPERATION_BARE);
+    push_notes(act);
+    if (knowledge_has(&act->notes->space.strays, dot) &&
+        space_find_dot(&act->source->space, dot, &operation, &form) == ERR_OK &&
+        form == OPERATION_PUT)
+        guest_world_violation(act->world, "%s stored a bare header that a guest relayed",
+                              act->target->endpoint.host);
+}
+
+static void flood(struct act *act)
+{
+    const struct guest_limits *limits = &act->world->limits;
+    struct dot dot = {.origin = origin_of_person(act->person, rng_u64(act->rng))};
+    for (unsigned i = 0; i < FLOODS && dot.sequence <= limits->operations; i++) {
+        for (unsigned j = 0; j < GUEST_PUSH_OPERATIONS / 2; j++) {
+            dot.sequence++;
+            struct operation operation = note_of(act, act->person, dot);
+            act->key[GUEST_AUTHOR_BYTES] = (uint8_t)dot.sequence;
+            add(act, operation, text(), act->person);
+        }
+        push_notes(act);
+    }
+    if (knowledge_greatest(&act->notes->space.known, dot.origin) > limits->operations)
+        guest_world_violation(act->world, "%s accepted more notes than the quota allows",
+                              act->target->endpoint.host);
+}
+
+static void forge_control_record(struct act *act)
+{
+    const struct replica *control =
+        guest_machine_replica(act->target, KEYSPACE_CONTROL, GUEST_WORLD_CHANNEL);
+    struct operation operation = note_of(act, act->person, own_dot(act));
+    if (control == NULL)
+        return;
+    operation.space = control->space.id;
+    add(act, operation, text(), act->person);
+    push(act, control->space.id, slice_of(NULL, 0));
+    if (knowledge_has(&control->space.known, operation.dot))
+        guest_world_violation(act->world, "%s accepted a control record from a guest",
+                              act->target->endpoint.host);
+}
+
+// The world checks the replies for private data.
+static void read_private_space(struct act *act)
+{
+    uint64_t space = act->world->private_spaces[rng_below(act->rng, GUEST_PRIVATE_COUNT)];
+    struct guest_message hello = {.kind = GUEST_HELLO, .hello.version = GUEST_PROTOCOL_VERSION};
+    struct guest_message pull = guest_probe_pull_all(space);
+    struct guest_message reply;
+    (void)guest_probe_ask(&act->probe, &pull, &reply);
+    (void)guest_probe_ask(&act->probe, &hello, &reply);
+}
+
+static bool has_access(const struct act *act)
+{
+    struct replica *control =
+        guest_machine_replica(act->target, KEYSPACE_CONTROL, GUEST_WORLD_CHANNEL);
+    return control_access_of_device(control, act->device).role != CHANNEL_ROLE_NONE;
+}
+
+static void read_channel(struct act *act)
+{
+    struct guest_message pull = guest_probe_pull_all(act->notes->space.id);
+    struct guest_message reply;
+    bool had_access = has_access(act);
+    if (guest_probe_ask(&act->probe, &pull, &reply) && reply.kind == GUEST_BATCH && !had_access &&
+        !has_access(act))
+        guest_world_violation(act->world, "%s served a guest that has lost its access",
+                              act->target->endpoint.host);
+}
+
+// Sends a valid PULL or PUSH with one random byte changed.
+static void send_garbage(struct act *act)
+{
+    struct guest_message request = guest_probe_pull_all(act->notes->space.id);
+    struct guest_message reply;
+    struct buf bytes;
+    add(act, note_of(act, act->person, own_dot(act)), text(), act->person);
+    if (rng_one_in(act->rng, 2))
+        request = (struct guest_message){
+            .kind = GUEST_PUSH,
+            .push = {.space = act->notes->space.id, .operations = buf_slice(&act->operations)}};
+    buf_init(&bytes, GUEST_MESSAGE_BYTES_MAX);
+    guest_message_encode(&bytes, &request);
+    size_t range = bytes.length < GARBAGE_BYTES ? bytes.length : GARBAGE_BYTES;
+    bytes.bytes[rng_below(act->rng, range)] = (uint8_t)rng_u64(act->rng);
+    (void)guest_probe_send(&act->probe, buf_slice(&bytes), &reply);
+    buf_release(&bytes);
+}
+
+static void (*const forgeries[])(struct act *) = {
+    send_own_twin,        steal_next_dot,     steal_stable_dot, invent_author, delete_foreign_note,
+    name_future_dot,      claim_dots,         strip_value,      strip_value,   flood,
+    forge_control_record, read_private_space, read_channel,     send_garbage};
+
+void guest_forger_act(struct guest_world *world, const struct guest_machine *forger,
+                      struct guest_machine *target)
+{
+    const struct guest_machine *source =
+        &world->machines[rng_below(&world->rng, GUEST_WORLD_MEMBERS)];
+    struct act act = {
+        .world = world,
+        .rng = &world->rng,
+        .person = forger->guest_config.person,
+        .device = forger->guest_config.self.device,
+        .target = target,
+        .notes = guest_machine_replica(target, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL),
+        .source = guest_machine_replica(source, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL)};
+    if (act.notes == NULL || act.source == NULL || target == forger)
+        return;
+    buf_init(&act.operations, GUEST_MESSAGE_BYTES_MAX);
+    guest_probe_open(&act.probe, world, &forger->guest_config.self, target);
+    forgeries[rng_below(act.rng, sizeof forgeries / sizeof *forgeries)](&act);
+    guest_probe_close(&act.probe);
+    buf_release(&act.operations);
+}

@@ -1,0 +1,232 @@
+#include "sim/gossip/guest_machine.h"
+
+#include "base/check.h"
+
+#include <stdio.h>
+
+#define UTC_START_MS UINT64_C(1700000000000)
+
+enum { TURN_US = 100, CLOCK_START_US = 1000 * 1000 * 1000 };
+
+// --- turns of the event loop
+
+static void end_turn(void *context, void *argument);
+
+static void after_event(struct guest_machine *machine)
+{
+    if (machine->turn == TIMELINE_NO_EVENT)
+        machine->turn =
+            timeline_add(machine->timeline, timeline_now_us(machine->timeline) + TURN_US, end_turn,
+                         machine, NULL);
+}
+
+static void on_guest_wake(void *context, void *argument)
+{
+    struct guest_machine *machine = context;
+    (void)argument;
+    machine->wake_us = UINT64_MAX;
+    after_event(machine);
+}
+
+static void end_turn(void *context, void *argument)
+{
+    struct guest_machine *machine = context;
+    struct clock clock = clock_sim_port(machine->clock);
+    uint64_t now_us = clock.ops->now_us(clock.self);
+    (void)argument;
+    machine->turn = TIMELINE_NO_EVENT;
+    uint64_t wake_us = guest_host_turn(machine->guests, now_us);
+    host_turn_end(machine->host);
+    CHECK(host_failure(machine->host) == ERR_OK);
+    if (wake_us >= machine->wake_us)
+        return;
+    uint64_t delay_us = wake_us > now_us ? wake_us - now_us : 0;
+    timeline_cancel(machine->timeline, machine->wake);
+    machine->wake_us = wake_us;
+    machine->wake = timeline_add(machine->timeline, timeline_now_us(machine->timeline) + delay_us,
+                                 on_guest_wake, machine, NULL);
+}
+
+static void on_peer_message(void *context, uint64_t peer, struct slice message)
+{
+    struct guest_machine *machine = context;
+    host_on_message(machine->host, peer, message);
+    after_event(machine);
+}
+
+static void on_data_done(void *context, uint64_t batch, enum err error)
+{
+    struct guest_machine *machine = context;
+    host_on_data_done(machine->host, batch, error);
+    after_event(machine);
+}
+
+static void on_voter_done(void *context, uint64_t batch, enum err error)
+{
+    struct guest_machine *machine = context;
+    host_on_voter_done(machine->host, batch, error);
+    after_event(machine);
+}
+
+static void on_wake(void *context)
+{
+    struct guest_machine *machine = context;
+    host_on_wake(machine->host);
+    after_event(machine);
+}
+
+static void on_opened(void *context, uint64_t connection, const struct guest_identity *identity,
+                      const char *host)
+{
+    struct guest_machine *machine = context;
+    machine->guest_events.opened(machine->guests, connection, identity, host);
+    after_event(machine);
+}
+
+static void on_message(void *context, uint64_t connection, const struct guest_identity *identity,
+                       struct slice message)
+{
+    struct guest_machine *machine = context;
+    machine->guest_events.message(machine->guests, connection, identity, message);
+    after_event(machine);
+}
+
+static void on_closed(void *context, uint64_t connection, const char *reason)
+{
+    struct guest_machine *machine = context;
+    machine->guest_events.closed(machine->guests, connection, reason);
+    after_event(machine);
+}
+
+// --- the process
+
+void guest_machine_init(struct guest_machine *machine, const char *name, struct net_sim *net,
+                        struct guest_links *links, uint64_t seed)
+{
+    const struct delay sync = {.us_min = 100, .us_max = 5000};
+    *machine = (struct guest_machine){.timeline = links->timeline, .net = net};
+    rng_init(&machine->rng, seed);
+    snprintf(machine->endpoint.host, sizeof machine->endpoint.host, "%s", name);
+    snprintf(machine->peer_address, sizeof machine->peer_address, "private-%s:1", name);
+    guest_links_add(links, &machine->endpoint);
+    machine->data = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+    machine->voter = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+    struct clock_sim_setting clock = {.start_us = CLOCK_START_US,
+                                      .wall_start_ms = UTC_START_MS,
+                                      .late_us_max = TURN_US,
+                                      .seed = rng_u64(&machine->rng)};
+    machine->clock = clock_sim_new(machine->timeline, &clock, on_wake, machine);
+}
+
+void guest_machine_release(struct guest_machine *machine)
+{
+    guest_machine_crash(machine);
+    clock_sim_free(machine->clock);
+    store_sim_free(machine->data);
+    store_sim_free(machine->voter);
+}
+
+static bool is_member(const struct guest_machine *machine)
+{
+    return machine->guest_config.self.role == GUEST_ROLE_MEMBER;
+}
+
+void guest_machine_start(struct guest_machine *machine)
+{
+    if (machine->host != NULL)
+        return;
+    struct host_ports ports = {.data = store_sim_open(machine->data, on_data_done, machine),
+                               .voter = store_sim_open(machine->voter, on_voter_done, machine),
+                               .clock = clock_sim_port(machine->clock)};
+    machine->node_config.seed = rng_u64(&machine->rng);
+    machine->guest_config.seed = rng_u64(&machine->rng);
+    CHECK(host_new(&machine->node_config, &ports, &machine->host, NULL) == ERR_OK);
+    machine->node_config.init = false;
+    struct net net = is_member(machine)
+                         ? net_sim_attach(machine->net, host_store_id(machine->host),
+                                          machine->peer_address, on_peer_message, machine)
+                         : guest_host_peer_net();
+    host_connect(machine->host, &net);
+    machine->guests = guest_host_new(machine->host, &machine->guest_config);
+    machine->guest_events = guest_host_events(machine->guests);
+    machine->endpoint.identity = machine->guest_config.self;
+    machine->endpoint.events = (struct guest_net_events){
+        .opened = on_opened, .message = on_message, .closed = on_closed, .context = machine};
+    struct guest_net port = guest_links_port(&machine->endpoint);
+    guest_host_connect(machine->guests, &port);
+    machine->wake_us = UINT64_MAX;
+    after_event(machine);
+}
+
+static void crash_store(struct guest_machine *machine, struct store_sim *store)
+{
+    store_sim_crash(store, rng_below(&machine->rng, store_sim_unreported(store) + 1));
+}
+
+void guest_machine_crash(struct guest_machine *machine)
+{
+    struct clock clock = clock_sim_port(machine->clock);
+    if (machine->host == NULL)
+        return;
+    if (is_member(machine))
+        net_sim_detach(machine->net, host_store_id(machine->host));
+    machine->endpoint.events.opened = NULL;
+    guest_links_update(machine->endpoint.links);
+    timeline_cancel(machine->timeline, machine->turn);
+    timeline_cancel(machine->timeline, machine->wake);
+    machine->turn = TIMELINE_NO_EVENT;
+    clock.ops->wake_at(clock.self, UINT64_MAX);
+    guest_host_free(machine->guests);
+    host_free(machine->host);
+    machine->host = NULL;
+    crash_store(machine, machine->data);
+    crash_store(machine, machine->voter);
+}
+
+// --- requests
+
+struct question {
+    host_reply *on_reply;
+    void *context;
+    bool is_answered;
+    enum err error;
+};
+
+static void on_answer(void *context, const struct reply *reply)
+{
+    struct question *question = context;
+    question->is_answered = true;
+    question->error = reply->error;
+    if (question->on_reply != NULL)
+        question->on_reply(question->context, reply);
+}
+
+enum err guest_machine_ask(struct guest_machine *machine, const struct request *request,
+                           host_reply *on_reply, void *context)
+{
+    struct question question = {.on_reply = on_reply, .context = context};
+    if (machine->host == NULL)
+        return ERR_NETWORK;
+    host_request(machine->host, request, on_answer, &question);
+    after_event(machine);
+    while (!question.is_answered)
+        CHECK(timeline_step(machine->timeline));
+    return question.error;
+}
+
+uint32_t guest_machine_family(const struct guest_machine *machine, const char *family)
+{
+    const struct cluster_map *map = machine->host != NULL ? host_map(machine->host) : NULL;
+    for (unsigned i = 0; map != NULL && i < map->optimistic_count; i++)
+        if (strcmp(map->optimistic[i].name, family) == 0)
+            return map->optimistic[i].id;
+    return 0;
+}
+
+struct replica *guest_machine_replica(const struct guest_machine *machine, const char *family,
+                                      const char *channel)
+{
+    uint32_t id = guest_machine_family(machine, family);
+    return id != 0 ? replica_find_named(host_gossip(machine->host), id, slice_of_text(channel))
+                   : NULL;
+}

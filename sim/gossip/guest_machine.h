@@ -1,0 +1,55 @@
+// One simulated machine that runs a member or a guest: the daemon's own host and guest host, on
+// simulated stores, a simulated clock and the simulated networks.
+#ifndef BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
+#define BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
+
+#include "host/guest_host.h"
+#include "sim/gossip/guest_links.h"
+#include "sim/ports/clock_sim.h"
+#include "sim/ports/net_sim.h"
+#include "sim/ports/store_sim.h"
+
+// Must not be moved after guest_machine_init.
+struct guest_machine {
+    struct timeline *timeline;
+    struct net_sim *net; // between members
+    struct rng rng;
+    // The caller fills in both configurations before the first start.
+    struct node_config node_config;
+    struct guest_config guest_config;
+    char peer_address[NET_SIM_ADDRESS_BYTES_MAX];
+    struct guest_endpoint endpoint;
+    struct store_sim *data;
+    struct store_sim *voter;
+    struct clock_sim *clock;
+    struct host *host; // NULL while the process is down
+    struct guest_host *guests;
+    struct guest_net_events guest_events;
+    uint64_t turn; // the event that ends the current turn
+    uint64_t wake; // the event at which the guest host needs a turn
+    uint64_t wake_us;
+};
+
+// Borrows the networks. `name` is the machine's host name.
+void guest_machine_init(struct guest_machine *machine, const char *name, struct net_sim *net,
+                        struct guest_links *links, uint64_t seed);
+void guest_machine_release(struct guest_machine *machine);
+
+// Each of these two does nothing if the process is already in that state.
+void guest_machine_start(struct guest_machine *machine);
+void guest_machine_crash(struct guest_machine *machine);
+
+// Sends a request and runs the simulation until the reply arrives. Returns the reply's error.
+// `on_reply` may be NULL.
+enum err guest_machine_ask(struct guest_machine *machine, const struct request *request,
+                           host_reply *on_reply, void *context);
+
+// Returns the replica of a channel in the named family, or NULL if there is none or the process is
+// down. The pointer is borrowed until the simulation continues.
+struct replica *guest_machine_replica(const struct guest_machine *machine, const char *family,
+                                      const char *channel);
+
+// Returns the ID of the named family, or 0 if the machine does not know it.
+uint32_t guest_machine_family(const struct guest_machine *machine, const char *family);
+
+#endif

@@ -1,0 +1,226 @@
+#include "sim/gossip/guest_run.h"
+
+#include "base/check.h"
+#include "sim/gossip/guest_forger.h"
+#include "sim/gossip/guest_oracle.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    ACTIONS = 200,
+    NOTES = 4,
+    WRITERS = 3, // persons 1 to 3; person 1 has two devices
+    READER = 4,
+    FAULTY = 5,
+    SIDES = 3,
+    QUOTA_OPERATIONS = 60,
+    SETTLING_S = 900
+};
+
+struct run {
+    struct guest_world world;
+    struct guest_oracle oracle;
+    struct guest_machine *forger;
+    struct guest_machine *copied; // the guest whose stores are in `data` and `voter`, or NULL
+    struct pairs data[STORE_TABLE_COUNT];
+    struct pairs voter[STORE_TABLE_COUNT];
+    bool trace;
+    uint64_t forgeries;
+};
+
+static uint64_t draw(struct run *run, uint64_t bound)
+{
+    return rng_below(&run->world.rng, bound);
+}
+
+static bool is_guest(const struct guest_machine *machine)
+{
+    return machine->guest_config.person != 0;
+}
+
+// --- actions
+
+static void write_note(struct run *run, struct guest_machine *machine)
+{
+    uint32_t person =
+        is_guest(machine) ? machine->guest_config.person : 1 + (uint32_t)draw(run, WRITERS);
+    for (uint64_t count = 1 + draw(run, 3); count > 0; count--)
+        guest_oracle_write(&run->oracle, machine, person, (uint8_t)draw(run, NOTES),
+                           draw(run, 4) != 0);
+}
+
+static void forge(struct run *run, struct guest_machine *machine)
+{
+    run->forgeries++;
+    guest_forger_act(&run->world, run->forger, machine);
+}
+
+static void partition(struct run *run, struct guest_machine *machine)
+{
+    guest_world_set_side(&run->world, machine, (uint32_t)draw(run, SIDES));
+}
+
+static void cut_off_guests(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    for (uint32_t i = 0; i < run->world.machine_count; i++)
+        guest_world_set_side(&run->world, &run->world.machines[i], i >= GUEST_WORLD_MEMBERS);
+}
+
+static void heal(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    for (uint32_t i = 0; i < run->world.machine_count; i++) {
+        guest_machine_start(&run->world.machines[i]);
+        guest_world_set_side(&run->world, &run->world.machines[i], 0);
+    }
+}
+
+static void crash(struct run *run, struct guest_machine *machine)
+{
+    guest_machine_crash(machine);
+    guest_oracle_on_crash(&run->oracle, machine);
+    if (draw(run, 2) == 0)
+        guest_machine_start(machine);
+    guest_world_set_side(&run->world, machine, machine->endpoint.side);
+}
+
+static void release_copy(struct run *run)
+{
+    for (unsigned i = 0; run->copied != NULL && i < STORE_TABLE_COUNT; i++) {
+        pairs_release(&run->data[i]);
+        pairs_release(&run->voter[i]);
+    }
+    run->copied = NULL;
+}
+
+// Copies a guest's disk, or puts the copy back once that loses none of the guest's writes.
+static void copy_or_restore(struct run *run, struct guest_machine *machine)
+{
+    struct guest_machine *copied = run->copied;
+    if (copied == NULL && guest_machine_family(machine, KEYSPACE_CONTROL) != 0 &&
+        is_guest(machine)) {
+        run->copied = machine;
+        store_sim_copy(machine->data, run->data);
+        store_sim_copy(machine->voter, run->voter);
+    } else if (copied != NULL && guest_oracle_is_uploaded(&run->oracle, copied)) {
+        guest_machine_crash(copied);
+        store_sim_put_back(copied->data, run->data);
+        store_sim_put_back(copied->voter, run->voter);
+        guest_oracle_on_restore(&run->oracle, copied);
+        guest_machine_start(copied);
+        release_copy(run);
+    }
+}
+
+static void toggle_ban(struct run *run, struct guest_machine *machine)
+{
+    uint32_t person = is_guest(machine) ? machine->guest_config.person : FAULTY;
+    (void)guest_world_set_ban(&run->world, GUEST_WORLD_CHANNEL, person, draw(run, 3) == 0);
+}
+
+static void pause_for_long(struct run *run, struct guest_machine *machine)
+{
+    (void)machine;
+    guest_world_run(&run->world, draw(run, 20 * GUEST_WORLD_SECOND_US));
+}
+
+static const struct action {
+    const char *name;
+    unsigned weight;
+    void (*run)(struct run *run, struct guest_machine *machine);
+} actions[] = {{"write", 30, write_note},
+               {"forge", 34, forge},
+               {"partition", 9, partition},
+               {"cut off the guests", 3, cut_off_guests},
+               {"heal", 6, heal},
+               {"crash", 6, crash},
+               {"copy or restore", 4, copy_or_restore},
+               {"ban or unban", 4, toggle_ban},
+               {"pause", 4, pause_for_long}};
+
+static void act(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
+    const struct action *action = actions;
+    for (uint64_t left = draw(run, 100); left >= action->weight; action++)
+        left -= action->weight;
+    if (run->trace)
+        printf("%12" PRIu64 " %s: %s\n", timeline_now_us(world->timeline), machine->endpoint.host,
+               action->name);
+    action->run(run, machine);
+    // Short gaps let an action meet a transfer that the previous one started.
+    guest_world_run(world, draw(run, draw(run, 3) == 0 ? 30000 : 600000));
+    guest_oracle_check(&run->oracle);
+}
+
+// --- phases
+
+static struct guest_machine *invite(struct guest_world *world, uint32_t person)
+{
+    struct guest_machine *guest = guest_world_add_guest(world, person);
+    CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
+    if (person == 1)
+        CHECK(guest_world_set_device(world, GUEST_WORLD_PRIVATE_CHANNEL, guest, true));
+    guest_machine_start(guest);
+    return guest;
+}
+
+static void set_up(struct run *run, uint64_t seed)
+{
+    struct guest_world *world = &run->world;
+    struct guest_limits limits = guest_limits_default();
+    limits.operations = QUOTA_OPERATIONS;
+    guest_world_init(world, seed, &limits);
+    world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
+    run->oracle.world = world;
+    run->oracle.faulty = FAULTY;
+    for (uint32_t person = 1; person <= FAULTY; person++) {
+        CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person,
+                                person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
+        run->forger = invite(world, person);
+    }
+    (void)invite(world, 1);
+    guest_world_run(world, 3 * GUEST_WORLD_SECOND_US);
+}
+
+static void settle(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    const char *pending = "";
+    heal(run, NULL);
+    guest_world_run(world, GUEST_WORLD_SECOND_US);
+    CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, FAULTY, CHANNEL_ROLE_NONE));
+    for (uint32_t person = 1; person <= FAULTY; person++)
+        CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, person, false));
+    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
+         i++) {
+        if (i < NOTES)
+            forge(run, &world->machines[draw(run, world->machine_count)]);
+        guest_world_run(world, 5 * GUEST_WORLD_SECOND_US);
+        guest_oracle_check(&run->oracle);
+        pending = guest_oracle_pending(&run->oracle);
+    }
+    if (pending != NULL)
+        guest_world_violation(world, "the machines did not converge: %s", pending);
+}
+
+void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
+{
+    struct run *run = memory_zeroed(1, sizeof *run);
+    run->trace = trace;
+    set_up(run, seed);
+    for (unsigned i = 0; i < ACTIONS && run->world.violation[0] == '\0'; i++)
+        act(run);
+    settle(run);
+    *out = (struct guest_run_result){.writes = run->oracle.count,
+                                     .forgeries = run->forgeries,
+                                     .events = timeline_steps(run->world.timeline)};
+    memcpy(out->violation, run->world.violation, sizeof out->violation);
+    release_copy(run);
+    guest_world_release(&run->world);
+    free(run);
+}

@@ -1,0 +1,15 @@
+// One blocking request to a member's guest port, for programs that have no event loop.
+#ifndef BRUSIO_ADAPTER_GUEST_GUEST_CALL_H
+#define BRUSIO_ADAPTER_GUEST_GUEST_CALL_H
+
+#include "adapter/guest/guest_certificate.h"
+
+// Connects to `address` without a certificate, sends `request` and appends the reply to `reply`.
+//
+// The request is sent only after the server has presented a member's certificate from the
+// certificate authority `authority`. Returns ERR_DENIED if the server is a guest, and ERR_NETWORK
+// if the connection or the handshake fails, or if no reply arrives in time.
+WARN_UNUSED enum err guest_call(const struct signing_key *authority, const char *address,
+                                struct slice request, struct buf *reply, struct errmsg *detail);
+
+#endif

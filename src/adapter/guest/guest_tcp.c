@@ -1,0 +1,481 @@
+#include "adapter/guest/guest_tcp.h"
+
+#include "adapter/guest/guest_stream.h"
+#include "adapter/net/net_address.h"
+#include "base/check.h"
+#include "base/list.h"
+
+#include <errno.h>
+#include <gnutls/gnutls.h>
+#include <netinet/tcp.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+enum { RECORDS_PER_TURN = 16, ACCEPTS_PER_TURN = 16, BACKLOG = 128, SWEEP_MS = 1000 };
+
+enum stage {
+    STAGE_RESOLVING,
+    STAGE_INVALID, // the address is unusable, and no socket exists
+    STAGE_CONNECTING,
+    STAGE_HANDSHAKE,
+    STAGE_OPEN,
+    STAGE_CLOSED
+};
+
+struct connection {
+    struct list link;
+    struct guest_tcp *tcp; // invalid in STAGE_CLOSED
+    uint64_t id;
+    enum stage stage;
+    bool is_outgoing;
+    bool is_abandoned;    // the owner has closed it and gets no more events
+    uint64_t deadline_ms; // UINT64_MAX for none
+    const char *failure;  // the reason to report at the deadline
+    uint16_t port;
+    int socket;
+    uv_getaddrinfo_t lookup;
+    uv_poll_t poll;
+    struct guest_stream stream;
+};
+
+struct guest_tcp {
+    uv_loop_t *loop;
+    struct signing_key authority;
+    struct guest_net_events events;
+    gnutls_certificate_credentials_t credentials;
+    struct list connections; // oldest first
+    uint64_t last_id;
+    uv_timer_t timer;
+    int listener; // -1 for none
+    uv_poll_t listener_poll;
+    unsigned open_handles;
+};
+
+// --- closing
+
+static void on_connection_closed(uv_handle_t *handle)
+{
+    struct connection *connection = handle->data;
+    guest_stream_release(&connection->stream);
+    close(connection->socket);
+    free(connection);
+}
+
+// A connection that has a socket stays in memory until control returns to the event loop.
+static void discard(struct connection *connection)
+{
+    enum stage stage = connection->stage;
+    list_remove(&connection->link);
+    connection->stage = STAGE_CLOSED;
+    if (stage == STAGE_INVALID)
+        free(connection);
+    else if (stage == STAGE_RESOLVING)
+        (void)uv_cancel((uv_req_t *)&connection->lookup); // on_resolved frees the connection
+    else
+        uv_close((uv_handle_t *)&connection->poll, on_connection_closed);
+}
+
+static void fail(struct connection *connection, const char *reason)
+{
+    const struct guest_net_events *events = &connection->tcp->events;
+    uint64_t id = connection->id;
+    bool is_reported =
+        !connection->is_abandoned && (connection->is_outgoing || connection->stage == STAGE_OPEN);
+    discard(connection);
+    if (is_reported)
+        events->closed(events->context, id, reason);
+}
+
+static struct connection *find_overdue(const struct guest_tcp *tcp)
+{
+    for (struct list *at = tcp->connections.next; at != &tcp->connections; at = at->next) {
+        struct connection *connection = LIST_ITEM(at, struct connection, link);
+        if (connection->deadline_ms <= uv_now(tcp->loop))
+            return connection;
+    }
+    return NULL;
+}
+
+static void on_listener(uv_poll_t *handle, int status, int events);
+
+static void on_sweep(uv_timer_t *handle)
+{
+    struct guest_tcp *tcp = handle->data;
+    struct connection *overdue;
+    if (tcp->listener >= 0 && !uv_is_active((uv_handle_t *)&tcp->listener_poll))
+        uv_poll_start(&tcp->listener_poll, UV_READABLE, on_listener);
+    while ((overdue = find_overdue(tcp)) != NULL)
+        fail(overdue, overdue->failure);
+}
+
+// --- reading and writing
+
+static void on_ready(uv_poll_t *handle, int status, int events);
+
+static void await(struct connection *connection, int events)
+{
+    uv_poll_start(&connection->poll, events, on_ready);
+}
+
+static void deliver(struct connection *connection)
+{
+    const struct guest_net_events *events = &connection->tcp->events;
+    struct slice message;
+    enum err error = ERR_OK;
+    while (error == ERR_OK && connection->stage == STAGE_OPEN && !connection->is_abandoned) {
+        error = guest_stream_next(&connection->stream, &message);
+        if (error == ERR_OK)
+            events->message(events->context, connection->id, &connection->stream.peer, message);
+    }
+    if (error == ERR_TOO_LARGE)
+        fail(connection, "the other end sent a message that is too large");
+}
+
+static void transfer(struct connection *connection)
+{
+    enum err error = ERR_OK;
+    for (unsigned i = 0; i < RECORDS_PER_TURN && error == ERR_OK && !connection->is_abandoned;
+         i++) {
+        error = guest_stream_read(&connection->stream);
+        deliver(connection);
+        if (connection->stage != STAGE_OPEN)
+            return;
+    }
+    if (error == ERR_OK || error == ERR_RETRY)
+        error = guest_stream_flush(&connection->stream);
+    int reading = connection->is_abandoned ? 0 : UV_READABLE;
+    if (error == ERR_RETRY)
+        await(connection, reading | UV_WRITABLE);
+    else if (error == ERR_OK && !connection->is_abandoned)
+        await(connection, reading);
+    else
+        fail(connection, "the connection was closed");
+}
+
+// Writes the IP address of the other end. An IPv4 client of an IPv6 socket gets its IPv4 address.
+static void format_host(int socket, char out[NET_ADDRESS_TEXT_BYTES])
+{
+    struct sockaddr_storage address = {0};
+    socklen_t length = sizeof address;
+    const struct in6_addr *ip = &((const struct sockaddr_in6 *)&address)->sin6_addr;
+    out[0] = '\0';
+    if (getpeername(socket, (struct sockaddr *)&address, &length) != 0)
+        return;
+    if (address.ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(ip)) {
+        (void)uv_inet_ntop(AF_INET, ip->s6_addr + 12, out, NET_ADDRESS_TEXT_BYTES);
+        return;
+    }
+    net_address_format((const struct sockaddr *)&address, out);
+    char *colon = strrchr(out, ':');
+    if (colon != NULL)
+        *colon = '\0';
+}
+
+static void shake_hands(struct connection *connection)
+{
+    struct guest_stream *stream = &connection->stream;
+    const struct guest_tcp *tcp = connection->tcp;
+    char host[NET_ADDRESS_TEXT_BYTES];
+    enum err error = guest_stream_handshake(stream);
+    if (error == ERR_RETRY) {
+        await(connection, guest_stream_handshake_writes(stream) ? UV_WRITABLE : UV_READABLE);
+        return;
+    }
+    if (error != ERR_OK) {
+        fail(connection, error == ERR_FOREIGN ? "its certificate belongs to another cluster"
+                                              : "the TLS handshake failed; is this a guest port?");
+        return;
+    }
+    connection->stage = STAGE_OPEN;
+    connection->deadline_ms = stream->peer.role == GUEST_ROLE_ANONYMOUS
+                                  ? uv_now(tcp->loop) + GUEST_ANONYMOUS_MS_MAX
+                                  : UINT64_MAX;
+    await(connection, UV_READABLE);
+    format_host(connection->socket, host);
+    tcp->events.opened(tcp->events.context, connection->id, &stream->peer, host);
+}
+
+static void begin_handshake(struct connection *connection)
+{
+    struct guest_tcp *tcp = connection->tcp;
+    int one = 1;
+    (void)setsockopt(connection->socket, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+    connection->stage = STAGE_HANDSHAKE;
+    if (guest_stream_init(&connection->stream, connection->socket, connection->is_outgoing,
+                          tcp->credentials, &tcp->authority) == ERR_OK)
+        shake_hands(connection);
+    else
+        fail(connection, "cannot create a TLS session");
+}
+
+static void on_ready(uv_poll_t *handle, int status, int events)
+{
+    struct connection *connection = handle->data;
+    int error = 0;
+    socklen_t length = sizeof error;
+    (void)events;
+    if (status != 0 || connection->stage == STAGE_CONNECTING)
+        (void)getsockopt(connection->socket, SOL_SOCKET, SO_ERROR, &error, &length);
+    if (status != 0 || error != 0)
+        fail(connection, error != 0 ? strerror(error) : "the connection failed");
+    else if (connection->stage == STAGE_CONNECTING)
+        begin_handshake(connection);
+    else if (connection->stage == STAGE_HANDSHAKE)
+        shake_hands(connection);
+    else
+        transfer(connection);
+}
+
+// --- new connections
+
+static struct connection *add_connection(struct guest_tcp *tcp, uint64_t id)
+{
+    struct connection *connection = memory_zeroed(1, sizeof *connection);
+    connection->tcp = tcp;
+    connection->id = id;
+    connection->is_outgoing = (id & GUEST_CONNECTION_OUTGOING) != 0;
+    connection->deadline_ms = uv_now(tcp->loop) + GUEST_CONNECT_MS_MAX;
+    connection->failure = "the connection timed out";
+    list_append(&tcp->connections, &connection->link);
+    return connection;
+}
+
+static void attach(struct connection *connection, int socket)
+{
+    connection->socket = socket;
+    connection->stage = STAGE_CONNECTING;
+    CHECK(uv_poll_init(connection->tcp->loop, &connection->poll, socket) == 0);
+    connection->poll.data = connection;
+}
+
+// Returns a socket that is connecting to one of the addresses, or -1 with errno set.
+static int dial(const struct connection *connection, const struct addrinfo *found)
+{
+    struct sockaddr_storage address;
+    // Successive attempts use different addresses of a host name.
+    net_address_choose(found, (unsigned)connection->id, connection->port, &address);
+    int descriptor = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (descriptor < 0 || connect(descriptor, (struct sockaddr *)&address, sizeof address) == 0 ||
+        errno == EINPROGRESS)
+        return descriptor;
+    int error = errno;
+    close(descriptor);
+    errno = error;
+    return -1;
+}
+
+static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
+{
+    struct connection *connection = lookup->data;
+    bool is_wanted = connection->stage == STAGE_RESOLVING;
+    int socket = is_wanted && status == 0 ? dial(connection, found) : -1;
+    const char *reason = status != 0 ? "the host name cannot be resolved" : strerror(errno);
+    uv_freeaddrinfo(found);
+    if (socket >= 0) {
+        attach(connection, socket);
+        await(connection, UV_WRITABLE);
+        return;
+    }
+    connection->stage = STAGE_INVALID;
+    if (is_wanted)
+        fail(connection, reason);
+    else
+        free(connection);
+}
+
+static bool is_unverified(const struct connection *connection)
+{
+    return !connection->is_outgoing && (connection->stage != STAGE_OPEN ||
+                                        connection->stream.peer.role == GUEST_ROLE_ANONYMOUS);
+}
+
+static void limit_unverified(struct guest_tcp *tcp)
+{
+    struct connection *oldest = NULL;
+    unsigned count = 0;
+    for (struct list *at = tcp->connections.next; at != &tcp->connections; at = at->next) {
+        struct connection *connection = LIST_ITEM(at, struct connection, link);
+        if (is_unverified(connection) && count++ == 0)
+            oldest = connection;
+    }
+    if (count >= GUEST_UNVERIFIED_MAX)
+        fail(oldest, "too many connections have no certificate");
+}
+
+static void on_listener(uv_poll_t *handle, int status, int events)
+{
+    struct guest_tcp *tcp = handle->data;
+    (void)status;
+    (void)events;
+    for (unsigned i = 0; i < ACCEPTS_PER_TURN; i++) {
+        int socket = accept4(tcp->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (socket < 0) {
+            // Without free descriptors the listener stays readable. The next sweep resumes it.
+            if (errno == EMFILE || errno == ENFILE)
+                uv_poll_stop(handle);
+            return;
+        }
+        limit_unverified(tcp);
+        struct connection *connection = add_connection(tcp, ++tcp->last_id);
+        attach(connection, socket);
+        begin_handshake(connection);
+    }
+}
+
+// --- the port
+
+static struct connection *find(const struct guest_tcp *tcp, uint64_t id)
+{
+    for (struct list *at = tcp->connections.next; at != &tcp->connections; at = at->next) {
+        struct connection *connection = LIST_ITEM(at, struct connection, link);
+        if (connection->id == id)
+            return connection->is_abandoned ? NULL : connection;
+    }
+    return NULL;
+}
+
+static void connect_to(void *net, uint64_t id, const char *text)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct guest_tcp *tcp = net;
+    struct connection *connection = add_connection(tcp, id);
+    struct net_address address;
+    connection->lookup.data = connection;
+    if (net_address_parse(text, &address) == ERR_OK &&
+        uv_getaddrinfo(tcp->loop, &connection->lookup, on_resolved, address.host, NULL, &hints) ==
+            0) {
+        connection->port = address.port;
+        return;
+    }
+    // The next sweep reports the failure.
+    connection->stage = STAGE_INVALID;
+    connection->failure = "the address is malformed";
+    connection->deadline_ms = 0;
+}
+
+static void send_to(void *net, uint64_t id, struct slice message)
+{
+    struct connection *connection = find(net, id);
+    if (connection == NULL || connection->stage != STAGE_OPEN)
+        return;
+    guest_stream_queue(&connection->stream, message);
+    await(connection, UV_READABLE | UV_WRITABLE);
+    if (connection->stream.output.overflown)
+        connection->deadline_ms = 0;
+}
+
+static void abandon(void *net, uint64_t id)
+{
+    struct connection *connection = find(net, id);
+    if (connection == NULL)
+        return;
+    connection->is_abandoned = true;
+    connection->deadline_ms = uv_now(connection->tcp->loop) + GUEST_CONNECT_MS_MAX;
+    if (connection->stage == STAGE_OPEN && connection->stream.output.length > 0)
+        await(connection, UV_WRITABLE);
+    else
+        discard(connection);
+}
+
+struct guest_net guest_tcp_port(struct guest_tcp *tcp)
+{
+    static const struct guest_net_ops ops = {
+        .connect = connect_to, .send = send_to, .close = abandon};
+    return (struct guest_net){.ops = &ops, .self = tcp};
+}
+
+// --- opening and closing the port
+
+static int bind_to(const struct addrinfo *found, uint16_t port)
+{
+    struct sockaddr_storage address;
+    int one = 1;
+    net_address_choose(found, 0, port, &address);
+    int descriptor = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (descriptor < 0 ||
+        (setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
+         bind(descriptor, (struct sockaddr *)&address, sizeof address) == 0 &&
+         listen(descriptor, BACKLOG) == 0))
+        return descriptor;
+    int error = errno;
+    close(descriptor);
+    errno = error;
+    return -1;
+}
+
+enum err guest_tcp_listen(struct guest_tcp *tcp, const char *text, uint16_t *port,
+                          struct errmsg *detail)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    struct net_address address;
+    struct sockaddr_in6 bound = {0}; // the port has the same offset in both address families
+    socklen_t length = sizeof bound;
+    CHECK(tcp->listener < 0);
+    if (net_address_parse(text, &address) != ERR_OK ||
+        getaddrinfo(address.host, NULL, &hints, &found) != 0)
+        return errmsg_set(detail, ERR_INVALID, "cannot resolve the guest address %s", text);
+    tcp->listener = bind_to(found, address.port);
+    int error = errno;
+    freeaddrinfo(found);
+    if (tcp->listener < 0)
+        return errmsg_set(detail, ERR_NETWORK, "cannot listen for guests on %s: %s", text,
+                          strerror(error));
+    CHECK(getsockname(tcp->listener, (struct sockaddr *)&bound, &length) == 0);
+    *port = ntohs(bound.sin6_port);
+    CHECK(uv_poll_init(tcp->loop, &tcp->listener_poll, tcp->listener) == 0);
+    tcp->listener_poll.data = tcp;
+    tcp->open_handles++;
+    uv_poll_start(&tcp->listener_poll, UV_READABLE, on_listener);
+    return ERR_OK;
+}
+
+enum err guest_tcp_open(const struct guest_tcp_config *config, struct guest_tcp **out,
+                        struct errmsg *detail)
+{
+    gnutls_certificate_credentials_t credentials;
+    if (gnutls_certificate_allocate_credentials(&credentials) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot initialize TLS for the guest port");
+    if (config->chain.length > 0 &&
+        guest_certificate_use(credentials, config->chain, &config->secret) != ERR_OK) {
+        gnutls_certificate_free_credentials(credentials);
+        return errmsg_set(detail, ERR_INVALID, "the guest certificate does not match its key");
+    }
+    struct guest_tcp *tcp = memory_new(sizeof *tcp);
+    *tcp = (struct guest_tcp){.loop = config->loop,
+                              .authority = config->authority,
+                              .events = config->events,
+                              .credentials = credentials,
+                              .listener = -1,
+                              .open_handles = 1};
+    list_init(&tcp->connections);
+    uv_timer_init(tcp->loop, &tcp->timer);
+    tcp->timer.data = tcp;
+    uv_timer_start(&tcp->timer, on_sweep, SWEEP_MS, SWEEP_MS);
+    *out = tcp;
+    return ERR_OK;
+}
+
+static void on_handle_closed(uv_handle_t *handle)
+{
+    struct guest_tcp *tcp = handle->data;
+    if (--tcp->open_handles > 0)
+        return;
+    if (tcp->listener >= 0)
+        close(tcp->listener);
+    gnutls_certificate_free_credentials(tcp->credentials);
+    free(tcp);
+}
+
+void guest_tcp_close(struct guest_tcp *tcp)
+{
+    if (tcp == NULL)
+        return;
+    // libuv runs close callbacks in reverse order, so the credentials outlive the sessions.
+    uv_close((uv_handle_t *)&tcp->timer, on_handle_closed);
+    if (tcp->listener >= 0)
+        uv_close((uv_handle_t *)&tcp->listener_poll, on_handle_closed);
+    while (!list_empty(&tcp->connections))
+        discard(LIST_ITEM(tcp->connections.next, struct connection, link));
+}

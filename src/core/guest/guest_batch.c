@@ -1,0 +1,130 @@
+#include "core/guest/guest_batch.h"
+
+#include "core/guest/guest_dots.h"
+
+// Each interval of dots costs one scan of the store, even if it has no operation.
+enum { SCANS_MAX = 2048 };
+
+void guest_progress_release(struct guest_progress *progress)
+{
+    knowledge_release(&progress->known);
+    knowledge_release(&progress->strays);
+}
+
+bool guest_progress_add(struct guest_progress *to, const struct guest_progress *from)
+{
+    return knowledge_merge(&to->known, &from->known) == ERR_OK &&
+           knowledge_merge(&to->strays, &from->strays) == ERR_OK;
+}
+
+void guest_batch_release(struct guest_batch *batch)
+{
+    buf_release(&batch->operations);
+    guest_progress_release(&batch->covered);
+}
+
+struct walk {
+    struct space *space;
+    struct buf *out;
+    bool sends_bare;
+    uint32_t operations_left;
+    uint32_t scans_left;
+    struct dot last;     // of the previous operation
+    uint64_t stopped_at; // the sequence number that did not fit, or 0
+    bool is_full;
+};
+
+static bool add_operation(void *context, const struct operation *operation,
+                          enum operation_form form, uint64_t id_head)
+{
+    struct walk *walk = context;
+    (void)id_head;
+    if ((walk->operations_left == 0 || walk->out->length >= GUEST_BATCH_BYTES) &&
+        !dot_equal(operation->dot, walk->last)) {
+        walk->stopped_at = operation->dot.sequence;
+        walk->is_full = true;
+        return false;
+    }
+    walk->last = operation->dot;
+    if (walk->operations_left > 0)
+        walk->operations_left--;
+    if (form != OPERATION_BARE || walk->sends_bare)
+        operation_encode(walk->out, operation, form);
+    return true;
+}
+
+static enum err walk_interval(struct walk *walk, uint64_t origin, struct interval interval,
+                              struct knowledge *covered)
+{
+    if (walk->scans_left == 0) {
+        walk->is_full = true;
+        return ERR_OK;
+    }
+    walk->scans_left--;
+    enum err error = space_walk_origin(walk->space, origin, interval, add_operation, walk);
+    if (walk->is_full)
+        interval.last = walk->stopped_at - 1;
+    if (error != ERR_OK || interval.last < interval.first)
+        return error;
+    return knowledge_add_interval(covered, origin, interval);
+}
+
+// knowledge_missing truncates an origin at KNOWLEDGE_INTERVALS_MAX intervals. SCANS_MAX is lower,
+// so a batch with a truncated set is never the last.
+static enum err walk_set(struct walk *walk, const struct knowledge *set, struct knowledge *covered)
+{
+    enum err error = ERR_OK;
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct intervals *intervals = &set->origins[i];
+        for (uint32_t j = 0; j < intervals->count && error == ERR_OK && !walk->is_full; j++)
+            error = walk_interval(walk, intervals->origin, intervals->list[j], covered);
+    }
+    return error;
+}
+
+// Removes the dots that the receiver would refuse from a guest (rules R23 and R25). A member
+// accepts the guest's own operations. Another guest also accepts stable ones.
+static void restrict_to_acceptable(const struct guest_local *local,
+                                   const struct guest_access *receiver, struct knowledge *set)
+{
+    struct knowledge own = {0};
+    struct knowledge refused = {0};
+    guest_dots_of_person(set, local->config.person, &own);
+    knowledge_missing(set, &own, &refused);
+    if (!receiver->is_member)
+        knowledge_missing(&refused, &receiver->replica->space.stable, &refused);
+    knowledge_missing(set, &refused, set);
+    knowledge_release(&own);
+    knowledge_release(&refused);
+}
+
+enum err guest_batch_collect(const struct guest_local *local, const struct guest_access *receiver,
+                             const struct guest_progress *have, uint32_t operations_max,
+                             struct guest_batch *out)
+{
+    struct space *space = &receiver->replica->space;
+    struct guest_progress wanted = {0};
+    struct walk walk = {.space = space,
+                        .out = &out->operations,
+                        .sends_bare = guest_local_is_member(local) || receiver->is_member,
+                        .operations_left = operations_max,
+                        .scans_left = SCANS_MAX};
+    *out = (struct guest_batch){.is_last = false};
+    buf_init(&out->operations, GUEST_MESSAGE_BYTES_MAX);
+    knowledge_missing(&space->known, &have->known, &wanted.known);
+    if (walk.sends_bare) {
+        knowledge_missing(&space->strays, &have->known, &wanted.strays);
+        knowledge_missing(&wanted.strays, &have->strays, &wanted.strays);
+    }
+    // Control records prove their own origin, so guests pass all of them on to each other.
+    if (!guest_local_is_member(local) && (receiver->is_member || !receiver->is_control)) {
+        restrict_to_acceptable(local, receiver, &wanted.known);
+        restrict_to_acceptable(local, receiver, &wanted.strays);
+    }
+    enum err error = walk_set(&walk, &wanted.known, &out->covered.known);
+    if (error == ERR_OK)
+        error = walk_set(&walk, &wanted.strays, &out->covered.strays);
+    out->is_last = !walk.is_full;
+    guest_progress_release(&wanted);
+    return error == ERR_OK && out->operations.overflown ? ERR_TOO_LARGE : error;
+}

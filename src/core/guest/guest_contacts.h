@@ -1,0 +1,34 @@
+// The addresses at which guests were last seen. Guests use them to reach each other while no member
+// is reachable. Correctness does not depend on them (rule R5), because certificates prove who
+// answers at an address.
+#ifndef BRUSIO_CORE_GUEST_GUEST_CONTACTS_H
+#define BRUSIO_CORE_GUEST_GUEST_CONTACTS_H
+
+#include "base/buf.h"
+
+#define GUEST_CONTACTS_MAX 32u
+// Room for an IPv6 address in brackets and a port.
+#define GUEST_CONTACT_BYTES_MAX 63u
+
+struct guest_contact {
+    uint64_t device;
+    char address[GUEST_CONTACT_BYTES_MAX + 1]; // "host:port"
+};
+
+// A zeroed struct is an empty list. When the list is full, the oldest entry is removed.
+struct guest_contacts {
+    struct guest_contact items[GUEST_CONTACTS_MAX]; // most recently noted first
+    uint32_t count;
+    uint64_t revision; // increases when a device is added or its address changes
+};
+
+// Returns false if the address is empty, too long or not printable.
+WARN_UNUSED bool guest_contact_init(struct guest_contact *contact, uint64_t device,
+                                    struct slice address);
+void guest_contact_encode(struct buf *out, const struct guest_contact *contact);
+// Returns false at the end of the input, and for malformed input, which also fails the cursor.
+bool guest_contact_next(struct cursor *in, struct guest_contact *out);
+
+void guest_contacts_note(struct guest_contacts *contacts, const struct guest_contact *contact);
+
+#endif

@@ -1,0 +1,35 @@
+#include "core/guest/guest_dots.h"
+
+#include "base/check.h"
+#include "port/guest_net.h"
+
+void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct knowledge *out)
+{
+    knowledge_clear(out);
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct intervals *intervals = &set->origins[i];
+        if (origin_person(intervals->origin) != person)
+            continue;
+        for (uint32_t j = 0; j < intervals->count; j++)
+            CHECK(knowledge_add_interval(out, intervals->origin, intervals->list[j]) == ERR_OK);
+    }
+}
+
+bool guest_dots_decode(struct slice bytes, struct knowledge *out)
+{
+    struct cursor in = cursor_of(bytes);
+    knowledge_clear(out);
+    knowledge_decode(&in, out);
+    if (cursor_finish(&in) == ERR_OK)
+        return true;
+    knowledge_clear(out);
+    return false;
+}
+
+struct buf guest_dots_encode(const struct knowledge *set)
+{
+    struct buf bytes;
+    buf_init(&bytes, GUEST_MESSAGE_BYTES_MAX);
+    knowledge_encode(&bytes, set);
+    return bytes;
+}

@@ -1,0 +1,39 @@
+// The connections that guests have made to this node. This module limits their number, notifies
+// the clients of changes, and closes the connections of clients that are idle or have no access.
+#ifndef BRUSIO_CORE_GUEST_GUEST_INBOUND_H
+#define BRUSIO_CORE_GUEST_GUEST_INBOUND_H
+
+#include "core/guest/guest_outbox.h"
+#include "core/guest/guest_server.h"
+
+#define GUEST_INBOUND_MAX 512u
+// Beyond this number, clients are told to disconnect when they are up to date and to poll instead.
+#define GUEST_INBOUND_STAY_MAX 384u
+// A further connection of the same person closes the oldest one.
+#define GUEST_INBOUND_PER_PERSON_MAX 8u
+#define GUEST_INBOUND_IDLE_US (UINT64_C(180) * 1000 * 1000)
+// How long a client without any channel stays connected. It can fetch the reason in that time.
+#define GUEST_INBOUND_DENIED_US (UINT64_C(5) * 1000 * 1000)
+
+struct guest_inbound {
+    struct guest_local *local;   // borrowed
+    struct guest_outbox *outbox; // borrowed
+    struct guest_server server;
+    struct list connections; // oldest first
+    uint32_t count;
+};
+
+void guest_inbound_init(struct guest_inbound *inbound, struct guest_local *local,
+                        struct guest_outbox *outbox);
+void guest_inbound_release(struct guest_inbound *inbound);
+
+void guest_inbound_on_opened(struct guest_inbound *inbound, uint64_t connection,
+                             const struct guest_identity *identity, const char *host);
+void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t connection,
+                              struct slice message);
+void guest_inbound_on_closed(struct guest_inbound *inbound, uint64_t connection);
+
+// Must run after a replica has changed. Returns the time at which it must run again otherwise.
+uint64_t guest_inbound_tick(struct guest_inbound *inbound);
+
+#endif

@@ -1,0 +1,128 @@
+#include "core/guest/guest_local.h"
+
+#include "base/check.h"
+
+#include <stdlib.h>
+
+static const char view_key[] = "guest/view";
+static const char contacts_key[] = "guest/contacts";
+
+void guest_local_init(struct guest_local *local, const struct guest_config *config)
+{
+    memset(local, 0, sizeof *local);
+    local->config = *config;
+    rng_init(&local->rng, config->seed);
+    local->quotas.limits = config->limits;
+    local->quotas.hash_seed = rng_u64(&local->rng);
+    buf_init(&local->view, GUEST_VIEW_BYTES_MAX);
+}
+
+void guest_local_release(struct guest_local *local)
+{
+    buf_release(&local->view);
+}
+
+const struct optimistic_keyspace *guest_local_family(const struct guest_local *local,
+                                                     bool is_control)
+{
+    const struct cluster_map *map = &local->node.agreement->map;
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        const struct optimistic_keyspace *family = &map->optimistic[i];
+        if (family->is_family && family->is_signed &&
+            strcmp(family->name, is_control ? KEYSPACE_CONTROL : KEYSPACE_ANNOTATIONS) == 0)
+            return family;
+    }
+    return NULL;
+}
+
+// --- the view
+
+void guest_local_refresh_view(struct guest_local *local)
+{
+    const struct cluster_map *map = &local->node.agreement->map;
+    if (map->epoch == 0 || (map->epoch == local->view_epoch && !local->addresses_changed))
+        return;
+    buf_clear(&local->view);
+    if (guest_view_encode(&local->view, map, &local->addresses, &local->config.authority_secret) ==
+        ERR_OK)
+        local->view_epoch = map->epoch;
+    local->addresses_changed = false;
+}
+
+// Takes over `map`, which is the decoded form of `view`.
+static void install_view(struct guest_local *local, struct slice view, struct cluster_map *map)
+{
+    buf_clear(&local->view);
+    buf_append_slice(&local->view, view);
+    local->view_epoch = map->epoch;
+    memset(&local->addresses, 0, sizeof local->addresses);
+    for (unsigned i = 0; i < map->node_count; i++)
+        memcpy(local->addresses.of[map->nodes[i].id], map->nodes[i].peer_address,
+               sizeof map->nodes[i].peer_address);
+    local->addresses_changed = true;
+    agreement_learn(local->node.agreement, local->effects, map);
+}
+
+// Members announce new addresses without a new epoch, so their view also wins a tie.
+static bool is_newer(struct guest_local *local, const struct cluster_map *map,
+                     enum guest_role sender)
+{
+    const struct cluster_map *own = &local->node.agreement->map;
+    if (own->epoch > 0 && !cluster_id_equal(map->cluster, own->cluster)) {
+        local->cluster_was_replaced |= sender == GUEST_ROLE_MEMBER;
+        return false;
+    }
+    return map->epoch > local->view_epoch ||
+           (map->epoch == local->view_epoch && sender == GUEST_ROLE_MEMBER);
+}
+
+bool guest_local_adopt_view(struct guest_local *local, struct slice view, enum guest_role sender)
+{
+    if (view.length == 0 || slice_equal(view, buf_slice(&local->view)))
+        return true;
+    struct cluster_map *map = memory_zeroed(1, sizeof *map);
+    bool is_valid = guest_view_decode(view, &local->config.authority, map) == ERR_OK;
+    if (is_valid && is_newer(local, map, sender)) {
+        install_view(local, view, map);
+        overlay_put(&local->gossip->overlay, local->effects, STORE_META, slice_of_text(view_key),
+                    buf_slice(&local->view));
+    }
+    cluster_map_release(map);
+    free(map);
+    return is_valid;
+}
+
+// --- the store
+
+// A member sends the view and the contacts again if the stored ones are missing or damaged.
+void guest_local_load(struct guest_local *local)
+{
+    struct overlay *store = &local->gossip->overlay;
+    struct cluster_map *map = memory_zeroed(1, sizeof *map);
+    struct guest_contact contact;
+    struct slice bytes;
+    if (overlay_get(store, STORE_META, slice_of_text(view_key), &bytes) == ERR_OK &&
+        guest_view_decode(bytes, &local->config.authority, map) == ERR_OK)
+        install_view(local, bytes, map);
+    free(map);
+    if (overlay_get(store, STORE_META, slice_of_text(contacts_key), &bytes) != ERR_OK)
+        return;
+    for (struct cursor in = cursor_of(bytes); guest_contact_next(&in, &contact);)
+        guest_contacts_note(&local->contacts, &contact);
+    local->saved_contacts = local->contacts.revision;
+}
+
+void guest_local_save(struct guest_local *local)
+{
+    const struct guest_contacts *contacts = &local->contacts;
+    struct buf bytes;
+    if (local->saved_contacts == contacts->revision)
+        return;
+    local->saved_contacts = contacts->revision;
+    buf_init(&bytes, 2 * sizeof contacts->items);
+    for (uint32_t i = contacts->count; i-- > 0;)
+        guest_contact_encode(&bytes, &contacts->items[i]);
+    overlay_put(&local->gossip->overlay, local->effects, STORE_META, slice_of_text(contacts_key),
+                buf_slice(&bytes));
+    buf_release(&bytes);
+}

@@ -1,0 +1,398 @@
+#include "core/guest/guest_outbound.h"
+
+#include "base/check.h"
+
+#include <stdlib.h>
+
+enum {
+    SECOND_US = 1000 * 1000,
+    RETRY_US_MIN = 250 * 1000,
+    GRACE_US = SECOND_US, // how long a guest looks for another member before it turns to guests
+    GREETING_US = 20 * SECOND_US,
+    REPLY_US = 60 * SECOND_US
+};
+
+#define REVISIT_US (UINT64_C(3600) * SECOND_US)
+
+struct guest_target {
+    struct list link;
+    char address[ADDRESS_BYTES_MAX + 1];
+    uint64_t device; // 0 for a member
+    bool is_listed;
+    uint64_t connection; // 0 if there is none
+    bool is_open;
+    // When to connect. On an open connection, when to poll or to give up waiting for a reply.
+    uint64_t next_us;
+    uint64_t failing_since_us; // 0 if the last attempt succeeded
+    struct guest_visit visit;
+};
+
+static struct guest_target *target_at(struct list *link)
+{
+    return LIST_ITEM(link, struct guest_target, link);
+}
+
+static bool is_member(const struct guest_target *target)
+{
+    return target->device == 0;
+}
+
+static uint64_t now_of(const struct guest_outbound *outbound)
+{
+    return outbound->local->effects->now_us;
+}
+
+// Returns a time between three and five quarters of `delay_us` from now.
+static uint64_t jittered_us(struct guest_outbound *outbound, uint64_t delay_us)
+{
+    return now_of(outbound) + delay_us - delay_us / 4 +
+           rng_below(&outbound->local->rng, delay_us / 2 + 1);
+}
+
+static void emit(struct guest_outbound *outbound, enum guest_action_kind kind, uint64_t connection,
+                 struct slice bytes)
+{
+    guest_outbox_add(outbound->outbox, outbound->local, kind, connection, bytes);
+}
+
+static void report(struct guest_outbound *outbound, enum guest_link_state state,
+                   enum guest_action_kind kind, const char *text)
+{
+    if (outbound->state != state)
+        emit(outbound, kind, 0, slice_of_text(text));
+    outbound->state = state;
+}
+
+void guest_outbound_init(struct guest_outbound *outbound, struct guest_local *local,
+                         struct guest_outbox *outbox)
+{
+    *outbound = (struct guest_outbound){.local = local, .outbox = outbox};
+    list_init(&outbound->targets);
+}
+
+void guest_outbound_release(struct guest_outbound *outbound)
+{
+    while (!list_empty(&outbound->targets)) {
+        struct guest_target *target = target_at(list_take_first(&outbound->targets));
+        guest_visit_release(&target->visit);
+        free(target);
+    }
+}
+
+// --- ending a visit
+
+static void hurry(struct guest_outbound *outbound, uint64_t delay_us)
+{
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        struct guest_target *target = target_at(at);
+        uint64_t next_us = jittered_us(outbound, delay_us);
+        if (target->connection == 0 && next_us < target->next_us) {
+            target->next_us = next_us;
+            target->failing_since_us = 0;
+        }
+    }
+}
+
+static void hang_up(struct guest_outbound *outbound, struct guest_target *target, uint64_t delay_us)
+{
+    if (target->connection != 0)
+        emit(outbound, GUEST_ACTION_CLOSE, target->connection, slice_of(NULL, 0));
+    guest_visit_release(&target->visit);
+    target->connection = 0;
+    target->is_open = false;
+    target->next_us = jittered_us(outbound, delay_us);
+    if (outbound->home != target)
+        return;
+    outbound->home = NULL;
+    outbound->cut_off_us = now_of(outbound) + GRACE_US;
+    hurry(outbound, RETRY_US_MIN);
+}
+
+// The delay before the next attempt is a quarter of the time for which the target has been failing.
+static void give_up(struct guest_outbound *outbound, struct guest_target *target,
+                    const char *reason)
+{
+    uint64_t now_us = now_of(outbound);
+    if (target->failing_since_us == 0)
+        target->failing_since_us = now_us;
+    uint64_t delay_us = RETRY_US_MIN + (now_us - target->failing_since_us) / 4;
+    hang_up(outbound, target, delay_us < GUEST_RETRY_US_MAX ? delay_us : GUEST_RETRY_US_MAX);
+    if (!is_member(target) || now_us < outbound->cut_off_us || outbound->state == GUEST_LINK_DENIED)
+        return;
+    struct buf text;
+    buf_init(&text, ERRMSG_BYTES_MAX);
+    buf_append_format(&text, "%s: %.200s%c", target->address, reason, '\0');
+    report(outbound, GUEST_LINK_DOWN, GUEST_REPORT_OFFLINE, (const char *)text.bytes);
+    buf_release(&text);
+}
+
+// --- the list of targets
+
+// Marks the target as listed, and adds it if it is new.
+static void list_target(struct guest_outbound *outbound, struct slice address, uint64_t device)
+{
+    uint32_t members = 0;
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        struct guest_target *target = target_at(at);
+        if (target->device == device && slice_equal(slice_of_text(target->address), address)) {
+            target->is_listed = true;
+            return;
+        }
+        members += is_member(target) && target->is_listed;
+    }
+    struct guest_target *target = memory_zeroed(1, sizeof *target);
+    if (address.length == 0 || (device == 0 && members >= GUEST_MEMBER_TARGETS_MAX) ||
+        !address_copy(target->address, address)) {
+        free(target);
+        return;
+    }
+    target->device = device;
+    target->is_listed = true;
+    list_append(&outbound->targets, &target->link);
+}
+
+static void list_seeds(struct guest_outbound *outbound)
+{
+    struct slice seeds = outbound->local->config.seeds;
+    for (size_t start = 0, end = 0; end <= seeds.length && seeds.length > 0; end++) {
+        if (end < seeds.length && seeds.bytes[end] != ',')
+            continue;
+        list_target(outbound, slice_of(seeds.bytes + start, end - start), 0);
+        start = end + 1;
+    }
+}
+
+static void update_targets(struct guest_outbound *outbound)
+{
+    struct guest_local *local = outbound->local;
+    struct list *targets = &outbound->targets;
+    for (struct list *at = targets->next; at != targets; at = at->next)
+        target_at(at)->is_listed = false;
+    list_seeds(outbound);
+    for (unsigned id = 1; id <= NODES_MAX; id++)
+        list_target(outbound, slice_of_text(local->addresses.of[id]), 0);
+    for (uint32_t i = 0; i < local->contacts.count; i++) {
+        const struct guest_contact *contact = &local->contacts.items[i];
+        if (contact->device != 0 && contact->device != local->config.self.device)
+            list_target(outbound, slice_of_text(contact->address), contact->device);
+    }
+    for (struct list *at = targets->next, *next; at != targets; at = next) {
+        struct guest_target *target = target_at(at);
+        next = at->next;
+        if (target->is_listed)
+            continue;
+        hang_up(outbound, target, 0);
+        list_remove(&target->link);
+        free(target);
+    }
+    local->addresses_changed = false;
+    outbound->contacts_revision = local->contacts.revision;
+}
+
+static bool shares_channel(const struct guest_local *local, uint64_t device)
+{
+    for (struct replica *control = guest_access_next_control(local, NULL); control != NULL;
+         control = guest_access_next_control(local, control))
+        if (control_access_of_device(control, device).role != CHANNEL_ROLE_NONE)
+            return true;
+    return false;
+}
+
+void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
+                              struct slice address)
+{
+    struct guest_contact contact;
+    if (outbound->home != NULL || !shares_channel(outbound->local, device))
+        return;
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        struct guest_target *target = target_at(at);
+        if (target->device == device && target->is_open)
+            return;
+        if (target->device == device && target->connection == 0)
+            target->next_us = 0;
+    }
+    if (guest_contact_init(&contact, device, address))
+        guest_contacts_note(&outbound->local->contacts, &contact);
+}
+
+// --- events
+
+static struct guest_target *find(const struct guest_outbound *outbound, uint64_t connection)
+{
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next)
+        if (target_at(at)->connection == connection)
+            return target_at(at);
+    return NULL;
+}
+
+void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connection,
+                              const struct guest_identity *identity)
+{
+    struct guest_target *target = find(outbound, connection);
+    if (target == NULL)
+        return;
+    bool is_expected = is_member(target) ? identity->role == GUEST_ROLE_MEMBER
+                                         : identity->role == GUEST_ROLE_GUEST &&
+                                               identity->device == target->device;
+    if (!is_expected) {
+        give_up(outbound, target, "its certificate is not that of a member");
+        return;
+    }
+    target->is_open = true;
+    guest_visit_init(&target->visit, identity);
+}
+
+static void on_greeted(struct guest_outbound *outbound, struct guest_target *target)
+{
+    const struct guest_visit *visit = &target->visit;
+    if (visit->space_count == 0 && !visit->lacks_channel) {
+        if (is_member(target) && (outbound->home == NULL || outbound->home == target))
+            report(outbound, GUEST_LINK_DENIED, GUEST_REPORT_NO_ACCESS, target->address);
+        give_up(outbound, target, "it grants this device no channel");
+        return;
+    }
+    target->failing_since_us = 0;
+    if (!is_member(target))
+        return;
+    report(outbound, GUEST_LINK_UP, GUEST_REPORT_CONNECTED, target->address);
+    if (outbound->home == NULL && visit->may_stay)
+        outbound->home = target;
+    outbound->cut_off_us =
+        outbound->home != NULL ? UINT64_MAX : now_of(outbound) + 2 * GUEST_POLL_US;
+}
+
+void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connection,
+                               struct slice bytes)
+{
+    struct guest_target *target = find(outbound, connection);
+    struct guest_message message;
+    if (target == NULL || !target->is_open)
+        return;
+    if (guest_message_decode(bytes, &message) != ERR_OK ||
+        !guest_visit_on_message(&target->visit, outbound->local, &message)) {
+        give_up(outbound, target, "it sent an invalid reply");
+        return;
+    }
+    if (message.kind != GUEST_CHANGED)
+        target->next_us =
+            jittered_us(outbound, target->visit.lacks_channel ? SECOND_US : GUEST_POLL_US);
+    if (message.kind == GUEST_WELCOME)
+        on_greeted(outbound, target);
+}
+
+void guest_outbound_on_closed(struct guest_outbound *outbound, uint64_t connection,
+                              const char *reason)
+{
+    struct guest_target *target = find(outbound, connection);
+    if (target == NULL)
+        return;
+    target->connection = 0;
+    give_up(outbound, target, reason);
+}
+
+// --- ticks
+
+static bool is_any_waiting(const struct guest_outbound *outbound, bool only_members)
+{
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        const struct guest_target *target = target_at(at);
+        if (target->is_open && guest_visit_is_waiting(&target->visit) &&
+            (!only_members || (is_member(target) && target->visit.is_greeted)))
+            return true;
+    }
+    return false;
+}
+
+bool guest_outbound_is_busy(const struct guest_outbound *outbound)
+{
+    return is_any_waiting(outbound, false);
+}
+
+static void report_quota(struct guest_outbound *outbound, struct guest_target *target)
+{
+    const struct replica *replica = replica_find(outbound->local->gossip, target->visit.over_quota);
+    if (replica != NULL && target == outbound->home)
+        emit(outbound, GUEST_REPORT_OVER_QUOTA, 0, slice_of_text(replica->channel));
+    target->visit.over_quota = 0;
+}
+
+static void advance(struct guest_outbound *outbound, struct guest_target *target)
+{
+    struct guest_visit *visit = &target->visit;
+    bool is_due = target->next_us <= now_of(outbound);
+    struct buf request;
+    if (guest_visit_is_waiting(visit)) {
+        if (is_due)
+            give_up(outbound, target, "it did not reply in time");
+        return;
+    }
+    if (is_due) {
+        guest_visit_poll(visit);
+        target->next_us = jittered_us(outbound, GUEST_POLL_US);
+    }
+    // A greeting is enough while another member is being synchronized. Nothing is then sent twice.
+    bool is_redundant = is_member(target) && target != outbound->home && visit->is_greeted &&
+                        is_any_waiting(outbound, true);
+    buf_init(&request, GUEST_MESSAGE_BYTES_MAX);
+    if (!is_redundant && guest_visit_next(visit, outbound->local, &request)) {
+        emit(outbound, GUEST_ACTION_SEND, target->connection, buf_slice(&request));
+        target->next_us = now_of(outbound) + (visit->asked == GUEST_HELLO ? GREETING_US : REPLY_US);
+    } else if (is_member(target) && target != outbound->home) {
+        hang_up(outbound, target, outbound->home != NULL ? REVISIT_US : GUEST_POLL_US);
+    }
+    report_quota(outbound, target);
+    buf_release(&request);
+}
+
+// Returns the time at which the target needs the next tick.
+static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target *target)
+{
+    uint64_t now_us = now_of(outbound);
+    if (!is_member(target) && now_us < outbound->cut_off_us) {
+        if (target->connection != 0)
+            hang_up(outbound, target, 0);
+        return outbound->cut_off_us;
+    }
+    if (target->is_open) {
+        advance(outbound, target);
+    } else if (target->connection == 0 && target->next_us <= now_us) {
+        target->connection = GUEST_CONNECTION_OUTGOING | ++outbound->last_connection;
+        target->next_us = now_us + REPLY_US;
+        emit(outbound, GUEST_ACTION_CONNECT, target->connection, slice_of_text(target->address));
+    }
+    return target->connection != 0 && !target->is_open ? UINT64_MAX : target->next_us;
+}
+
+// A local write makes a guest that has no home try again soon.
+static void watch_writes(struct guest_outbound *outbound)
+{
+    const struct list *replicas = &outbound->local->gossip->replicas;
+    uint64_t mark = 0;
+    for (const struct list *at = replicas->next; at != replicas; at = at->next)
+        mark += LIST_ITEM(at, const struct replica, link)->space.next;
+    if (mark != outbound->writes_mark && outbound->home == NULL)
+        hurry(outbound, SECOND_US);
+    outbound->writes_mark = mark;
+}
+
+uint64_t guest_outbound_tick(struct guest_outbound *outbound)
+{
+    const struct guest_local *local = outbound->local;
+    uint64_t wake_us = UINT64_MAX;
+    if (!outbound->has_started)
+        outbound->cut_off_us = now_of(outbound) + GRACE_US;
+    if (!outbound->has_started || local->addresses_changed ||
+        local->contacts.revision != outbound->contacts_revision)
+        update_targets(outbound);
+    outbound->has_started = true;
+    watch_writes(outbound);
+    // The home comes first, because it takes precedence over the other members.
+    if (outbound->home != NULL)
+        advance(outbound, outbound->home);
+    for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {
+        uint64_t next_us = tick_target(outbound, target_at(at));
+        if (next_us < wake_us)
+            wake_us = next_us;
+    }
+    return wake_us;
+}

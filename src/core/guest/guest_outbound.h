@@ -1,0 +1,56 @@
+// The connections that a guest makes. This module decides whom to connect to, and when.
+//
+// A guest visits every member when it starts and then once an hour, so that each member knows its
+// address. It stays connected to one member, its *home*, which notifies it of changes. While it
+// cannot reach any member, it connects to the other guests of its channels.
+#ifndef BRUSIO_CORE_GUEST_GUEST_OUTBOUND_H
+#define BRUSIO_CORE_GUEST_GUEST_OUTBOUND_H
+
+#include "core/guest/guest_outbox.h"
+#include "core/guest/guest_visit.h"
+
+#define GUEST_MEMBER_TARGETS_MAX 16u
+// An idle guest greets its home this often, which keeps the connection alive.
+#define GUEST_POLL_US (UINT64_C(60) * 1000 * 1000)
+// The longest delay between attempts to reach an address.
+#define GUEST_RETRY_US_MAX (UINT64_C(120) * 1000 * 1000)
+
+struct guest_target;
+
+enum guest_link_state { GUEST_LINK_UNKNOWN, GUEST_LINK_UP, GUEST_LINK_DOWN, GUEST_LINK_DENIED };
+
+struct guest_outbound {
+    struct guest_local *local;   // borrowed
+    struct guest_outbox *outbox; // borrowed
+    struct list targets;
+    struct guest_target *home; // NULL if there is none
+    uint64_t last_connection;
+    uint64_t cut_off_us;        // from this time on, the guest regards all members as unreachable
+    uint64_t contacts_revision; // of the contacts from which the targets were made
+    uint64_t writes_mark;       // changes with every local write
+    bool has_started;
+    enum guest_link_state state; // of the link to the members, as last reported
+};
+
+void guest_outbound_init(struct guest_outbound *outbound, struct guest_local *local,
+                         struct guest_outbox *outbox);
+void guest_outbound_release(struct guest_outbound *outbound);
+
+void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connection,
+                              const struct guest_identity *identity);
+void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connection,
+                               struct slice message);
+void guest_outbound_on_closed(struct guest_outbound *outbound, uint64_t connection,
+                              const char *reason);
+// A broadcast on the local network says that the device is at `address`.
+void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
+                              struct slice address);
+
+// Must run after a replica has changed, and after each of the events above. Returns the time at
+// which it must run again otherwise.
+uint64_t guest_outbound_tick(struct guest_outbound *outbound);
+
+// Returns whether an exchange with a member or a guest is in progress.
+bool guest_outbound_is_busy(const struct guest_outbound *outbound);
+
+#endif

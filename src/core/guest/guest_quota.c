@@ -1,0 +1,172 @@
+#include "core/guest/guest_quota.h"
+
+#include "base/rule.h"
+#include "core/gossip/stability.h"
+#include "core/guest/guest_dots.h"
+#include "core/space/space_change.h"
+
+enum {
+    OPERATIONS = 50000,
+    BYTES = 64 << 20,
+    HEADERS_PER_KEY = 15,
+    ORIGINS = 2048,
+    INTERVALS = 8192,
+    CHANNEL_INTERVALS = 128 << 10,
+    USAGE_US = 10 * 1000 * 1000,
+    HEADER_BYTES = 200,      // the approximate size of a signed header without its context
+    INTERVAL_BYTES_MAX = 22, // the encoded size of an interval that has its own origin
+};
+
+// A refusal between members would block their sessions from closing (rule R18).
+_Static_assert(HEADERS_PER_KEY < VERSIONS_MAX / NODES_MAX, "a key has room for all uploads");
+_Static_assert(2 * CHANNEL_INTERVALS * INTERVAL_BYTES_MAX < STABILITY_BYTES_MAX,
+               "a stability record has room for the guests' dots in both of its sets");
+
+struct guest_limits guest_limits_default(void)
+{
+    return (struct guest_limits){.operations = OPERATIONS,
+                                 .bytes = BYTES,
+                                 .headers_per_key = HEADERS_PER_KEY,
+                                 .origins = ORIGINS,
+                                 .intervals = INTERVALS,
+                                 .channel_intervals = CHANNEL_INTERVALS};
+}
+
+static uint64_t size_of(const struct operation *operation)
+{
+    return HEADER_BYTES + operation->context.count * sizeof(struct dot) + operation->value.length;
+}
+
+static bool count_operation(void *context, const struct operation *operation,
+                            enum operation_form form, uint64_t id_head)
+{
+    struct guest_usage *usage = context;
+    (void)form;
+    (void)id_head;
+    usage->operations++;
+    usage->bytes += size_of(operation);
+    return true;
+}
+
+static void count_stored(struct guest_usage *usage, struct space *space,
+                         const struct intervals *intervals)
+{
+    struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
+    // An unreadable store stops the node, so an incomplete count has no consequences.
+    enum err error = space_walk_origin(space, intervals->origin, all, count_operation, usage);
+    (void)error;
+}
+
+// Counts the origins and intervals of `set`, which is the space's K or its strays.
+static void count_set(struct guest_quota *quota, const struct knowledge *set, bool counts_store)
+{
+    const struct knowledge *known = &quota->space->known;
+    for (uint32_t i = 0; i < set->count; i++) {
+        const struct intervals *intervals = &set->origins[i];
+        uint32_t person = origin_person(intervals->origin);
+        if (person != 0)
+            quota->channel_intervals += intervals->count;
+        if (person != quota->usage->person)
+            continue;
+        quota->intervals += intervals->count;
+        if (set != known && knowledge_of(known, intervals->origin) != NULL)
+            continue;
+        quota->origins++;
+        if (counts_store)
+            count_stored(quota->usage, quota->space, intervals);
+    }
+}
+
+struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *space,
+                                     uint32_t person, uint64_t now_us)
+{
+    uint64_t words[] = {space->id, person};
+    uint64_t hash = hash64(slice_of(words, sizeof words), quotas->hash_seed);
+    struct guest_usage *usage = &quotas->usages[hash % GUEST_USAGES_MAX];
+    struct guest_quota quota = {.limits = &quotas->limits, .space = space, .usage = usage};
+    bool is_stale =
+        usage->space != space->id || usage->person != person || usage->expires_us <= now_us;
+    if (is_stale)
+        *usage = (struct guest_usage){
+            .space = space->id, .person = person, .expires_us = now_us + USAGE_US};
+    count_set(&quota, &space->known, is_stale);
+    count_set(&quota, &space->strays, is_stale);
+    return quota;
+}
+
+static uint32_t count_headers(const struct versions *versions)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < versions->count; i++)
+        count += !versions->list[i].is_gone;
+    return count;
+}
+
+// A key at its limit still accepts an operation that replaces at least one header, so that the
+// author can resolve conflicts. This function applies the operation to a copy of the headers.
+static bool key_has_room(const struct guest_quota *quota, const struct operation *operation,
+                         enum operation_form form)
+{
+    static const struct knowledge none;
+    struct versions *versions = &quota->space->versions;
+    if (space_hand_load_tidy(quota->space, operation->key) != ERR_OK)
+        return false;
+    uint32_t before = count_headers(versions);
+    if (before < quota->limits->headers_per_key)
+        return true;
+    struct sha256 id = operation_id_of(operation);
+    (void)versions_apply(versions, operation, &id, form, false, false, &none);
+    return count_headers(versions) <= before;
+}
+
+static bool dots_have_room(const struct guest_quota *quota, uint64_t origins, uint64_t intervals)
+{
+    const struct guest_limits *limits = quota->limits;
+    return (origins == 0 || quota->origins + origins <= limits->origins) &&
+           (intervals == 0 || (quota->intervals + intervals <= limits->intervals &&
+                               quota->channel_intervals + intervals <= limits->channel_intervals));
+}
+
+bool guest_quota_charge(struct guest_quota *quota, const struct operation *operation,
+                        enum operation_form form)
+{
+    const struct space *space = quota->space;
+    const struct knowledge *set = form == OPERATION_BARE ? &space->strays : &space->known;
+    const struct intervals *before = knowledge_of(set, operation->dot.origin);
+    struct guest_usage *usage = quota->usage;
+    uint64_t factor = operation->dead ? 2 : 1;
+    bool adds_origin = before == NULL && knowledge_of(&space->known, operation->dot.origin) == NULL;
+    bool adds_interval =
+        before == NULL || knowledge_intervals_with(set, operation->dot) > before->count;
+    bool fits = operation->dot.sequence <= GUEST_SEQUENCE_MAX &&
+                usage->operations < factor * quota->limits->operations &&
+                usage->bytes + size_of(operation) <= factor * quota->limits->bytes &&
+                dots_have_room(quota, adds_origin, adds_interval) &&
+                key_has_room(quota, operation, form);
+    if (!fits && RULE(GUEST_QUOTA))
+        return false;
+    usage->operations++;
+    usage->bytes += size_of(operation);
+    quota->origins += adds_origin;
+    quota->intervals += adds_interval;
+    quota->channel_intervals += adds_interval;
+    return true;
+}
+
+bool guest_quota_allows_claim(const struct guest_quota *quota, const struct knowledge *claim)
+{
+    struct knowledge merged = {0};
+    uint64_t intervals = 0;
+    guest_dots_of_person(&quota->space->known, quota->usage->person, &merged);
+    bool fits = knowledge_merge(&merged, claim) == ERR_OK;
+    for (uint32_t i = 0; i < merged.count; i++) {
+        intervals += merged.origins[i].count;
+        if (knowledge_greatest(&merged, merged.origins[i].origin) > GUEST_SEQUENCE_MAX)
+            fits = false;
+    }
+    fits = fits &&
+           dots_have_room(quota, merged.count > quota->origins ? merged.count - quota->origins : 0,
+                          intervals > quota->intervals ? intervals - quota->intervals : 0);
+    knowledge_release(&merged);
+    return fits || !RULE(GUEST_QUOTA);
+}

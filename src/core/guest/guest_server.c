@@ -1,0 +1,343 @@
+#include "core/guest/guest_server.h"
+
+#include "base/check.h"
+#include "core/guest/guest_batch.h"
+#include "core/guest/guest_dots.h"
+#include "core/guest/guest_intake.h"
+#include "core/guest/guest_repair.h"
+
+#include <stdlib.h>
+
+enum { NOTICE_BYTES_MAX = 64 << 10 };
+
+void guest_server_release(struct guest_server *server)
+{
+    free(server->rosters);
+}
+
+void guest_client_release(struct guest_client *client)
+{
+    free(client->channels);
+}
+
+// --- the client's channels
+
+// Returns the index of the channel's roster. Reuses the roster of a deleted channel if possible.
+static uint32_t roster_of(struct guest_server *server, const struct gossip *gossip,
+                          uint64_t control)
+{
+    uint32_t at = 0;
+    for (uint32_t i = 0; i < server->roster_count; i++)
+        if (server->rosters[i].control == control)
+            return i;
+    while (at < server->roster_count && replica_find(gossip, server->rosters[at].control) != NULL)
+        at++;
+    if (at == server->roster_count)
+        server->rosters =
+            memory_resize(server->rosters, ++server->roster_count * sizeof *server->rosters);
+    server->rosters[at] = (struct guest_roster){.control = control};
+    return at;
+}
+
+// A channel that has a grant but no notes yet may have no replica. A member then creates it.
+static const struct replica *notes_of(struct guest_local *local, const struct replica *control)
+{
+    const struct optimistic_keyspace *family = guest_local_family(local, false);
+    struct slice name = slice_of_text(control->channel);
+    if (guest_local_is_member(local) &&
+        peering_keep_channel(local->node.peering, family, name, 0) != ERR_OK)
+        return NULL;
+    return replica_find_named(local->gossip, family->id, name);
+}
+
+void guest_server_list_channels(struct guest_server *server, struct guest_local *local,
+                                struct guest_client *client)
+{
+    client->channel_count = 0;
+    for (const struct replica *control = guest_access_next_control(local, NULL); control != NULL;
+         control = guest_access_next_control(local, control)) {
+        if (guest_access_of(local, &client->identity, control->space.id).replica == NULL)
+            continue;
+        const struct replica *notes = notes_of(local, control);
+        if (notes == NULL)
+            continue;
+        client->channels =
+            memory_resize(client->channels, (client->channel_count + 1) * sizeof *client->channels);
+        client->channels[client->channel_count++] = (struct guest_channel){
+            .control = control->space.id,
+            .notes = notes->space.id,
+            .roster = guest_local_is_member(local)
+                          ? roster_of(server, local->gossip, control->space.id)
+                          : UINT32_MAX};
+    }
+}
+
+static uint64_t revision_of(const struct guest_local *local, uint64_t space)
+{
+    const struct replica *replica = replica_find(local->gossip, space);
+    return replica != NULL ? replica->space.revision : UINT64_MAX;
+}
+
+uint64_t guest_server_mark(const struct guest_server *server, const struct guest_local *local,
+                           const struct guest_client *client)
+{
+    uint64_t mark = guest_view_hash(buf_slice(&local->view));
+    for (uint32_t i = 0; i < client->channel_count; i++) {
+        const struct guest_channel *channel = &client->channels[i];
+        uint64_t words[] = {
+            channel->control, revision_of(local, channel->control),
+            revision_of(local, channel->notes),
+            channel->roster != UINT32_MAX ? server->rosters[channel->roster].contacts.revision : 0};
+        mark = hash64(slice_of(words, sizeof words), mark);
+    }
+    return mark;
+}
+
+// --- greetings
+
+// A guest names only its port. The host comes from the connection, so a guest cannot direct other
+// guests to a third party (rule R24).
+static void note_address(struct guest_server *server, struct guest_local *local,
+                         const struct guest_client *client, uint64_t port)
+{
+    struct guest_contact contact;
+    struct buf address;
+    buf_init(&address, 2 * sizeof contact.address);
+    buf_append_format(&address, "%s:%u", client->host, (unsigned)port);
+    if (port != 0 && port <= UINT16_MAX && client->channel_count > 0 &&
+        guest_contact_init(&contact, client->identity.device, buf_slice(&address))) {
+        for (uint32_t i = 0; i < client->channel_count && guest_local_is_member(local); i++)
+            guest_contacts_note(&server->rosters[client->channels[i].roster].contacts, &contact);
+        if (!guest_local_is_member(local))
+            guest_contacts_note(&local->contacts, &contact);
+    }
+    buf_release(&address);
+}
+
+static void append_channel(struct buf *out, const struct guest_local *local,
+                           const struct guest_channel *channel)
+{
+    buf_append_counted(out, slice_of_text(replica_find(local->gossip, channel->control)->channel));
+    buf_append_u64_be(out, channel->control);
+    buf_append_varint(out, revision_of(local, channel->control));
+    buf_append_u64_be(out, channel->notes);
+    buf_append_varint(out, revision_of(local, channel->notes));
+}
+
+// Appends at most `*room` contacts, and subtracts them from `*room`. The most recent comes last.
+static void append_contacts(struct buf *out, const struct guest_local *local,
+                            const struct guest_roster *roster, uint64_t except, uint32_t *room)
+{
+    struct replica *control = replica_find(local->gossip, roster->control);
+    for (uint32_t i = roster->contacts.count; i-- > 0 && *room > 0;) {
+        const struct guest_contact *contact = &roster->contacts.items[i];
+        if (contact->device == except ||
+            control_access_of_device(control, contact->device).role == CHANNEL_ROLE_NONE)
+            continue;
+        guest_contact_encode(out, contact);
+        (*room)--;
+    }
+}
+
+// Tells a revoked or banned guest why it has lost a channel, so that it stops accepting writes.
+static void append_notices(struct buf *out, const struct guest_local *local,
+                           const struct guest_identity *identity)
+{
+    struct buf records;
+    buf_init(&records, NOTICE_BYTES_MAX);
+    for (struct replica *control = guest_access_next_control(local, NULL); control != NULL;
+         control = guest_access_next_control(local, control)) {
+        struct control_access grant = control_access_of_device(control, identity->device);
+        if (grant.number == 0 || grant.role != CHANNEL_ROLE_NONE)
+            continue;
+        buf_clear(&records);
+        guest_access_append_records(&records, control, identity);
+        if (records.length == 0)
+            continue;
+        buf_append_u64_be(out, control->space.id);
+        buf_append_counted(out, buf_slice(&records));
+    }
+    buf_release(&records);
+}
+
+static void welcome(struct guest_server *server, struct guest_local *local,
+                    const struct guest_client *client, uint64_t view_hash, struct buf *reply)
+{
+    struct slice view = buf_slice(&local->view);
+    struct buf channels, contacts, notices;
+    uint32_t room = GUEST_CONTACTS_MAX;
+    buf_init(&channels, GUEST_MESSAGE_BYTES_MAX);
+    buf_init(&contacts, GUEST_MESSAGE_BYTES_MAX);
+    buf_init(&notices, GUEST_MESSAGE_BYTES_MAX);
+    for (uint32_t i = 0; i < client->channel_count; i++) {
+        const struct guest_channel *channel = &client->channels[i];
+        append_channel(&channels, local, channel);
+        if (channel->roster != UINT32_MAX)
+            append_contacts(&contacts, local, &server->rosters[channel->roster],
+                            client->identity.device, &room);
+    }
+    append_notices(&notices, local, &client->identity);
+    bool sends_view = client->channel_count > 0 && view_hash != guest_view_hash(view);
+    struct guest_message message = {.kind = GUEST_WELCOME,
+                                    .welcome = {.may_stay = client->may_stay,
+                                                .view = sends_view ? view : slice_of(NULL, 0),
+                                                .channels = buf_slice(&channels),
+                                                .contacts = buf_slice(&contacts),
+                                                .notices = buf_slice(&notices)}};
+    guest_message_encode(reply, &message);
+    buf_release(&channels);
+    buf_release(&contacts);
+    buf_release(&notices);
+}
+
+static bool on_hello(struct guest_server *server, struct guest_local *local,
+                     struct guest_client *client, const struct guest_message_hello *hello,
+                     struct buf *reply)
+{
+    if (hello->version < GUEST_PROTOCOL_VERSION)
+        return false;
+    if (!guest_local_is_member(local) &&
+        !guest_local_adopt_view(local, hello->view, GUEST_ROLE_GUEST))
+        return false;
+    guest_server_list_channels(server, local, client);
+    // One address per connection, so that a guest cannot keep waking the others.
+    if (!client->is_greeted)
+        note_address(server, local, client, hello->port);
+    welcome(server, local, client, hello->view_hash, reply);
+    client->is_greeted = true;
+    client->told_mark = guest_server_mark(server, local, client);
+    return true;
+}
+
+// --- transfers
+
+static bool done(enum guest_outcome outcome, struct buf *reply)
+{
+    guest_message_encode(reply, &(struct guest_message){.kind = GUEST_DONE, .done = {outcome}});
+    return outcome != GUEST_MALFORMED;
+}
+
+// The client has no access yet, so the reply must not show whether this guest has the channel. The
+// records need no access check, because only the control key can sign them.
+static bool on_introduce(struct guest_local *local, const struct guest_message_introduce *request,
+                         struct buf *reply)
+{
+    struct guest_access access = {.replica = replica_find(local->gossip, request->space),
+                                  .is_control = true};
+    if (!guest_local_is_member(local) && access.replica != NULL &&
+        access.replica->space.setting.has_owner)
+        (void)guest_intake_operations(local, &access, request->operations,
+                                      GUEST_PUSH_OPERATIONS_MAX);
+    return done(GUEST_ACCEPTED, reply);
+}
+
+static void encode_batch(const struct guest_local *local, const struct replica *replica,
+                         const struct guest_batch *batch, struct stamp stability, struct buf *reply)
+{
+    static const struct knowledge none;
+    const struct space *space = &replica->space;
+    struct buf covered = guest_dots_encode(batch->is_last ? &none : &batch->covered.known);
+    struct buf strays = guest_dots_encode(batch->is_last ? &none : &batch->covered.strays);
+    struct buf known = guest_dots_encode(batch->is_last ? &space->known : &none);
+    struct buf live;
+    buf_init(&live, DIGEST_BYTES_MAX);
+    digest_encode(&live, &space->digests.total);
+    struct guest_message message = {.kind = GUEST_BATCH,
+                                    .batch = {.is_last = batch->is_last,
+                                              .is_damaged = space->damaged,
+                                              .restored = local->gossip->world.restored,
+                                              .stability = replica->stability_number,
+                                              .operations = buf_slice(&batch->operations),
+                                              .covered = buf_slice(&covered),
+                                              .covered_strays = buf_slice(&strays),
+                                              .known = buf_slice(&known),
+                                              .live = buf_slice(&live)}};
+    if (stamp_compare(stability, replica->stability_number) < 0)
+        message.batch.record = buf_slice(&replica->stability);
+    guest_message_encode(reply, &message);
+    buf_release(&covered);
+    buf_release(&strays);
+    buf_release(&known);
+    buf_release(&live);
+}
+
+static bool on_pull(struct guest_local *local, const struct guest_access *access,
+                    const struct guest_message_pull *request, struct buf *reply)
+{
+    struct guest_progress have = {0};
+    struct guest_batch batch = {0};
+    bool ok = guest_dots_decode(request->have, &have.known) &&
+              guest_dots_decode(request->have_strays, &have.strays) &&
+              guest_batch_collect(local, access, &have, GUEST_PULL_OPERATIONS, &batch) == ERR_OK;
+    if (ok)
+        encode_batch(local, access->replica, &batch, request->stability, reply);
+    guest_batch_release(&batch);
+    guest_progress_release(&have);
+    return ok;
+}
+
+static bool on_push(struct guest_local *local, const struct guest_access *access,
+                    const struct guest_message_push *request, struct buf *reply)
+{
+    // A removed member's disk may be discarded (rule R17).
+    if (local->gossip->parts_for_good)
+        return done(GUEST_REFUSED, reply);
+    guest_intake_record(local, access->replica, request->record);
+    enum guest_outcome outcome =
+        guest_intake_operations(local, access, request->operations, GUEST_PUSH_OPERATIONS_MAX);
+    if (outcome == GUEST_ACCEPTED && request->claim.length > 0)
+        outcome = guest_intake_claim(local, access, request->claim);
+    return done(outcome, reply);
+}
+
+// Returns false for a message that is not a request about a space.
+static bool space_of(const struct guest_message *request, uint64_t *out)
+{
+    switch (request->kind) {
+    case GUEST_PULL:
+        *out = request->pull.space;
+        return true;
+    case GUEST_PUSH:
+        *out = request->push.space;
+        return true;
+    case GUEST_COMPARE:
+        *out = request->compare.space;
+        return true;
+    case GUEST_LIST:
+        *out = request->list.space;
+        return true;
+    case GUEST_FETCH:
+        *out = request->fetch.space;
+        return true;
+    default:
+        return false;
+    }
+}
+
+bool guest_server_answer(struct guest_server *server, struct guest_local *local,
+                         struct guest_client *client, const struct guest_message *request,
+                         struct buf *reply)
+{
+    uint64_t id;
+    if (request->kind == GUEST_HELLO)
+        return on_hello(server, local, client, &request->hello, reply);
+    if (request->kind == GUEST_INTRODUCE)
+        return on_introduce(local, &request->introduce, reply);
+    if (!space_of(request, &id))
+        return false;
+    struct guest_access access = guest_access_of(local, &client->identity, id);
+    if (access.replica == NULL)
+        return done(GUEST_DENIED, reply);
+    if (request->kind == GUEST_PULL)
+        return on_pull(local, &access, &request->pull, reply);
+    if (request->kind == GUEST_PUSH)
+        return on_push(local, &access, &request->push, reply);
+    struct space *space = &access.replica->space;
+    if (!guest_local_is_member(local) || space->damaged)
+        return done(GUEST_REFUSED, reply);
+    if (request->kind == GUEST_COMPARE)
+        return guest_repair_serve_compare(space, &request->compare, reply);
+    if (request->kind == GUEST_LIST)
+        return guest_repair_serve_list(space, &request->list, reply);
+    return guest_repair_serve_fetch(space, &request->fetch, reply);
+}

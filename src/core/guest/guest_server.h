@@ -1,0 +1,58 @@
+// The dispatcher of the guest port. A member or a guest uses it to answer a guest's requests.
+//
+// Invariants
+//  1. Every request that names a space passes guest_access_of before anything is read or written.
+//  2. The reply for a space without access is the same as for a space that does not exist.
+//  3. A greeting lists only the channels to which the client has access, and their guests.
+#ifndef BRUSIO_CORE_GUEST_GUEST_SERVER_H
+#define BRUSIO_CORE_GUEST_GUEST_SERVER_H
+
+#include "core/guest/guest_access.h"
+#include "core/guest/guest_message.h"
+
+// The recently seen guests of one channel.
+struct guest_roster {
+    uint64_t control; // the space ID of the channel's control channel
+    struct guest_contacts contacts;
+};
+
+// A zeroed struct is ready for use.
+struct guest_server {
+    struct guest_roster *rosters; // owned; only a member has any
+    uint32_t roster_count;
+};
+
+struct guest_channel {
+    uint64_t control; // space IDs
+    uint64_t notes;
+    uint32_t roster; // the index in the server's rosters, or UINT32_MAX
+};
+
+// A guest that has connected to this node.
+struct guest_client {
+    struct guest_identity identity;
+    char host[GUEST_CONTACT_BYTES_MAX + 1]; // the IP address that it connected from
+    struct guest_channel *channels;         // owned; those that it had access to at the last check
+    uint32_t channel_count;
+    bool may_stay; // set by the caller: there is room to keep the connection open
+    bool is_greeted;
+    uint64_t told_mark; // guest_server_mark at the time of the last greeting
+};
+
+void guest_server_release(struct guest_server *server);
+void guest_client_release(struct guest_client *client);
+
+// Appends the reply to a request. Returns false if the connection must be closed without a reply.
+WARN_UNUSED bool guest_server_answer(struct guest_server *server, struct guest_local *local,
+                                     struct guest_client *client,
+                                     const struct guest_message *request, struct buf *reply);
+
+// Lists the client's channels again. This reads every control channel.
+void guest_server_list_channels(struct guest_server *server, struct guest_local *local,
+                                struct guest_client *client);
+
+// Returns a hash that changes when the client has something new to fetch. It reads no store.
+uint64_t guest_server_mark(const struct guest_server *server, const struct guest_local *local,
+                           const struct guest_client *client);
+
+#endif

@@ -1,0 +1,217 @@
+#include "core/guest/guest_sync.h"
+
+#include "base/rule.h"
+#include "core/guest/guest_dots.h"
+#include "core/guest/guest_intake.h"
+#include "core/space/space_revert.h"
+
+void guest_sync_release(struct guest_sync *sync)
+{
+    guest_progress_release(&sync->have);
+    knowledge_release(&sync->known);
+    guest_repair_release(&sync->repair);
+    *sync = (struct guest_sync){.stage = GUEST_SYNC_DONE};
+}
+
+void guest_sync_begin(struct guest_sync *sync, const struct space *space)
+{
+    guest_sync_release(sync);
+    sync->stage = GUEST_SYNC_PULL;
+    sync->space = space->id;
+    sync->may_merge = true;
+    sync->pushed_revision = space->revision;
+    knowledge_copy(&sync->have.known, &space->known);
+    knowledge_copy(&sync->have.strays, &space->strays);
+}
+
+static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
+{
+    if (outcome > sync->outcome)
+        sync->outcome = outcome;
+}
+
+// --- pulling
+
+static void ask_pull(const struct guest_sync *sync, const struct replica *replica,
+                     struct buf *request)
+{
+    struct buf known = guest_dots_encode(&sync->have.known);
+    struct buf strays = guest_dots_encode(&sync->have.strays);
+    struct guest_message message = {.kind = GUEST_PULL,
+                                    .pull = {.space = sync->space,
+                                             .stability = replica->stability_number,
+                                             .have = buf_slice(&known),
+                                             .have_strays = buf_slice(&strays)}};
+    guest_message_encode(request, &message);
+    buf_release(&known);
+    buf_release(&strays);
+}
+
+static bool add_covered(struct guest_sync *sync, const struct guest_message_batch *batch)
+{
+    struct guest_progress covered = {0};
+    bool ok = guest_dots_decode(batch->covered, &covered.known) &&
+              guest_dots_decode(batch->covered_strays, &covered.strays) &&
+              guest_progress_add(&sync->have, &covered);
+    guest_progress_release(&covered);
+    return ok;
+}
+
+static bool end_pull(struct guest_sync *sync, struct guest_local *local,
+                     const struct guest_access *server, const struct guest_message_batch *batch)
+{
+    struct cursor live = cursor_of(batch->live);
+    digest_decode(&live, &sync->live);
+    if (cursor_finish(&live) != ERR_OK || !guest_dots_decode(batch->known, &sync->known))
+        return false;
+    if (!sync->may_merge)
+        note_outcome(sync, GUEST_REFUSED);
+    sync->may_merge =
+        sync->may_merge && server->is_member &&
+        space_apply_close(&server->replica->space, local->effects, &sync->known) == ERR_OK;
+    if (sync->may_merge)
+        publishing_retry(local->effects, server->replica);
+    sync->stage = GUEST_SYNC_PUSH;
+    sync->stability = batch->stability;
+    knowledge_copy(&sync->have.known, &sync->known);
+    knowledge_clear(&sync->have.strays);
+    return true;
+}
+
+static bool on_batch(struct guest_sync *sync, struct guest_local *local,
+                     const struct guest_access *server, const struct guest_message_batch *batch)
+{
+    if (sync->batches++ == 0)
+        sync->restored = batch->restored;
+    guest_intake_record(local, server->replica, batch->record);
+    enum guest_outcome outcome =
+        guest_intake_operations(local, server, batch->operations, 2 * GUEST_PULL_OPERATIONS);
+    if (outcome == GUEST_MALFORMED)
+        return false;
+    if (outcome != GUEST_ACCEPTED || batch->is_damaged || batch->restored != sync->restored)
+        sync->may_merge = false;
+    return batch->is_last ? end_pull(sync, local, server, batch) : add_covered(sync, batch);
+}
+
+// --- pushing
+
+// Selects the guest's own dots that the member would still lack after the push (rule R24). The
+// member must have every operation that may have superseded them: those that the person wrote at a
+// member, and those in the horizon, whose tombstones are gone.
+static void select_claim(const struct guest_sync *sync, const struct guest_local *local,
+                         const struct space *space, struct knowledge *out)
+{
+    guest_dots_of_person(&space->known, 0, out);
+    bool may_claim = sync->outcome == GUEST_ACCEPTED && !space->damaged &&
+                     knowledge_contains(&sync->known, out) &&
+                     knowledge_contains(&sync->known, &space->horizon);
+    knowledge_clear(out);
+    if (!may_claim)
+        return;
+    guest_dots_of_person(&space->known, local->config.person, out);
+    knowledge_missing(out, &sync->known, out);
+}
+
+// Returns false if the batch has nothing to send.
+static bool encode_push(struct guest_sync *sync, const struct guest_local *local,
+                        const struct guest_access *server, const struct guest_batch *batch,
+                        struct buf *request)
+{
+    const struct replica *replica = server->replica;
+    struct knowledge dots = {0};
+    struct guest_message message = {
+        .kind = GUEST_PUSH,
+        .push = {.space = sync->space, .operations = buf_slice(&batch->operations)}};
+    if (server->is_member && batch->is_last)
+        select_claim(sync, local, &replica->space, &dots);
+    struct buf claim = guest_dots_encode(&dots);
+    if (!knowledge_is_empty(&dots))
+        message.push.claim = buf_slice(&claim);
+    if (!server->is_member && stamp_compare(sync->stability, replica->stability_number) < 0)
+        message.push.record = buf_slice(&replica->stability);
+    sync->stability = replica->stability_number;
+    bool has_content =
+        batch->operations.length + message.push.claim.length + message.push.record.length > 0;
+    if (has_content)
+        guest_message_encode(request, &message);
+    buf_release(&claim);
+    knowledge_release(&dots);
+    return has_content;
+}
+
+static bool ask_push(struct guest_sync *sync, struct guest_local *local,
+                     const struct guest_access *server, struct buf *request)
+{
+    bool has_request = false;
+    while (!has_request && !sync->is_last_push) {
+        struct guest_batch batch;
+        bool ok = guest_batch_collect(local, server, &sync->have, GUEST_PUSH_OPERATIONS, &batch) ==
+                      ERR_OK &&
+                  guest_progress_add(&sync->have, &batch.covered);
+        sync->is_last_push = batch.is_last || !ok;
+        sync->pushed_revision = server->replica->space.revision;
+        if (ok)
+            has_request = encode_push(sync, local, server, &batch, request);
+        else
+            note_outcome(sync, GUEST_REFUSED);
+        guest_batch_release(&batch);
+    }
+    return has_request;
+}
+
+// --- the stages
+
+static void end_push(struct guest_sync *sync, struct guest_local *local, struct space *space)
+{
+    sync->stage = GUEST_SYNC_DONE;
+    if (!sync->may_merge || !RULE(GUEST_REPAIR))
+        return;
+    if (digest_equal(&space->digests.total, &sync->live)) {
+        space_mark_repaired(space, local->effects);
+    } else if (guest_repair_is_safe(space, &sync->known)) {
+        guest_repair_begin(&sync->repair, &sync->known, rng_u64(&local->rng));
+        sync->stage = GUEST_SYNC_REPAIR;
+    }
+}
+
+bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
+                     const struct guest_access *server, struct buf *request)
+{
+    struct space *space = &server->replica->space;
+    if (sync->stage == GUEST_SYNC_PULL) {
+        ask_pull(sync, server->replica, request);
+        return true;
+    }
+    if (sync->stage == GUEST_SYNC_PUSH) {
+        if (ask_push(sync, local, server, request))
+            return true;
+        end_push(sync, local, space);
+    }
+    if (sync->stage != GUEST_SYNC_REPAIR)
+        return false;
+    if (guest_repair_next(&sync->repair, space, request))
+        return true;
+    if (sync->repair.has_failed)
+        note_outcome(sync, GUEST_REFUSED);
+    else
+        space_mark_repaired(space, local->effects);
+    sync->stage = GUEST_SYNC_DONE;
+    return false;
+}
+
+bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
+                         const struct guest_access *server, const struct guest_message *reply)
+{
+    if (reply->kind == GUEST_DONE && reply->done.outcome < GUEST_MALFORMED) {
+        enum guest_outcome outcome = (enum guest_outcome)reply->done.outcome;
+        note_outcome(sync, outcome);
+        // A push continues after a refusal, because later batches may be accepted.
+        if (sync->stage != GUEST_SYNC_PUSH || outcome == GUEST_DENIED)
+            sync->stage = GUEST_SYNC_DONE;
+        return true;
+    }
+    if (sync->stage == GUEST_SYNC_PULL && reply->kind == GUEST_BATCH)
+        return on_batch(sync, local, server, &reply->batch);
+    return sync->stage == GUEST_SYNC_REPAIR &&
+           guest_repair_on_reply(&sync->repair, local, server->replica, reply);
+}

@@ -1,0 +1,238 @@
+#include "core/guest/guest_visit.h"
+
+#include "base/check.h"
+#include "core/guest/guest_intake.h"
+
+#include <stdlib.h>
+
+void guest_visit_init(struct guest_visit *visit, const struct guest_identity *server)
+{
+    *visit = (struct guest_visit){
+        .server = *server, .asked = GUEST_MESSAGE_KIND_COUNT, .needs_greeting = true};
+}
+
+void guest_visit_release(struct guest_visit *visit)
+{
+    guest_sync_release(&visit->sync);
+    free(visit->spaces);
+    visit->spaces = NULL;
+    visit->space_count = 0;
+}
+
+void guest_visit_poll(struct guest_visit *visit)
+{
+    visit->needs_greeting = true;
+    for (uint32_t i = 0; i < visit->space_count; i++)
+        if (visit->spaces[i].outcome != GUEST_ACCEPTED)
+            visit->spaces[i].is_synced = false;
+}
+
+static bool is_with_member(const struct guest_visit *visit)
+{
+    return visit->server.role == GUEST_ROLE_MEMBER;
+}
+
+// --- requests
+
+// Another guest may have been offline since before this guest was invited. It then needs this
+// guest's control records, for each channel that both have.
+static bool ask_introduce(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    struct replica *next = NULL;
+    struct buf records;
+    for (struct replica *control = guest_access_next_control(local, NULL); control != NULL;
+         control = guest_access_next_control(local, control)) {
+        uint64_t id = control->space.id;
+        if (id > visit->introduced && (next == NULL || id < next->space.id) &&
+            guest_access_of(local, &visit->server, id).replica != NULL)
+            next = control;
+    }
+    if (next == NULL)
+        return false;
+    visit->introduced = next->space.id;
+    buf_init(&records, GUEST_BATCH_BYTES);
+    guest_access_append_records(&records, next, &local->config.self);
+    struct guest_message message = {
+        .kind = GUEST_INTRODUCE,
+        .introduce = {.space = next->space.id, .operations = buf_slice(&records)}};
+    guest_message_encode(request, &message);
+    buf_release(&records);
+    return true;
+}
+
+static void ask_hello(struct guest_visit *visit, const struct guest_local *local,
+                      struct buf *request)
+{
+    struct slice view = buf_slice(&local->view);
+    struct guest_message message = {.kind = GUEST_HELLO,
+                                    .hello = {.version = GUEST_PROTOCOL_VERSION,
+                                              .port = local->config.port,
+                                              .view_hash = guest_view_hash(view)}};
+    if (!is_with_member(visit) && visit->introduced != 0)
+        message.hello.view = view;
+    visit->needs_greeting = false;
+    guest_message_encode(request, &message);
+}
+
+static void end_sync(struct guest_visit *visit)
+{
+    struct guest_shared_space *shared = &visit->spaces[visit->next++];
+    if (visit->sync.outcome == GUEST_OVER_QUOTA && shared->outcome != GUEST_OVER_QUOTA)
+        visit->over_quota = shared->id;
+    shared->is_synced = true;
+    shared->synced_revision = shared->revision;
+    shared->synced_local_revision = visit->sync.pushed_revision;
+    shared->outcome = visit->sync.outcome;
+    guest_sync_release(&visit->sync);
+}
+
+static bool is_outdated(const struct guest_shared_space *shared, const struct guest_local *local)
+{
+    const struct replica *replica = replica_find(local->gossip, shared->id);
+    return replica != NULL && (!shared->is_synced || shared->synced_revision != shared->revision ||
+                               shared->synced_local_revision != replica->space.revision);
+}
+
+// Continues the pass over the shared spaces. Returns false at the end of the pass.
+static bool ask_sync(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    while (visit->next < visit->space_count) {
+        const struct guest_shared_space *shared = &visit->spaces[visit->next];
+        bool has_begun = visit->sync.space != 0;
+        if (!has_begun && !is_outdated(shared, local)) {
+            visit->next++;
+            continue;
+        }
+        struct guest_access server = guest_access_of(local, &visit->server, shared->id);
+        if (server.replica != NULL && !has_begun)
+            guest_sync_begin(&visit->sync, &server.replica->space);
+        if (server.replica == NULL)
+            visit->sync.outcome = GUEST_DENIED;
+        else if (guest_sync_next(&visit->sync, local, &server, request))
+            return true;
+        end_sync(visit);
+    }
+    return false;
+}
+
+static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    if (!visit->is_greeted && !is_with_member(visit) && ask_introduce(visit, local, request))
+        return true;
+    if (ask_sync(visit, local, request))
+        return true;
+    if (visit->needs_greeting) {
+        ask_hello(visit, local, request);
+        return true;
+    }
+    visit->next = 0;
+    return ask_sync(visit, local, request);
+}
+
+bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    CHECK(request->length == 0);
+    if (guest_visit_is_waiting(visit) || !ask(visit, local, request))
+        return false;
+    visit->asked = (enum guest_message_kind)request->bytes[0];
+    return true;
+}
+
+// --- the server's greeting
+
+struct space_list {
+    struct guest_shared_space *items;
+    uint32_t count;
+};
+
+// Reads one space of a channel. Adds it to `list` if this guest shares it with the server.
+static void take_space(struct guest_visit *visit, struct guest_local *local, struct cursor *in,
+                       struct slice channel, bool is_control, struct space_list *list)
+{
+    const struct optimistic_keyspace *family = guest_local_family(local, is_control);
+    struct guest_shared_space shared = {.id = cursor_u64_be(in)};
+    uint64_t revision = cursor_varint(in);
+    if (in->failed || family == NULL || shared.id == 0)
+        return;
+    if (is_with_member(visit) &&
+        peering_keep_channel(local->node.peering, family, channel, shared.id) != ERR_OK)
+        visit->lacks_channel = true;
+    if (guest_access_of(local, &visit->server, shared.id).replica == NULL)
+        return;
+    for (uint32_t i = 0; i < visit->space_count; i++)
+        if (visit->spaces[i].id == shared.id)
+            shared = visit->spaces[i];
+    shared.revision = revision;
+    list->items = memory_resize(list->items, (list->count + 1) * sizeof *list->items);
+    list->items[list->count++] = shared;
+}
+
+static bool take_channels(struct guest_visit *visit, struct guest_local *local,
+                          struct slice channels)
+{
+    struct cursor in = cursor_of(channels);
+    struct space_list list = {.items = NULL};
+    visit->lacks_channel = false;
+    for (uint32_t count = 0; cursor_left(&in) > 0; count++) {
+        struct slice name = cursor_counted(&in);
+        if (count == GOSSIP_CHANNELS_MAX || !keyspace_name_is_valid(name))
+            in.failed = true;
+        take_space(visit, local, &in, name, true, &list);
+        take_space(visit, local, &in, name, false, &list);
+    }
+    free(visit->spaces);
+    visit->spaces = list.items;
+    visit->space_count = list.count;
+    visit->next = 0;
+    return !in.failed;
+}
+
+static bool take_notices(struct guest_local *local, struct slice notices)
+{
+    struct cursor in = cursor_of(notices);
+    for (uint32_t count = 0; count < GOSSIP_CHANNELS_MAX && cursor_left(&in) > 0; count++) {
+        struct guest_access signer = {.replica = replica_find(local->gossip, cursor_u64_be(&in)),
+                                      .is_control = true};
+        struct slice records = cursor_counted(&in);
+        if (signer.replica != NULL && signer.replica->space.setting.has_owner &&
+            guest_intake_operations(local, &signer, records, GUEST_PUSH_OPERATIONS_MAX) ==
+                GUEST_MALFORMED)
+            return false;
+    }
+    return cursor_finish(&in) == ERR_OK;
+}
+
+static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
+                       const struct guest_message_welcome *welcome)
+{
+    struct cursor contacts = cursor_of(welcome->contacts);
+    struct guest_contact contact;
+    if (!guest_local_adopt_view(local, welcome->view, visit->server.role) ||
+        local->cluster_was_replaced || !take_notices(local, welcome->notices))
+        return false;
+    while (is_with_member(visit) && guest_contact_next(&contacts, &contact))
+        guest_contacts_note(&local->contacts, &contact);
+    visit->is_greeted = true;
+    visit->may_stay = welcome->may_stay;
+    return take_channels(visit, local, welcome->channels);
+}
+
+bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local,
+                            const struct guest_message *message)
+{
+    enum guest_message_kind asked = visit->asked;
+    if (message->kind == GUEST_CHANGED) {
+        visit->needs_greeting = true;
+        return true;
+    }
+    visit->asked = GUEST_MESSAGE_KIND_COUNT;
+    if (asked == GUEST_MESSAGE_KIND_COUNT)
+        return false;
+    if (asked == GUEST_HELLO)
+        return message->kind == GUEST_WELCOME && on_welcome(visit, local, &message->welcome);
+    if (asked == GUEST_INTRODUCE)
+        return message->kind == GUEST_DONE;
+    // The next request ends the sync if the server has lost its access in the meantime.
+    struct guest_access server = guest_access_of(local, &visit->server, visit->sync.space);
+    return server.replica == NULL || guest_sync_on_reply(&visit->sync, local, &server, message);
+}

@@ -1,0 +1,31 @@
+"""Members, honest guests and a faulty guest over many seeds, and the rules whose removal a seed must detect."""
+
+import unittest
+
+import seeds
+
+SEEDS = 40
+RULES = ("grant", "revocation", "author", "origin", "context", "claim", "bare", "repair", "keep-unknown", "quota")
+
+
+class Guests(seeds.SeedsTest):
+    command = ["guests"]
+    broken_seeds = SEEDS
+
+    def test_many_seeds(self) -> None:
+        self.run_all(seeds.FAST, 1, SEEDS)
+
+    def test_a_seed_prints_the_same_trace_every_time(self) -> None:
+        first, second = (self.simulate(seeds.FAST, "--seeds", "9", "--trace", "--verbose").stdout for _ in range(2))
+        self.assertGreater(len(first.splitlines()), 100)
+        self.assertEqual(first, second)
+
+    @seeds.needs_mutants
+    def test_each_disabled_rule_is_detected(self) -> None:
+        for rule in RULES:
+            with self.subTest(rule=rule):
+                self.caught(f"guest-{rule}")
+
+
+if __name__ == "__main__":
+    unittest.main()

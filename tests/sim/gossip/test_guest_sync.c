@@ -1,0 +1,142 @@
+#include "guest_bench.h"
+#include "testing.h"
+
+enum { ANNA = 1, BEN = 2, CLEO = 3 };
+
+#define TEST_IN_WORLD(name) TEST_WITH(name, guest_bench_open, guest_bench_close)
+
+static void stop_members(struct guest_world *world)
+{
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        guest_machine_crash(&world->machines[i]);
+}
+
+static void start_all(struct guest_world *world)
+{
+    for (uint32_t i = 0; i < world->machine_count; i++)
+        guest_machine_start(&world->machines[i]);
+}
+
+TEST_IN_WORLD(test_guest_sync__guests_sync_without_members_even_if_one_was_invited_later)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    guest_bench_write(world, anna, ANNA, 0, "to edit");
+    guest_bench_write(world, anna, ANNA, 1, "to delete");
+    guest_bench_run(world, 3);
+    guest_machine_crash(anna);
+    guest_bench_write(world, world->machines, CLEO, 0, "from a member");
+    guest_machine_crash(&world->machines[2]); // changes the epoch, so Anna needs a newer view
+    guest_bench_run(world, 15);
+    guest_bench_write(world, world->machines, CLEO, 1, "from a later epoch");
+    struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_WRITE);
+    stop_members(world);
+    guest_machine_start(anna);
+    guest_bench_run(world, 1);
+    guest_bench_write(world, anna, ANNA, 0, "edited");
+    guest_bench_write(world, anna, ANNA, 1, "");
+    guest_bench_write(world, ben, BEN, 0, "new");
+    guest_bench_run(world, 5);
+    assert_true(guest_bench_shows(world, ben, ANNA, 0, "edited"));
+    assert_true(guest_bench_shows(world, ben, ANNA, 1, ""));
+    assert_true(guest_bench_shows(world, anna, BEN, 0, "new"));
+    assert_true(guest_bench_shows(world, anna, CLEO, 0, "from a member"));
+    assert_true(guest_bench_shows(world, anna, CLEO, 1, "from a later epoch"));
+    start_all(world);
+    guest_bench_run(world, 20);
+    assert_true(guest_bench_shows(world, &world->machines[1], ANNA, 0, "edited"));
+    assert_true(guest_bench_shows(world, &world->machines[1], BEN, 0, "new"));
+}
+
+TEST_IN_WORLD(test_guest_sync__edits_at_members_and_offline_devices_leave_no_gap_or_tombstone)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *writers[] = {
+        &world->machines[0], guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE),
+        &world->machines[1], guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE)};
+    for (unsigned i = 0; i < 4; i++) {
+        guest_world_set_side(world, writers[i], i % 2);
+        guest_bench_write(world, writers[i], ANNA, 0, "draft");
+        guest_bench_write(world, writers[i], ANNA, 0, i < 3 ? "edit" : "");
+        guest_world_set_side(world, writers[i], 0);
+        guest_bench_run(world, 5);
+    }
+    guest_bench_run(world, 200);
+    for (uint32_t i = 0; i < world->machine_count; i++) {
+        const struct space *space = guest_bench_space(&world->machines[i]);
+        assert_int_equal(knowledge_dots(&space->known), 8);
+        assert_int_equal(space->digests.total.count + space->certificates + space->covered, 0);
+    }
+}
+
+TEST_IN_WORLD(test_guest_sync__a_guest_that_missed_a_collected_tombstone_drops_the_note)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    guest_bench_write(world, anna, ANNA, 0, "deleted elsewhere");
+    guest_bench_run(world, 3);
+    guest_world_set_side(world, anna, 1);
+    guest_bench_write(world, anna, ANNA, 1, "written offline");
+    guest_bench_write(world, world->machines, ANNA, 0, "");
+    guest_bench_run(world, 200);
+    assert_int_equal(guest_bench_space(world->machines)->certificates, 0);
+    guest_world_set_side(world, anna, 0);
+    guest_bench_run(world, 90);
+    for (uint32_t i = 0; i < world->machine_count; i++) {
+        assert_true(guest_bench_shows(world, &world->machines[i], ANNA, 0, ""));
+        assert_true(guest_bench_shows(world, &world->machines[i], ANNA, 1, "written offline"));
+    }
+}
+
+TEST_IN_WORLD(test_guest_sync__what_a_revoked_guest_gave_only_to_guests_is_undone)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_WRITE);
+    guest_bench_write(world, ben, BEN, 0, "uploaded");
+    guest_bench_run(world, 5);
+    guest_world_set_side(world, anna, 1);
+    guest_world_set_side(world, ben, 1);
+    assert_true(guest_world_grant(world, GUEST_WORLD_CHANNEL, BEN, CHANNEL_ROLE_NONE));
+    guest_bench_write(world, ben, BEN, 0, "spam");
+    guest_bench_write(world, ben, BEN, 1, "more spam");
+    guest_bench_run(world, 5);
+    assert_true(guest_bench_shows(world, anna, BEN, 0, "spam"));
+    guest_world_set_side(world, anna, 0);
+    guest_bench_run(world, 10);
+    assert_true(guest_bench_shows(world, anna, BEN, 0, "uploaded"));
+    assert_true(guest_bench_shows(world, anna, BEN, 1, ""));
+}
+
+TEST_IN_WORLD(test_guest_sync__a_channel_of_many_batches_is_copied_in_both_directions)
+{
+    enum { NOTES = 200, NOTE_BYTES = 4000 };
+    static char text[NOTE_BYTES + 1];
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    memset(text, 'x', NOTE_BYTES);
+    guest_world_set_side(world, anna, 1);
+    for (unsigned note = 0; note < NOTES; note++)
+        guest_bench_write(world, anna, ANNA, (uint8_t)note, text);
+    guest_world_set_side(world, anna, 0);
+    guest_bench_run(world, 5);
+    struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_READ);
+    assert_int_equal(guest_bench_space(ben)->digests.total.count, NOTES);
+    assert_true(world->links.bytes < 3 * NOTES * NOTE_BYTES);
+}
+
+TEST_IN_WORLD(test_guest_sync__an_idle_guest_is_quiet_and_still_gets_a_note_at_once)
+{
+    enum { IDLE_S = 600, BYTES_PER_DAY_MAX = 500 * 1000 };
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    guest_bench_run(world, 60);
+    uint64_t bytes = world->links.bytes;
+    uint64_t batches = store_sim_committed(anna->data);
+    guest_bench_run(world, IDLE_S);
+    assert_in_range((world->links.bytes - bytes) * (86400 / IDLE_S), 1, BYTES_PER_DAY_MAX);
+    assert_int_equal(store_sim_committed(anna->data), batches);
+    guest_bench_write(world, world->machines, BEN, 0, "news");
+    guest_bench_run(world, 1);
+    assert_true(guest_bench_shows(world, anna, BEN, 0, "news"));
+}
