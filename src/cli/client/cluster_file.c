@@ -52,10 +52,13 @@ json_t *cluster_file_encode(const struct cluster_file *file)
     json_t *nodes = json_array();
     for (size_t i = 0; i < file->node_count; i++)
         json_array_append_new(nodes, encode_node(&file->nodes[i]));
-    return json_pack("{si sb ss sI ss si so}", "version", CLUSTER_FILE_VERSION, "complete",
-                     (int)file->complete, "strategy", file->strategy, "replication_factor",
-                     (json_int_t)file->replication_factor, "durability", file->durability,
-                     "redis_port", (int)file->redis_port, "nodes", nodes);
+    json_t *object = json_pack(
+        "{si sb ss sI ss si so}", "version", CLUSTER_FILE_VERSION, "complete", (int)file->complete,
+        "strategy", file->strategy, "replication_factor", (json_int_t)file->replication_factor,
+        "durability", file->durability, "redis_port", (int)file->redis_port, "nodes", nodes);
+    if (file->is_guest)
+        json_object_set_new(object, "guest", json_true());
+    return object;
 }
 
 // A string member that fits `text` with its NUL.
@@ -151,6 +154,7 @@ enum err cluster_file_decode(struct cluster_file *file, const json_t *object, st
     if (!valid)
         return errmsg_set(detail, ERR_CORRUPT, "its settings are invalid");
     file->complete = json_is_true(json_object_get(object, "complete"));
+    file->is_guest = json_is_true(json_object_get(object, "guest"));
     file->node_count = json_array_size(nodes);
     for (size_t i = 0; i < file->node_count; i++) {
         unsigned least = i > 0 ? file->nodes[i - 1].number + 1 : 1;

@@ -37,6 +37,7 @@ struct cluster_file_node {
 
 struct cluster_file {
     bool complete; // every node has joined
+    bool is_guest; // the directory holds one guest peer, whose guest port is its `peer_port`
     char strategy[CHOICE_BYTES];
     uint64_t replication_factor; // 0 when none was asked for
     char durability[CHOICE_BYTES];

@@ -148,6 +148,9 @@ enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role rol
 {
     CHECK(cluster->lock >= 0);
     struct cluster_file_node *node = &cluster->file.nodes[at];
+    if (cluster->file.is_guest)
+        return advice_set(detail, ERR_ILLEGAL, cluster->directory, "join",
+                          "%.200s holds a guest peer; to start it, run", cluster->directory);
     struct command_line *line = memory_zeroed(1, sizeof *line);
     enum err e = cluster_ports_give_redis(&cluster->file, at, detail);
     if (e == ERR_OK)

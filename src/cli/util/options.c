@@ -18,7 +18,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_ENDPOINT] = SPEC_TEXT("endpoint", "URL", "a node's address; repeat for more nodes"),
     [OPTION_TOKEN] = SPEC_TEXT("token", "TOKEN", "the access token"),
     [OPTION_TOKEN_FILE] = SPEC_TEXT("token-file", "FILE", "read the token from FILE"),
-    [OPTION_DIR] = SPEC_TEXT("dir", "DIR", "the directory of a local cluster"),
+    [OPTION_DIR] = SPEC_TEXT("dir", "DIR", "the directory of a local cluster or guest peer"),
     [OPTION_TIMEOUT] =
         SPEC_SECONDS("timeout", 1, 3600,
                      "request timeout (default 30s); a number\nwithout a unit means seconds"),
@@ -74,6 +74,7 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_YES] = SPEC_FLAG("yes", "do not ask for confirmation"),
     [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),
     [OPTION_DRY_RUN] = SPEC_FLAG("dry-run", "report what would be done, and change nothing"),
+    [OPTION_NAME] = SPEC_TEXT("name", "NAME", "the person's display name"),
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),

@@ -75,6 +75,7 @@ enum option_id {
     OPTION_ROLE,
     OPTION_REPLACE,
     OPTION_DRY_RUN,
+    OPTION_NAME,
     OPTION_COUNT
 };
 

@@ -47,7 +47,9 @@ struct http_server_config {
     void (*measure)(void *context, struct buf *out);
     // How many bytes users may still add; NULL: not known.
     uint64_t (*room_bytes)(void *context);
-    void *measure_context;       // of both
+    // Appends the addresses of the guest ports for an invitation, separated by commas; may be NULL.
+    void (*guest_addresses)(void *context, struct buf *out);
+    void *measure_context;       // of these three
     struct compactor compactor;  // of the data store; may be all zero
     const struct routes *routes; // of an application, beside the server's own; borrowed, or NULL
     uint32_t connections_max;    // at most HTTP_CONNECTIONS_MAX, the default

@@ -18,6 +18,7 @@
 #include "cli/commands/token_commands.h"
 #include "cli/session/completion.h"
 #include "prog/brusio/help.h"
+#include "prog/brusio/join_command.h"
 #include "prog/brusio/recover_voters.h"
 
 #define BITS_KEY OPTION_BIT(OPTION_KEYSPACE)
@@ -588,6 +589,22 @@ static const struct command local_cluster[] = {
      .run = cluster_restart_command},
 };
 
+static const struct command guests[] = {
+    {.name = "join",
+     .operands = "[LINK]",
+     .summary = "accept an invitation and start a guest peer",
+     .detail = "Sets up a peer that stores the invitation's channels and works offline, starts\n"
+               "it in the background, and prints the address of its web page. Put LINK in\n"
+               "quotes, or use - to read it from standard input. The default directory is in\n"
+               "~/.local/share/brusio. A further invitation to the same cluster adds its\n"
+               "channels to the peer. Without LINK, starts the peer in --dir again.",
+     .examples = "brusio join 'https://example.org/#invite=...' --name Anna\n"
+                 "brusio join --dir films",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_HTTP_PORT),
+     .words_max = 1,
+     .run = join_command},
+};
+
 static const struct command others[] = {
     {.name = "menu",
      .operands = "",
@@ -632,6 +649,7 @@ static const struct commands *const groups[] = {
     &(const struct commands)COMMANDS_OF("Access tokens", tokens),
     &(const struct commands)COMMANDS_OF("Optimistic replication", optimistic),
     &annotate_commands,
+    &(const struct commands)COMMANDS_OF("Guest peer", guests),
     &(const struct commands)COMMANDS_OF("Local cluster", local_cluster),
     &(const struct commands)COMMANDS_OF("Other commands", others),
 };

@@ -22,7 +22,9 @@
 #include "prog/brusiod/daemon_metrics.h"
 #include "front/http/server.h"
 #include "front/resp/server.h"
-#include "host/host.h"
+#include "host/guest_host.h"
+#include "prog/brusiod/guest_files.h"
+#include "prog/brusiod/guest_service.h"
 #include "prog/brusiod/health_watch.h"
 #include "prog/brusiod/rebuild.h"
 #include "prog/brusiod/reload.h"
@@ -42,6 +44,7 @@ enum {
     CLIENTS_NS_PER_TURN_MAX = 5 * 1000 * 1000,
     PATH_BYTES_MAX = 4096,
     SIGNALS = 2,
+    STATUS_START_OVER = -1,
     LEAVE_MS_MAX = 1000,
     OPEN_FILES_ENOUGH = 4096,
     OPEN_FILES_ENOUGH_WITH_REDIS = OPEN_FILES_ENOUGH + RESP_CLIENTS_MAX
@@ -61,7 +64,8 @@ struct daemon {
     struct store_logged *data;
     struct store_lmdb *voter;
     struct clock_os *clock;
-    struct net_tcp *net;
+    struct net_tcp *net; // NULL on a guest
+    struct guest_service *guests;
     uint32_t level_spoken; // as `net` was told
     struct beacon *beacon; // NULL without --beacon
     struct http_server *http;
@@ -169,6 +173,7 @@ static void stop(struct daemon *daemon)
     daemon->redis = NULL;
     if (daemon->net != NULL)
         net_tcp_close(daemon->net, on_closed, NULL);
+    guest_service_close(daemon->guests);
     beacon_close(daemon->beacon, on_closed, NULL);
     if (daemon->clock != NULL)
         clock_os_close(daemon->clock, on_closed, NULL);
@@ -280,8 +285,10 @@ static void report(struct daemon *daemon)
         daemon->status = failure == ERR_REMOVED ? EXIT_SUCCESS : EXIT_FAILURE;
         leave(daemon);
     }
-    bool gone = daemon->leaving && host_has_left(daemon->host) && host_is_idle(daemon->host);
-    if (gone || (failure != ERR_OK && host_is_over(daemon->host))) {
+    bool gone = daemon->leaving && host_has_left(daemon->host) && host_is_idle(daemon->host) &&
+                guest_service_is_idle(daemon->guests);
+    if (gone || guest_service_must_start_over(daemon->guests) ||
+        (failure != ERR_OK && host_is_over(daemon->host))) {
         stop(daemon);
         return;
     }
@@ -291,7 +298,7 @@ static void report(struct daemon *daemon)
     health_watch_poll(&daemon->health_watch, daemon->host, now_ms);
     struct clock clock = clock_os_port(daemon->clock);
     certificate_watch_poll(&daemon->certificate_watch, clock.ops->wall_ms(clock.self));
-    if (!daemon->serving_told && !daemon->leaving) {
+    if (!daemon->serving_told && !daemon->leaving && daemon->net != NULL) {
         struct net_tcp_counters net = net_tcp_counters(daemon->net);
         daemon_advise(&daemon->advice, daemon->options, daemon->host,
                       net.connected + net.accepted > 0, now_ms);
@@ -302,7 +309,8 @@ static void report(struct daemon *daemon)
             report_old_copy(daemon);
         if (daemon->options->roams) {
             service_notify("STATUS=roaming");
-            log_line(LOG_INFO, "roaming, with the map of epoch %llu, at %s://%s",
+            log_line(LOG_INFO, "%s, with the map of epoch %llu, at %s://%s",
+                     daemon->options->is_guest ? "running as a guest" : "roaming",
                      (unsigned long long)status.epoch, scheme(daemon),
                      daemon->options->http_advertised);
             daemon->serving_told = true;
@@ -331,7 +339,7 @@ static void on_http_timer(uv_timer_t *handle)
 static void follow_level(struct daemon *daemon)
 {
     const struct cluster_map *map = host_map(daemon->host);
-    if (map == NULL || map->level == daemon->level_spoken)
+    if (map == NULL || daemon->net == NULL || map->level == daemon->level_spoken)
         return;
     if (daemon->serving_told)
         log_line(LOG_INFO,
@@ -367,6 +375,7 @@ static void on_prepare(uv_prepare_t *handle)
 {
     struct daemon *daemon = handle->data;
     serve_clients(daemon);
+    guest_service_turn(daemon->guests);
     host_turn_end(daemon->host);
     follow_level(daemon);
     report(daemon);
@@ -513,9 +522,18 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
                                .clock = clock_os_port(daemon->clock)};
-    enum err error = host_new(&config, &ports, &daemon->host, detail);
-    if (error != ERR_OK)
-        return error;
+    guest_service_configure_node(daemon->guests, &config);
+    return host_new(&config, &ports, &daemon->host, detail);
+}
+
+static enum err open_net(struct daemon *daemon, struct errmsg *detail)
+{
+    const struct daemon_options *options = daemon->options;
+    if (options->is_guest) {
+        struct net none = guest_host_peer_net();
+        host_connect(daemon->host, &none);
+        return ERR_OK;
+    }
     struct net_tcp_config net = {.loop = &daemon->loop,
                                  .listen_address = options->peer_listen,
                                  .store_id = host_store_id(daemon->host),
@@ -526,7 +544,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                  // A roaming peer never bootstraps, so any one node is enough.
                                  .surveyed = options->roams ? NULL : on_surveyed,
                                  .context = daemon};
-    error = net_tcp_open(&net, &daemon->net, detail);
+    enum err error = net_tcp_open(&net, &daemon->net, detail);
     if (error == ERR_OK) {
         struct net port = net_tcp_port_ops(daemon->net);
         host_connect(daemon->host, &port);
@@ -542,12 +560,19 @@ static void measure(void *context, struct buf *out)
     struct daemon_metrics metrics = {
         .directory = daemon->options->data_directory, .data = daemon->data, .net = daemon->net};
     daemon_metrics_append(&metrics, out);
+    guest_service_append_metrics(daemon->guests, out);
 }
 
 static uint64_t room_bytes(void *context)
 {
     const struct daemon *daemon = context;
     return store_logged_spare_bytes(daemon->data);
+}
+
+static void append_guest_addresses(void *context, struct buf *out)
+{
+    struct daemon *daemon = context;
+    guest_service_append_addresses(daemon->guests, out);
 }
 
 static enum err open_http(struct daemon *daemon, struct errmsg *detail)
@@ -559,6 +584,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
                                         .measure = measure,
                                         .room_bytes = room_bytes,
                                         .compactor = store_logged_compactor(daemon->data),
+                                        .guest_addresses = append_guest_addresses,
                                         .measure_context = daemon,
                                         .routes = &annotation_routes};
     if (daemon->options->https_certificate != NULL) {
@@ -642,13 +668,20 @@ static enum err start(struct daemon *daemon, struct errmsg *detail)
     if (options->https_certificate != NULL)
         error = certificate_load(options->https_certificate, options->https_key, detail);
     if (error == ERR_OK)
-        error = open_stores(daemon, detail);
+        error = guest_service_new(options, &daemon->loop, &daemon->guests, detail);
     if (error == ERR_OK)
+        error = open_stores(daemon, detail);
+    if (error == ERR_OK && !options->is_guest)
         error = author_key_open(daemon->options->data_directory, &daemon->author, detail);
     if (error == ERR_OK)
         error = open_host(daemon, detail);
     if (error == ERR_OK)
+        error = open_net(daemon, detail);
+    if (error == ERR_OK)
         error = open_http(daemon, detail);
+    if (error == ERR_OK)
+        error = guest_service_start(daemon->guests, daemon->host,
+                                    http_server_registry(daemon->http), detail);
     if (error == ERR_OK)
         error = open_redis(daemon, detail);
     if (error == ERR_OK)
@@ -660,6 +693,7 @@ static enum err start(struct daemon *daemon, struct errmsg *detail)
 
 static void close_stores(struct daemon *daemon)
 {
+    guest_service_free(daemon->guests);
     host_free(daemon->host);
     store_logged_close(daemon->data);
     store_lmdb_close(daemon->voter);
@@ -677,6 +711,7 @@ static void raise_open_files(rlim_t enough)
         log_line(LOG_WARNING, "cannot raise the open file limit: %s", strerror(errno));
 }
 
+// Returns the exit status, or STATUS_START_OVER.
 static int run(const struct daemon_options *options)
 {
     log_set_level(options->log_level);
@@ -694,9 +729,15 @@ static int run(const struct daemon_options *options)
         stop(&daemon);
     }
     uv_run(&daemon.loop, UV_RUN_DEFAULT);
+    bool starts_over = !daemon.leaving && guest_service_must_start_over(daemon.guests);
     close_stores(&daemon);
     uv_loop_close(&daemon.loop);
-    return daemon.status;
+    if (!starts_over)
+        return daemon.status;
+    if (guest_files_set_stores_aside(options->data_directory, &detail) == ERR_OK)
+        return STATUS_START_OVER;
+    log_line(LOG_ERROR, "stopping: the cluster was restored from a backup; %s", detail.text);
+    return EXIT_FAILURE;
 }
 
 int main(int count, char **arguments)
@@ -706,8 +747,8 @@ int main(int count, char **arguments)
     enum options_outcome outcome = daemon_options_read(count, arguments, &options);
     if (outcome == OPTIONS_BAD)
         status = 2;
-    if (outcome == OPTIONS_RUN)
-        status = run(&options);
+    while (outcome == OPTIONS_RUN && (status = run(&options)) == STATUS_START_OVER)
+        continue;
     daemon_options_release(&options);
     return status;
 }

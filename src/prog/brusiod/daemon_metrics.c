@@ -100,7 +100,8 @@ static void append_net(struct buf *out, const struct net_tcp_counters *counters)
 
 void daemon_metrics_append(const struct daemon_metrics *metrics, struct buf *out)
 {
-    struct net_tcp_counters counters = net_tcp_counters(metrics->net);
+    struct net_tcp_counters counters =
+        metrics->net != NULL ? net_tcp_counters(metrics->net) : (struct net_tcp_counters){0};
     append_build(out);
     append_process(out);
     append_store(out, metrics);

@@ -41,6 +41,9 @@ enum {
     OPTION_BEACON,
     OPTION_BEACON_ADDRESS,
     OPTION_GOSSIP_RATE,
+    OPTION_GUEST,
+    OPTION_GUEST_LISTEN,
+    OPTION_ADVERTISE_GUEST,
     OPTION_ADVERTISE_HTTP,
     OPTION_ADVERTISE_PEER,
     OPTION_ADVERTISE_REDIS,
@@ -132,6 +135,18 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_GOSSIP_RATE] = SPEC_NUMBER("gossip-rate", "N", 1, GOSSIP_KIB_PER_S_MAX,
                                        "limit for sending optimistic keyspace data, in KiB\n"
                                        "per second (default: unlimited)"),
+    [OPTION_GUEST] = SPEC_FLAG("guest", "run as a guest peer, in a data directory that\n"
+                                        "`brusio join` has set up. A guest needs neither\n"
+                                        "--listen nor --key-file"),
+    [OPTION_GUEST_LISTEN] = SPEC_TEXT("guest-listen", "HOST:PORT",
+                                      "listen address for guest peers, or `off`. Port 0 picks\n"
+                                      "a free port and keeps it across restarts (default: the\n"
+                                      "host of --listen, port 0). A member opens this port\n"
+                                      "once the cluster has a person or an invitation"),
+    [OPTION_ADVERTISE_GUEST] = SPEC_TEXT("advertise-guest", "HOST:PORT",
+                                         "address that guests use to reach this member (default:\n"
+                                         "--guest-listen, with the advertised HTTP or peer host\n"
+                                         "if it listens on all interfaces)"),
     [OPTION_ADVERTISE_HTTP] = SPEC_TEXT("advertise-http", "HOST[:PORT]",
                                         "address that clients use to reach this node (default:\n"
                                         "--http, or the host of --advertise-peer if --http\n"
@@ -201,7 +216,8 @@ static const struct settings_table table = {.specs = specs,
 static const char usage[] =
     "brusiod --data DIR --http HOST:PORT --listen HOST:PORT\n"
     "               --token-file FILE --key-file FILE\n"
-    "               [--init] [--join ADDRESSES [--rebuild]] [--peer] [--beacon] [options]\n";
+    "               [--init] [--join ADDRESSES [--rebuild]] [--peer] [--beacon] [options]\n"
+    "       brusiod --guest --data DIR --http HOST:PORT --token-file FILE [options]\n";
 
 static const char purpose[] =
     "Runs one node of a brusio cluster. Write IPv6 addresses in brackets: [::1]:5100.\n";
@@ -328,6 +344,11 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
                             &out->redis_cluster_listen);
     case OPTION_LISTEN:
         return take_address(ADDRESS_OF_NODE, "--listen", text, &out->peer_listen);
+    case OPTION_GUEST_LISTEN:
+        out->guest_listen = text;
+        return strcmp(text, "off") == 0 || address_is_good(ADDRESS_OF_NODE, "--guest-listen", text);
+    case OPTION_ADVERTISE_GUEST:
+        return take_address(ADDRESS_OF_NODE, "--advertise-guest", text, &out->guest_advertised);
     case OPTION_JOIN:
         return addresses_add(out->join, text);
     case OPTION_BEACON_ADDRESS:
@@ -414,7 +435,8 @@ static bool take(size_t option, const char *value, struct daemon_options *out)
     out->init |= option == OPTION_INIT;
     out->rebuild |= option == OPTION_REBUILD;
     out->trust_store |= option == OPTION_TRUST_STORE;
-    out->roams |= option == OPTION_PEER;
+    out->roams |= option == OPTION_PEER || option == OPTION_GUEST;
+    out->is_guest |= option == OPTION_GUEST;
     out->plain_peers |= option == OPTION_PLAIN_PEERS;
     out->redis_tls |= option == OPTION_REDIS_TLS;
     if (specs[option].kind == OPTION_KIND_FLAG)
@@ -449,12 +471,28 @@ static bool is_found(const struct daemon_options *options)
     return false;
 }
 
+static bool has_required(const struct daemon_options *options)
+{
+    bool has_common = options->data_directory != NULL && options->http_listen != NULL &&
+                      options->token[0] != '\0';
+    if (!options->is_guest)
+        return (has_common && options->peer_listen != NULL && options->key[0] != '\0') ||
+               option_refuse("missing option",
+                             "--data, --http, --listen, --token-file and --key-file are required");
+    if (!has_common)
+        return option_refuse("missing option", "--guest requires --data, --http and --token-file");
+    if (options->peer_advertised != NULL || options->key[0] != '\0' || options->join[0] != '\0' ||
+        options->keyspace_count > 0 || options->guest_advertised != NULL)
+        return option_refuse("conflicting options",
+                             "--guest cannot be used with --listen, --key-file, --join, --keyspace "
+                             "or --advertise-guest");
+    return true;
+}
+
 static bool is_whole(const struct daemon_options *options)
 {
-    if (options->data_directory == NULL || options->http_listen == NULL ||
-        options->peer_listen == NULL || options->token[0] == '\0' || options->key[0] == '\0')
-        return option_refuse("missing option",
-                             "--data, --http, --listen, --token-file and --key-file are required");
+    if (!has_required(options))
+        return false;
     if ((options->https_certificate != NULL) != (options->https_key != NULL))
         return option_refuse("missing option",
                              "--https-certificate and --https-key must be used together");
@@ -487,14 +525,30 @@ static bool is_whole(const struct daemon_options *options)
         return option_refuse(
             "missing option",
             "--rebuild requires --join with the address of a node in the same cluster");
-    if (strlen(options->key) < 16)
+    if (!options->is_guest && strlen(options->key) < 16)
         return option_refuse("the cluster key is too short", "the minimum is 16 bytes");
     return is_found(options);
+}
+
+static void fill_in_guest_port(struct daemon_options *out)
+{
+    struct net_address address = {.host = "::"};
+    if (out->guest_listen != NULL) {
+        if (strcmp(out->guest_listen, "off") == 0)
+            out->guest_listen = NULL;
+        return;
+    }
+    if (out->peer_listen != NULL && net_address_parse(out->peer_listen, &address) != ERR_OK)
+        return;
+    address.port = 0;
+    net_address_write(&address, out->guest_listen_default);
+    out->guest_listen = out->guest_listen_default;
 }
 
 // What follows from other options where it was not given.
 static void fill_in(struct daemon_options *out)
 {
+    fill_in_guest_port(out);
     if (out->peer_advertised == NULL)
         out->peer_advertised = out->peer_listen;
     if (out->http_advertised == NULL && out->http_listen != NULL) {

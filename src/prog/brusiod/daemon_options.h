@@ -24,7 +24,11 @@ struct daemon_options {
     const char *redis_cluster_listen; // the same of those that find each key's node themselves
     bool redis_tls;
     const char *peer_listen;
-    bool roams;                                  // a roaming peer, no member
+    bool roams;    // a roaming peer, no member
+    bool is_guest; // a roaming peer that has an invitation's credentials instead of the cluster key
+    const char *guest_listen; // NULL: no guest port
+    char guest_listen_default[NET_ADDRESS_TEXT_BYTES];
+    const char *guest_advertised; // NULL: derived from the address that the port gets
     const char *keyspaces[DAEMON_KEYSPACES_MAX]; // that it keeps; none: all
     unsigned keyspace_count;
     uint64_t gossip_bytes_per_s; // 0: no bound

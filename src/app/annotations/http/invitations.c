@@ -114,15 +114,26 @@ static bool is_loopback(struct slice address)
                                        : IN6_IS_ADDR_LOOPBACK(&ip.six.sin6_addr);
 }
 
+static bool is_first_loopback(const struct buf *addresses)
+{
+    size_t length = 0;
+    while (length < addresses->length && addresses->bytes[length] != ',')
+        length++;
+    return length > 0 && is_loopback(slice_of(addresses->bytes, length));
+}
+
 // Appends the part of the link after '#', which browsers do not send to servers.
 static void append_fragment(struct buf *out, const struct work *work,
-                            const struct registry_root *root)
+                            const struct registry_root *root, struct slice guest_addresses)
 {
     struct signing_key authority = signing_key_of(&root->authority);
     buf_append_slice(out, slice_of_text("invite="));
     text_append_hex(out, slice_of(work->redemption.secret, INVITATION_SECRET_BYTES));
     buf_append_slice(out, slice_of_text("&ca="));
     text_append_hex(out, slice_of(authority.bytes, sizeof authority.bytes));
+    if (guest_addresses.length > 0)
+        buf_append_slice(out, slice_of_text("&at="));
+    buf_append_slice(out, guest_addresses);
 }
 
 static void append_link(struct buf *out, const struct exchange *exchange, struct slice fragment)
@@ -146,6 +157,7 @@ static void answer_created(struct exchange *exchange)
     struct registry_root root;
     struct buf fragment;
     struct buf link;
+    struct buf guests;
     if (registry_root(exchange->front->registry, &root) != ERR_OK) {
         exchange_poll(exchange, answer_created); // this member's copy is still catching up
         return;
@@ -154,16 +166,21 @@ static void answer_created(struct exchange *exchange)
              invitation_id(&work->invitation), access_name(&exchange->access));
     buf_init(&fragment, LINK_TEXT_BYTES_MAX);
     buf_init(&link, LINK_TEXT_BYTES_MAX);
-    append_fragment(&fragment, work, &root);
+    buf_init(&guests, LINK_TEXT_BYTES_MAX);
+    if (exchange->front->guest_addresses != NULL)
+        exchange->front->guest_addresses(exchange->front->measure_context, &guests);
+    append_fragment(&fragment, work, &root, buf_slice(&guests));
     append_link(&link, exchange, buf_slice(&fragment));
     json_t *answer = exchange_success();
     members_put(answer, "invitation", invitation_to_json(&work->invitation));
     members_put(answer, "link", members_new_string("", buf_slice(&link)));
     members_put(answer, "fragment", members_new_string("", buf_slice(&fragment)));
-    members_put(answer, "loopback", json_boolean(is_loopback(public_address(exchange))));
+    members_put(answer, "loopback",
+                json_boolean(is_loopback(public_address(exchange)) || is_first_loopback(&guests)));
     exchange_answer(exchange, 201, answer);
     buf_release(&fragment);
     buf_release(&link);
+    buf_release(&guests);
 }
 
 static void submit_invitation(struct exchange *exchange)

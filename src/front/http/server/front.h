@@ -102,12 +102,14 @@ struct front {
     size_t held_bytes;
     size_t held_bytes_max;
     struct intake_queue intake_queues[INTAKE_STAGES];
-    bool is_secret;             // what clients send and read is encrypted
-    bool resumed;               // an exchange was woken, or may go on, since the server last ran
-    int listener;               // borrowed
-    front_measure *measure;     // NULL: nothing
-    front_room *room_bytes;     // NULL: not known
-    void *measure_context;      // of both
+    bool is_secret;         // what clients send and read is encrypted
+    bool resumed;           // an exchange was woken, or may go on, since the server last ran
+    int listener;           // borrowed
+    front_measure *measure; // NULL: nothing
+    front_room *room_bytes; // NULL: not known
+    // As in http_server_config.
+    void (*guest_addresses)(void *context, struct buf *out);
+    void *measure_context;      // of these three
     struct compactor compactor; // all zero if there is none
     uint64_t pauses;            // of this process, that callers have heard of
 };

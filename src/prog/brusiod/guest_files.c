@@ -1,0 +1,94 @@
+#include "prog/brusiod/guest_files.h"
+
+#include "adapter/os/file_note.h"
+#include "adapter/os/file_os.h"
+#include "base/log.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PORT_BYTES_MAX = 8 };
+
+static const char port_file[] = "guest.port";
+
+// Reads the file into `bytes` if that buffer is empty, and otherwise replaces the file with it.
+static enum err transfer(const char *directory, const char *name, struct buf *bytes)
+{
+    struct file_os os = {.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+    struct files files = file_os_port(&os);
+    if (os.directory_fd < 0)
+        return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
+    enum err error = bytes->length == 0 ? file_note_read(&files, name, bytes)
+                                        : file_note_replace(&files, name, buf_slice(bytes));
+    close(os.directory_fd);
+    return error;
+}
+
+enum err guest_files_read_credentials(const char *directory, struct buf *bytes,
+                                      struct guest_credentials *out, struct errmsg *detail)
+{
+    enum err error = transfer(directory, GUEST_CREDENTIALS_FILE, bytes);
+    if (error == ERR_OK)
+        error = guest_credentials_decode(buf_slice(bytes), out);
+    if (error == ERR_NOT_FOUND || (error == ERR_OK && out->admission.person == 0))
+        return errmsg_set(detail, ERR_NOT_FOUND,
+                          "%s has no guest credentials: accept an invitation with `brusio join`",
+                          directory);
+    if (error != ERR_OK)
+        return errmsg_set(detail, error, "cannot read %s/%s: %s", directory, GUEST_CREDENTIALS_FILE,
+                          err_sentence(error));
+    return ERR_OK;
+}
+
+uint16_t guest_files_read_port(const char *directory)
+{
+    struct buf text;
+    buf_init(&text, PORT_BYTES_MAX);
+    enum err error = transfer(directory, port_file, &text);
+    buf_append_u8(&text, '\0');
+    unsigned long port =
+        error == ERR_OK && !text.overflown ? strtoul((const char *)text.bytes, NULL, 10) : 0;
+    buf_release(&text);
+    return port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+void guest_files_write_port(const char *directory, uint16_t port)
+{
+    struct buf text;
+    buf_init(&text, PORT_BYTES_MAX);
+    buf_append_format(&text, "%u\n", port);
+    enum err error = transfer(directory, port_file, &text);
+    if (error != ERR_OK)
+        log_line(LOG_WARNING,
+                 "cannot write %s/%s, so the guest port will change at the next start: %s",
+                 directory, port_file, err_sentence(error));
+    buf_release(&text);
+}
+
+enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail)
+{
+    // The voter store holds the cluster's ID. It is moved last, so an interrupted move is noticed.
+    static const char *const stores[] = {"data", "voter"};
+    char aside[PATH_MAX];
+    char from[PATH_MAX];
+    char to[2 * PATH_MAX];
+    snprintf(aside, sizeof aside, "%s/before-restore-XXXXXX", directory);
+    if (mkdtemp(aside) == NULL)
+        return errmsg_set(detail, ERR_IO, "cannot create a directory in %s: %s", directory,
+                          strerror(errno));
+    for (size_t i = 0; i < sizeof stores / sizeof *stores; i++) {
+        snprintf(from, sizeof from, "%s/%s", directory, stores[i]);
+        snprintf(to, sizeof to, "%s/%s", aside, stores[i]);
+        if (rename(from, to) != 0)
+            return errmsg_set(detail, ERR_IO, "cannot move %.400s: %s", from, strerror(errno));
+    }
+    log_line(LOG_WARNING,
+             "the cluster was restored from a backup, so this guest downloads its channels again; "
+             "its previous data, including notes that the backup lacks, is in %s",
+             aside);
+    return ERR_OK;
+}

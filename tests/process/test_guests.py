@@ -1,0 +1,167 @@
+"""Guest peers on real processes: joining, working offline, moderation, and the TLS of the guest port."""
+
+import glob
+import os
+import ssl
+import unittest
+from typing import Any
+
+import cluster
+import guests
+import people
+
+REFUSED = {"link": people.LINK, "text": "refused"}
+
+
+class GuestTest(cluster.ClusterTest):
+    def new_guest(self) -> guests.Guest:
+        guest = guests.Guest()
+        self.own_clusters = [*getattr(self, "own_clusters", []), guest]
+        self.addCleanup(guest.end)
+        return guest
+
+    def person(self, nodes: cluster.Cluster, name: str) -> Any:
+        listed = people.ask(nodes.client(1), "GET", "/v1/people")["people"]
+        return next(person for person in listed if person["name"] == name)
+
+    def await_read_only(self, guest: guests.Guest, channel: str) -> None:
+        cluster.wait_for("the guest knows that it has lost its access", lambda: "no channel" in guest.log(1))
+        people.ask(guest.own(), "POST", "/v1/annotations", {**REFUSED, "channel": channel}, 403)
+
+    def expect_failure(self, guest: guests.Guest, link: str, message: str) -> None:
+        ran = guest.command("join", link)
+        self.assertNotEqual(ran.status, 0, ran)
+        self.assertIn(message, ran.errors)
+        self.assertNotIn(people.secret_of(link), ran.errors)
+
+
+class Story(GuestTest):
+    def test_invite_join_write_offline_sync_between_guests_ban_and_revoke(self) -> None:
+        nodes = self.new_cluster(2)
+        people.write(nodes.client(1), "films", "welcome")
+        people.write(nodes.client(1), "diary", "a private entry")
+        anna = self.new_guest().join(guests.invite(nodes, "films"), "--name", "Anna")
+        ben = self.new_guest().join(guests.invite(nodes, "films", node=2), "--name", "Ben")
+        first = people.write(anna.own(), "films", "by Anna")
+        for client in (nodes.client(1), nodes.client(2), ben.own()):
+            people.await_texts(client, "films", "welcome", "by Anna")
+        for guest in (anna, ben):
+            guest.await_contact()
+        cluster.wait_for("Ben knows Anna", lambda: people.notes(ben.own(), "films")["by Anna"]["author_name"] == "Anna")
+        self.assertEqual(list(people.channels(ben.own())), ["films"])
+
+        nodes.stop()
+        anna.stop()
+        people.write(ben.own(), "films", "by Ben, offline")
+        anna.join()
+        people.ask(anna.own(), "PATCH", f"/v1/annotations/{first['id']}?channel=films", {"text": "edited offline"})
+        for guest in (anna, ben):
+            people.await_texts(guest.own(), "films", "welcome", "edited offline", "by Ben, offline")
+        nodes.start()
+        people.await_texts(nodes.client(2), "films", "welcome", "edited offline", "by Ben, offline")
+
+        ban = f"/v1/moderation/films/bans/{self.person(nodes, 'Ben')['id']}"
+        people.ask(nodes.client(1), "PUT", ban)
+        people.await_texts(anna.own(), "films", "welcome", "edited offline")
+        self.await_read_only(ben, "films")
+        people.ask(nodes.client(1), "DELETE", ban)
+        people.await_texts(ben.own(), "films", "welcome", "edited offline", "by Ben, offline")
+
+        people.ask(nodes.client(1), "DELETE", f"/v1/people/{self.person(nodes, 'Anna')['id']}")
+        self.await_read_only(anna, "films")
+        people.write(nodes.client(1), "films", "after the revocation")
+        cluster.wait_for("Ben has the new note", lambda: "after the revocation" in people.notes(ben.own(), "films"))
+        self.assertNotIn("after the revocation", people.notes(anna.own(), "films"))
+        self.expect_no_secret(anna, nodes)
+
+    def expect_no_secret(self, guest: guests.Guest, nodes: cluster.Cluster) -> None:
+        with open(os.path.join(nodes.directory, "key"), "rb") as stream:
+            secrets = [stream.read().strip(), nodes.token.encode(), b"diary", b"a private entry"]
+        guest.stop()
+        stored = b""
+        for path in filter(os.path.isfile, glob.glob(os.path.join(guest.directory, "**"), recursive=True)):
+            with open(path, "rb") as stream:
+                stored += stream.read()
+        self.assertIn(b"welcome", stored)
+        for secret in secrets:
+            self.assertFalse(secret in stored, secret)
+
+
+class OneMember(GuestTest):
+    NODES = 1
+    cluster: Any
+
+    def test_a_link_works_once(self) -> None:
+        link = guests.invite(self.cluster, "once")
+        anna = self.new_guest().join(link)
+        self.expect_failure(self.new_guest(), link, "used")
+        anna.join(link)
+        self.assertEqual(list(people.channels(anna.own())), ["once"])
+
+    def test_invitations_add_channels_and_devices(self) -> None:
+        laptop = self.new_guest().join(guests.invite(self.cluster, "first"), "--name", "Cleo")
+        laptop.join(guests.invite(self.cluster, "second", role="read"))
+        cluster.wait_for("both channels", lambda: set(people.channels(laptop.own())) == {"first", "second"})
+        note = people.write(laptop.own(), "first", "from the laptop")
+        for channel in ("second", "other"):
+            people.ask(laptop.own(), "POST", "/v1/annotations", {**REFUSED, "channel": channel}, 403)
+        link = guests.invite(self.cluster, "first", person=self.person(self.cluster, "Cleo")["id"])
+        desktop = self.new_guest().join(link)
+        people.await_texts(desktop.own(), "first", "from the laptop")
+        people.ask(desktop.own(), "PATCH", f"/v1/annotations/{note['id']}?channel=first", {"text": "from the desktop"})
+        people.await_texts(laptop.own(), "first", "from the desktop")
+        exported = laptop.command("bundle", "export", "--keyspace", "annotations/first", laptop.scratch + "/bundle")
+        self.assertEqual(exported.status, 1, exported)
+
+    def test_a_certificate_of_another_authority_is_rejected_in_both_directions(self) -> None:
+        other = self.new_cluster(1)
+        link = guests.invite(self.cluster, "foreign")
+        foreign_link = guests.invite(other, "foreign")
+        self.expect_failure(self.new_guest(), guests.with_port(link, guests.port_of(foreign_link)), "another cluster")
+        stranger = self.new_guest().join(foreign_link)
+        with guests.Connection(guests.port_of(foreign_link), stranger.certificate_file()) as connection:
+            self.assertEqual(list(connection.channels()), ["foreign"])
+        with guests.Connection(guests.port_of(link), stranger.certificate_file()) as connection:
+            self.assertIsNone(connection.ask(guests.HELLO_MESSAGE))
+        self.expect_failure(stranger, link, "a guest of another cluster")
+
+    def test_a_guest_cannot_pose_as_a_member_or_use_the_peer_port(self) -> None:
+        anna = self.new_guest().join(guests.invite(self.cluster, "posing"))
+        link = guests.invite(self.cluster, "posing")
+        ben = self.new_guest()
+        self.expect_failure(ben, guests.with_port(link, anna.peer_port(1)), "it is a guest, not a member")
+        self.expect_failure(ben, guests.with_port(link, self.cluster.peer_port(1)), "cannot connect")
+        with self.assertRaises(OSError):
+            guests.Connection(self.cluster.peer_port(1), anna.certificate_file())
+        self.assertEqual(len(self.cluster.client(1).nodes()), 1)
+        ben.join(link)
+
+    def test_a_client_without_a_certificate_gets_only_a_rejection(self) -> None:
+        port = guests.port_of(guests.invite(self.cluster, "anonymous"))
+        with guests.Connection(port, None) as connection:
+            self.assertIn(b"the input is malformed", connection.ask(guests.HELLO_MESSAGE) or b"")
+            self.assertIsNone(connection.receive())
+        with guests.Connection(port, None) as connection:
+            self.assertIsNone(connection.ask(bytes(2000)))
+        with self.assertRaises(OSError):
+            guests.Connection(port, None, ssl.TLSVersion.TLSv1_2)
+
+    def test_a_revoked_device_loses_its_open_connection_and_gets_nothing_on_a_new_one(self) -> None:
+        link = guests.invite(self.cluster, "revoked")
+        dora = self.new_guest().join(link, "--name", "Dora")
+        people.write(self.cluster.client(1), "revoked", "only for Dora")
+        person = self.person(self.cluster, "Dora")
+        with guests.Connection(guests.port_of(link), dora.certificate_file()) as connection:
+            space = connection.channels()["revoked"]
+            self.assertIn(b"only for Dora", connection.pull(space) or b"")
+            people.ask(self.cluster.client(1), "DELETE",
+                       f"/v1/people/{person['id']}/credentials/{person['credentials'][0]['id']}")
+            self.assertIn(connection.pull(space), (guests.DENIED_MESSAGE, None))
+            self.assertIsNone(connection.receive())
+        with guests.Connection(guests.port_of(link), dora.certificate_file()) as connection:
+            self.assertIn(connection.pull(space), (guests.DENIED_MESSAGE, None))
+        self.expect_failure(dora, guests.invite(self.cluster, "revoked"), "revoked")
+
+
+if __name__ == "__main__":
+    unittest.main()
