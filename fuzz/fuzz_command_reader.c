@@ -21,7 +21,7 @@ static uint64_t read_all(struct slice input, size_t piece, bool is_stranger)
                 break;
             CHECK(reader.length > 0 && reader.length <= left.length);
             for (size_t i = 0; i < reader.arguments.count; i++) {
-                struct slice word = argument(&reader.arguments, i);
+                struct slice word = reader.arguments.items[i];
                 for (size_t at = 0; at < word.length; at++)
                     sum = sum * 31 + word.bytes[at];
                 sum = sum * 31 + 256;

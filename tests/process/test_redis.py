@@ -101,7 +101,7 @@ class CommandsTest(RedisTest):
         self.assertEqual(client.setrange("place", 7, b"x"), 8)
         self.assertEqual(other.get("place"), b"401.5\0\0x")
         client.set("place", 2 ** 63 - 1)
-        with self.assertRaisesRegex(redis.ResponseError, "^value is not an integer or out of range$"):
+        with self.assertRaisesRegex(redis.ResponseError, "^increment or decrement would overflow$"):
             client.incr("place")
         with self.assertRaisesRegex(redis.ResponseError, "^string exceeds maximum allowed size"):
             client.setrange("place", VALUE_BYTES_MAX, b"x")
@@ -464,7 +464,8 @@ class MessagesTest(RedisTest):
             ("__keyspace@0__:told", "set"), ("__keyevent@0__:set", "told"),
             ("__keyspace@0__:told", "del"), ("__keyevent@0__:del", "told")])
         client.set("told", 1, px=50)
-        self.assertEqual([text for _, _, _, text in self.hear(by_name, 4)], ["set", "told", "expired", "told"])
+        self.assertEqual([text for _, _, _, text in self.hear(by_name, 6)],
+                         ["set", "told", "expire", "told", "expired", "told"])
         general = self.listener(1, patterns=("*",))
         client.set("told", 2)
         client.config_set("notify-keyspace-events", "Kg$")

@@ -453,8 +453,7 @@ RESET
 """
 
 # What differs, and is in docs/redis.md.
-DIFFER = {"SETRANGE a 536870912 x", "INCRBY n 9223372036854775807", "INCR n", "DECR n", "INCRBYFLOAT n 5.0e3",
-          "INCRBYFLOAT n inf", "CONFIG SET nothing 1"}
+DIFFER = {"SETRANGE a 536870912 x", "INCRBYFLOAT n 5.0e3", "CONFIG SET nothing 1"}
 
 
 class Connection:

@@ -37,7 +37,7 @@ static void run_task(void *context, struct txn *txn, struct slice name)
 struct executor executor_open(void)
 {
     struct command_context *context = memory_zeroed(1, sizeof *context);
-    families_add_to(&context->table);
+    families_add_to(&context->table, command_families);
     return (struct executor){.run = run, .run_task = run_task, .context = context};
 }
 

@@ -11,9 +11,9 @@ const struct command_family command_families[] = {
     {NULL, NULL},
 };
 
-void families_add_to(struct command_table *table)
+void families_add_to(struct command_table *table, const struct command_family *families)
 {
-    for (const struct command_family *family = command_families; family->group != NULL; family++)
+    for (const struct command_family *family = families; family->group != NULL; family++)
         for (const struct command *command = family->commands; command->name != NULL; command++)
             command_table_add(table, command);
 }

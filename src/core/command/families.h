@@ -12,7 +12,7 @@ struct command_family {
 // Ends with a NULL group.
 extern const struct command_family command_families[];
 
-// Adds the commands of all families to the table.
-void families_add_to(struct command_table *table);
+// Adds the commands of a list of families to the table.
+void families_add_to(struct command_table *table, const struct command_family *families);
 
 #endif

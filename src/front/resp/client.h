@@ -1,30 +1,36 @@
-// One Redis connection: its socket, its session state and its current command.
+// The state of one Redis connection, and the functions with which commands use it.
 //
-// A command handler either writes its reply immediately, or submits requests with client_ask. The
-// replies from the node's host (host.h) go to the given callback, during that call or later. The
-// command is complete when all replies have arrived, unless client_then has scheduled another step.
+// Commands on keys run in the command layer (batch.h). The front itself serves the commands about a
+// connection or a node. Their handlers either write the reply immediately, or submit requests with
+// client_ask. The replies from the node's host (host.h) go to the given callback, during that call
+// or later. The command is complete when all replies have arrived, unless client_then has scheduled
+// another step.
 //
 // Invariants
-//  1. Commands run one at a time in arrival order, so pipelined replies keep their order.
-//  2. `in` does not change while a command is running, because the arguments point into it.
+//  1. Commands take effect in arrival order, and pipelined replies keep their order.
+//  2. `in` does not change while `under_way` is set, because the arguments point into it.
 //  3. The struct lives while the socket is open or host replies are outstanding. Replies for a
 //     disconnected client are dropped.
 //  4. A client that can make progress is in the run queue.
 //  5. Push messages are written between replies, never inside one.
 //  6. When the process resumes from a pause longer than the node's lease, all input received so far
 //     is stale. A write that starts in stale input is never submitted to the host (rule 37).
+//  7. After a write has failed for a temporary reason, the writes that were pipelined behind it are
+//     stale too. The writes of a pipeline that take effect are therefore a prefix of it.
 #ifndef BRUSIO_FRONT_RESP_CLIENT_H
 #define BRUSIO_FRONT_RESP_CLIENT_H
 
 #include "front/entry/access.h"
+#include "front/resp/batch.h"
 #include "front/resp/command_reader.h"
 #include "front/resp/resp.h"
 #include "front/resp/topics.h"
-#include "core/command/writer.h"
 
 // The maximum number of requests that one client may have outstanding at the node's host (host.h).
 #define CLIENT_ASKED_MAX 32u
 #define CLIENT_NAME_BYTES_MAX 64
+// A client with more unread push messages is disconnected.
+#define CLIENT_NEWS_BYTES_MAX (32u << 20)
 
 struct client;
 typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
@@ -39,13 +45,13 @@ struct question {
 struct client {
     struct resp *resp; // the server's shared state; not owned
     struct list link;  // in resp->clients
-    struct list turn;  // in the run queue, resp->turns
+    struct list turn;  // in the run queue, resp->turns, or in resp->delayed
     int socket;        // -1 after disconnecting
     void *pipe;        // the TLS session (resp->pipes); NULL for plain TCP
     uint64_t id;
     uint64_t since_us;
     uint64_t active_us;           // when the last command started
-    const struct command *recent; // the last command, cached to speed up lookup; or NULL
+    const struct command *recent; // the last command, or NULL
     char name[CLIENT_NAME_BYTES_MAX + 1];
     char library[CLIENT_NAME_BYTES_MAX + 1];
     char library_version[CLIENT_NAME_BYTES_MAX + 1];
@@ -58,8 +64,8 @@ struct client {
     uint32_t database;               // chosen with SELECT
     bool ends;                       // close the connection after sending the pending output
     struct transaction *transaction; // owned; NULL outside a transaction
-    unsigned singles;                // number of upcoming commands to run singly, not in a batch
-    struct buf watched;              // version checks of the watched keys (model/group.h)
+    bool ends_when_idle;             // close the connection when all input has been answered
+    struct buf watched;              // the watched keys (watches.h)
     unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
 
     struct buf in;
@@ -81,7 +87,11 @@ struct client {
     unsigned subscription_counts[TOPIC_KINDS];
     size_t subscribed_bytes; // memory used by the subscriptions
 
-    bool under_way; // a command is running
+    struct batch batch;
+    struct arguments arguments; // of the current command
+    bool under_way;             // the front is serving a command
+    bool is_writing;            // the current command or batch has submitted a write
+    bool is_delayed;            // the client waits for the retry timer
     unsigned asked;
     client_respond *respond;
     client_step *step;
@@ -90,18 +100,15 @@ struct client {
     struct question questions[CLIENT_ASKED_MAX];
 };
 
-// Takes ownership of the socket. After client_end, the client frees itself once all requests that
-// it submitted with client_ask have been answered.
-struct client *client_new(struct resp *resp, enum port_kind kind, int socket);
-void client_end(struct client *client);
+// Checks whether the process was paused for longer than the node's lease. If so, marks all client
+// input received so far as stale. Writes in stale input are rejected, because their clients may
+// have timed out and written elsewhere (rule 37). Call it before submitting a write.
+void clients_look_for_pause(struct resp *resp);
 
 // Marks all input received from the client so far as stale, so that the writes in it fail with
 // TRYAGAIN. A TLS client is disconnected instead. Call it after a process pause that outlasted the
 // node's lease.
 void client_outdate(struct client *client);
-
-// Runs the client for a bounded time without blocking. It may close and free the client.
-void client_run(struct client *client);
 
 // Queues a push message. A client with too many unread messages is disconnected.
 void client_push(struct client *client, struct slice bytes);
@@ -111,12 +118,12 @@ void client_disconnect(struct client *client);
 // Returns argument `i` of the current command. Argument 0 is the command name.
 static inline struct slice client_argument(const struct client *client, size_t i)
 {
-    return argument(&client->reader.arguments, i);
+    return client->arguments.items[i];
 }
 
 static inline size_t client_argument_count(const struct client *client)
 {
-    return client->reader.arguments.count;
+    return client->arguments.count;
 }
 
 // Whether the client is in RESP2 subscriber mode. RESP2 cannot distinguish replies from push
@@ -131,7 +138,8 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
 
 // Submits a request to the node's host (host.h), which executes or forwards it. The slices in
 // `request` need not outlive the call. `place` is passed to `respond` to identify the request. It
-// must be below CLIENT_ASKED_MAX and differ between concurrent requests.
+// must be below CLIENT_ASKED_MAX and differ between concurrent requests. A read or a delete
+// may have any key that client_check_key accepts.
 void client_ask(struct client *client, unsigned place, const struct request *request,
                 client_respond *respond);
 
@@ -141,26 +149,39 @@ void client_end_work(struct client *client);
 // Schedules `step` to run after all outstanding replies have arrived.
 void client_then(struct client *client, client_step *step);
 
-// Sets the request's keyspace to the database that the client chose with SELECT. Replies with an
-// error and returns false if the node has no cluster map yet, or if the keyspace does not support
-// the request.
-bool client_keyspace(struct client *client, struct request *request);
+// Pauses the client for a few milliseconds, before it retries a request.
+void client_delay(struct client *client);
 
-// Whether the keyspace that the client chose with SELECT supports transactions. If not, replies
-// with an error.
-bool client_may_group(struct client *client);
+// Returns the client's token as the command layer sees it. The result points into the client.
+struct caller client_caller(const struct client *client);
 
-// Sets the request's keyspace, and its key from argument `i`. Replies with an error and returns
-// false if either is invalid.
-bool client_key(struct client *client, size_t i, struct request *request);
+// Runs a command that has a `serve` function or uses no data, with `client->arguments`.
+void client_serve(struct client *client, const struct command *command);
 
-// Submits a read of the key in argument 1.
-void client_read(struct client *client, client_respond *respond);
+// Whether the front can run the command without a request to a keyspace.
+static inline bool command_is_local(const struct command *command)
+{
+    return command->serve != NULL || (command->flags & (PORTABLE | READS | WRITES)) == PORTABLE;
+}
 
-// Points `value` at argument `i`. Replies with an error and returns false if it is too large.
-bool client_value(struct client *client, size_t i, struct slice *value);
+// Finds the keyspace of the database that the client chose with SELECT. Replies with an error and
+// returns false if the node has no cluster map yet.
+bool client_keyspace(struct client *client, uint32_t *keyspace);
+
+// Whether the keyspace can store the key. If not, replies with an error.
+bool client_check_key(struct client *client, uint32_t keyspace, struct slice key);
+
+// Whether the client's token has the role `needed`. If not, logs the refusal of the command `name`
+// and replies with NOPERM.
+bool client_allow(struct client *client, const char *name, enum role needed);
+
+// Logs that the command is outside the scope of the client's token, and replies with NOPERM.
+void client_refuse_scope(struct client *client);
 
 // Replies with the Redis error for `error`, using the prefix that clients expect.
 void client_fail(struct client *client, enum err error);
+// Like client_fail, for a command that has already deleted `deleted` keys. The usual errors would
+// wrongly say that nothing was done.
+void client_fail_deleting(struct client *client, enum err error, uint64_t deleted);
 
 #endif

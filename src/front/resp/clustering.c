@@ -1,7 +1,7 @@
 // CLUSTER, READONLY, READWRITE and ASKING: the commands that Redis Cluster clients use to route
 // keys.
 #include "base/address.h"
-#include "front/resp/handlers.h"
+#include "core/command/help.h"
 #include "front/resp/routes.h"
 
 #include <inttypes.h>
@@ -229,20 +229,6 @@ static void cluster_info(struct client *client)
     buf_release(&text);
 }
 
-void handle_clustering(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "info", .arity = 2, .handle = cluster_info},
-        {.name = "keyslot", .arity = 3, .handle = cluster_keyslot},
-        {.name = "myid", .arity = 2, .handle = cluster_myid},
-        {.name = "nodes", .arity = 2, .handle = cluster_nodes},
-        {.name = "shards", .arity = 2, .handle = cluster_shards},
-        {.name = "slots", .arity = 2, .handle = cluster_slots},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "cluster", table);
-}
-
 // --- per-connection modes
 
 static void choose_replicas(struct client *client, bool reads_replicas)
@@ -255,21 +241,50 @@ static void choose_replicas(struct client *client, bool reads_replicas)
     writer_status(&client->out, "OK");
 }
 
-void handle_readonly(struct client *client)
+static void handle_readonly(struct client *client)
 {
     choose_replicas(client, true);
 }
 
-void handle_readwrite(struct client *client)
+static void handle_readwrite(struct client *client)
 {
     choose_replicas(client, false);
 }
 
 // The server never sends ASK redirections, so ASKING has no effect.
-void handle_asking(struct client *client)
+static void handle_asking(struct client *client)
 {
     if (client->finds_nodes)
         writer_status(&client->out, "OK");
     else
         refuse(client);
 }
+
+static const struct command cluster_subcommands[] = {
+    HELP_SUBCOMMAND("cluster"),
+    {"cluster|info", NULL, 2, 0, .serve = cluster_info, .syntax = "",
+     .summary = "Return the cluster's state"},
+    {"cluster|keyslot", NULL, 3, 0, .serve = cluster_keyslot, .syntax = "key",
+     .summary = "Return a key's slot"},
+    {"cluster|myid", NULL, 2, 0, .serve = cluster_myid, .syntax = "",
+     .summary = "Return this node's id"},
+    {"cluster|nodes", NULL, 2, 0, .serve = cluster_nodes, .syntax = "",
+     .summary = "List the nodes and their slots"},
+    {"cluster|shards", NULL, 2, 0, .serve = cluster_shards, .syntax = "",
+     .summary = "List the shards and their nodes"},
+    {"cluster|slots", NULL, 2, 0, .serve = cluster_slots, .syntax = "",
+     .summary = "List the slot ranges and their nodes"},
+    {NULL},
+};
+
+const struct command clustering_commands[] = {
+    {"asking", NULL, 1, 0, .serve = handle_asking, .syntax = "",
+     .summary = "Accepted for compatibility; has no effect"},
+    {"cluster", NULL, -2, 0, .syntax = "INFO|MYID|NODES|SHARDS|SLOTS|KEYSLOT key",
+     .summary = "Inspect the cluster topology", .subcommands = cluster_subcommands},
+    {"readonly", NULL, 1, 0, .serve = handle_readonly, .syntax = "",
+     .summary = "Allow reads from this node's replicas without redirection"},
+    {"readwrite", NULL, 1, 0, .serve = handle_readwrite, .syntax = "",
+     .summary = "Redirect reads to each key's primary again"},
+    {NULL},
+};

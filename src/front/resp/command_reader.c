@@ -17,6 +17,7 @@ void command_reader_init(struct command_reader *reader)
 void command_reader_release(struct command_reader *reader)
 {
     free(reader->spans);
+    free(reader->items);
     buf_release(&reader->typed);
 }
 
@@ -24,10 +25,13 @@ void command_reader_next(struct command_reader *reader)
 {
     if (reader->span_capacity > SPANS_KEPT) {
         free(reader->spans);
+        free(reader->items);
         reader->spans = NULL;
+        reader->items = NULL;
         reader->span_capacity = 0;
     }
-    buf_release(&reader->typed);
+    if (reader->typed.capacity > 0)
+        buf_release(&reader->typed);
     reader->arguments.count = 0;
     reader->length = 0;
     reader->announced = 0;
@@ -36,7 +40,8 @@ void command_reader_next(struct command_reader *reader)
 
 size_t command_reader_held(const struct command_reader *reader)
 {
-    return reader->span_capacity * sizeof *reader->spans + reader->typed.capacity;
+    return reader->span_capacity * (sizeof *reader->spans + sizeof *reader->items) +
+           reader->typed.capacity;
 }
 
 static void add_span(struct command_reader *reader, struct span span)
@@ -45,6 +50,7 @@ static void add_span(struct command_reader *reader, struct span span)
     if (count == reader->span_capacity) {
         reader->span_capacity = count == 0 ? SPANS_FIRST : count * 2;
         reader->spans = memory_resize(reader->spans, reader->span_capacity * sizeof span);
+        reader->items = memory_resize(reader->items, reader->span_capacity * sizeof *reader->items);
     }
     reader->spans[count] = span;
     reader->arguments.count++;
@@ -60,6 +66,15 @@ static enum command_state partial(struct command_reader *reader, size_t missing)
 {
     reader->missing = missing;
     return COMMAND_PARTIAL;
+}
+
+// Completes a command whose spans are offsets into `bytes`.
+static enum command_state whole(struct command_reader *reader, const uint8_t *bytes)
+{
+    for (size_t i = 0; i < reader->arguments.count; i++)
+        reader->items[i] = slice_of(bytes + reader->spans[i].at, reader->spans[i].length);
+    reader->arguments.items = reader->items;
+    return COMMAND_WHOLE;
 }
 
 // --- inline commands
@@ -119,9 +134,7 @@ static enum command_state read_inline(struct command_reader *reader, struct slic
     }
     // If all words are empty, `typed` has no buffer. Point at the input line to avoid a NULL
     // pointer.
-    reader->arguments.bytes = reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes;
-    reader->arguments.spans = reader->spans;
-    return COMMAND_WHOLE;
+    return whole(reader, reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes);
 }
 
 // --- arrays of bulk strings
@@ -192,9 +205,7 @@ static enum command_state read_arguments(struct command_reader *reader, struct s
             return COMMAND_BROKEN;
         }
     }
-    reader->arguments.bytes = input.bytes;
-    reader->arguments.spans = reader->spans;
-    return COMMAND_WHOLE;
+    return whole(reader, input.bytes);
 }
 
 enum command_state command_reader_read(struct command_reader *reader, struct slice input,

@@ -11,7 +11,7 @@
 #ifndef BRUSIO_FRONT_RESP_COMMAND_READER_H
 #define BRUSIO_FRONT_RESP_COMMAND_READER_H
 
-#include "base/buf.h"
+#include "core/command/call.h"
 
 #define COMMAND_ARGUMENTS_MAX (1 << 20)
 #define COMMAND_ARGUMENT_BYTES_MAX (32 << 20)
@@ -26,18 +26,6 @@ struct span {
     size_t length;
 };
 
-// A command's arguments, starting with its name. The memory is borrowed.
-struct arguments {
-    const uint8_t *bytes;
-    const struct span *spans;
-    size_t count;
-};
-
-static inline struct slice argument(const struct arguments *arguments, size_t i)
-{
-    return slice_of(arguments->bytes + arguments->spans[i].at, arguments->spans[i].length);
-}
-
 enum command_state {
     COMMAND_WHOLE,   // `arguments` is set (it may be empty); the command took `length` bytes
     COMMAND_PARTIAL, // at least `missing` more bytes are needed
@@ -50,7 +38,8 @@ struct command_reader {
     size_t missing;
     struct errmsg problem;
 
-    struct span *spans; // the offset and length of each argument; owned
+    struct span *spans;  // the offset and length of each argument; owned
+    struct slice *items; // the memory of `arguments`; owned
     size_t span_capacity;
     struct buf typed; // the unquoted words of an inline command
     size_t announced; // the argument count in the array header; 0 until it is read

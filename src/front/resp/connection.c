@@ -1,7 +1,7 @@
-// Connection commands: AUTH, HELLO, PING, SELECT, CLIENT and related ones.
+// Connection commands: AUTH, HELLO, SELECT, CLIENT and related ones.
 #include "base/integer.h"
+#include "core/command/help.h"
 #include "front/resp/databases.h"
-#include "front/resp/handlers.h"
 #include "front/resp/transaction.h"
 
 #include <arpa/inet.h>
@@ -47,7 +47,7 @@ static bool authenticate(struct client *client, size_t user, size_t password)
     return error == ERR_OK;
 }
 
-void handle_auth(struct client *client)
+static void handle_auth(struct client *client)
 {
     size_t count = client_argument_count(client);
     if (count > 3)
@@ -101,7 +101,7 @@ static void greet(struct client *client)
     writer_array(out, 0);
 }
 
-void handle_hello(struct client *client)
+static void handle_hello(struct client *client)
 {
     size_t count = client_argument_count(client);
     enum resp_version version = client->out.version;
@@ -145,41 +145,15 @@ void handle_hello(struct client *client)
     greet(client);
 }
 
-// --- PING, ECHO, QUIT, RESET and SELECT
+// --- QUIT, RESET and SELECT
 
-// A subscribed RESP2 client expects every reply in the form of a pub/sub message.
-static void reply_to_subscriber(struct client *client)
-{
-    writer_array(&client->out, 2);
-    writer_text(&client->out, "pong");
-    writer_bytes(&client->out, client_argument_count(client) == 2 ? client_argument(client, 1)
-                                                                  : slice_of_text(""));
-}
-
-void handle_ping(struct client *client)
-{
-    if (client_argument_count(client) > 2)
-        writer_error(&client->out, "ERR wrong number of arguments for 'ping' command");
-    else if (client_is_subscriber(client))
-        reply_to_subscriber(client);
-    else if (client_argument_count(client) == 2)
-        writer_bytes(&client->out, client_argument(client, 1));
-    else
-        writer_status(&client->out, "PONG");
-}
-
-void handle_echo(struct client *client)
-{
-    writer_bytes(&client->out, client_argument(client, 1));
-}
-
-void handle_quit(struct client *client)
+static void handle_quit(struct client *client)
 {
     writer_status(&client->out, "OK");
     client->ends = true;
 }
 
-void handle_reset(struct client *client)
+static void handle_reset(struct client *client)
 {
     client->out.version = RESP2;
     client->has_token = false;
@@ -192,7 +166,7 @@ void handle_reset(struct client *client)
     writer_status(&client->out, "RESET");
 }
 
-void handle_select(struct client *client)
+static void handle_select(struct client *client)
 {
     const struct host *host = client->resp->host;
     struct database database = {.is_here = true};
@@ -331,18 +305,42 @@ static void client_agree(struct client *client)
         writer_error(&client->out, "ERR syntax error");
 }
 
-void handle_client(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "getname", .arity = 2, .handle = client_getname},
-        {.name = "id", .arity = 2, .handle = client_id},
-        {.name = "info", .arity = 2, .handle = client_info},
-        {.name = "list", .arity = -2, .handle = client_list},
-        {.name = "no-evict", .arity = 3, .handle = client_agree},
-        {.name = "no-touch", .arity = 3, .handle = client_agree},
-        {.name = "setinfo", .arity = 4, .handle = client_setinfo},
-        {.name = "setname", .arity = 3, .handle = client_setname},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "client", table);
-}
+static const struct command client_subcommands[] = {
+    {"client|getname", NULL, 2, 0, .serve = client_getname, .syntax = "",
+     .summary = "Return the connection's name"},
+    HELP_SUBCOMMAND("client"),
+    {"client|id", NULL, 2, 0, .serve = client_id, .syntax = "",
+     .summary = "Return the connection's id"},
+    {"client|info", NULL, 2, 0, .serve = client_info, .syntax = "",
+     .summary = "Describe the connection"},
+    {"client|list", NULL, -2, 0, .serve = client_list, .syntax = "",
+     .summary = "Describe all connections to this node"},
+    {"client|no-evict", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
+     .summary = "Accepted for compatibility; has no effect"},
+    {"client|no-touch", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
+     .summary = "Accepted for compatibility; has no effect"},
+    {"client|setinfo", NULL, 4, 0, .serve = client_setinfo, .syntax = "LIB-NAME|LIB-VER text",
+     .summary = "Record the name or version of the client library"},
+    {"client|setname", NULL, 3, 0, .serve = client_setname, .syntax = "name",
+     .summary = "Name the connection"},
+    {NULL},
+};
+
+const struct command connection_commands[] = {
+    {"auth", NULL, -2, NO_AUTH, .serve = handle_auth, .syntax = "[default] token",
+     .summary = "Authenticate with a token"},
+    {"client", NULL, -2, 0,
+     .syntax = "ID|INFO|LIST|GETNAME|SETNAME name|SETINFO LIB-NAME|LIB-VER text",
+     .summary = "Inspect connections, or name the current connection",
+     .subcommands = client_subcommands},
+    {"hello", NULL, -1, NO_AUTH, .serve = handle_hello,
+     .syntax = "[2|3 [AUTH default token] [SETNAME name]]",
+     .summary = "Select the protocol version"},
+    {"quit", NULL, -1, NO_AUTH | IMMEDIATE | SUBSCRIBER, .serve = handle_quit, .syntax = "",
+     .summary = "Close the connection"},
+    {"reset", NULL, 1, NO_AUTH | IMMEDIATE | SUBSCRIBER, .serve = handle_reset, .syntax = "",
+     .summary = "Reset the connection's state"},
+    {"select", NULL, 2, NO_MULTI, .serve = handle_select, .syntax = "number",
+     .summary = "Select a keyspace by its number in INFO keyspace"},
+    {NULL},
+};

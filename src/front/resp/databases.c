@@ -2,6 +2,17 @@
 
 #include "core/gossip/gossip.h"
 
+enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspace)
+{
+    const struct map_keyspace *strong = cluster_map_keyspace(map, keyspace);
+    if (strong == NULL && cluster_map_optimistic(map, keyspace) != NULL)
+        return MODE_OPTIMISTIC;
+    if (!cluster_map_speaks(map, LEVEL_SHARDS))
+        return MODE_UPGRADING;
+    return strong != NULL && keyspace_has_one_primary(&strong->keyspace) ? MODE_ONE_PRIMARY
+                                                                         : MODE_SLOTS;
+}
+
 uint32_t databases_end(const struct cluster_map *map)
 {
     return map->next_keyspace_id;
@@ -26,9 +37,6 @@ bool database_find(const struct host *host, uint32_t number, struct database *ou
         return false;
     *out = (struct database){.number = number,
                              .name = strong != NULL ? strong->keyspace.name : optimistic->name,
-                             .is_optimistic = strong == NULL,
-                             .has_one_primary =
-                                 strong != NULL && keyspace_has_one_primary(&strong->keyspace),
                              .is_here = strong != NULL || keeps_copy(host, number)};
     return true;
 }

@@ -13,10 +13,23 @@
 struct database {
     uint32_t number;
     const char *name; // points into the cluster map
-    bool is_optimistic;
-    bool has_one_primary; // one node orders all writes, so a transaction may use any keys
-    bool is_here;         // this node can serve the keyspace
+    bool is_here;     // this node can serve the keyspace
 };
+
+// How the commands on a keyspace are executed.
+enum keyspace_mode {
+    MODE_ONE_PRIMARY, // by REQUEST_RUN; a transaction may use any keys
+    MODE_SLOTS,       // by REQUEST_RUN; a transaction stays in one slot
+    MODE_UPGRADING,   // on a remote view (remote.h), because the cluster is below LEVEL_SHARDS
+    MODE_OPTIMISTIC   // on a remote view, without transactions
+};
+
+enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspace);
+
+static inline bool mode_is_remote(enum keyspace_mode mode)
+{
+    return mode >= MODE_UPGRADING;
+}
 
 // Returns the highest database number plus one.
 uint32_t databases_end(const struct cluster_map *map);

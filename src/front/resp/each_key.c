@@ -1,7 +1,6 @@
-// MGET, EXISTS and DEL. Each key is a separate request, and up to CLIENT_ASKED_MAX requests run
-// concurrently. The result for each key is linearizable, but the command as a whole is not atomic.
+#include "front/resp/each_key.h"
+
 #include "base/check.h"
-#include "front/resp/handlers.h"
 
 #include <stdlib.h>
 
@@ -20,7 +19,7 @@ struct each {
     size_t next; // index of the next argument to request
     int64_t count;
     size_t value_bytes;
-    enum err error; // the first error that a request returned
+    enum err error; // ERR_UNKNOWN if any request returned it, otherwise the last error
     struct writer values;
     struct found found[CLIENT_ASKED_MAX];
 };
@@ -38,11 +37,12 @@ static void respond(struct client *client, unsigned place, const struct reply *r
 {
     struct each *each = client->work;
     struct found *found = &each->found[place];
+    bool is_collection = reply->error == ERR_TYPE;
     found->is_there = reply->error == ERR_OK && (each->kind == REQUEST_READ || reply->existed);
-    each->count += found->is_there;
-    each->value_bytes += reply->value.length;
-    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && each->error == ERR_OK)
-        each->error = reply->error;
+    each->count += found->is_there || is_collection;
+    each->value_bytes += each->wants_values ? reply->value.length : 0;
+    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && !is_collection)
+        each->error = each->error == ERR_UNKNOWN ? ERR_UNKNOWN : reply->error;
     else if (each->value_bytes > ANSWER_BYTES_MAX)
         each->error = ERR_TOO_LARGE;
     else if (found->is_there && each->wants_values)
@@ -68,7 +68,8 @@ static void answer(struct client *client)
                      "ERR the values exceed the reply limit of %d bytes: request fewer keys",
                      ANSWER_BYTES_MAX);
     } else if (each->error != ERR_OK) {
-        client_fail(client, each->error);
+        client_fail_deleting(client, each->error,
+                             each->kind == REQUEST_DELETE ? (uint64_t)each->count : 0);
     } else if (each->wants_values) {
         writer_array(&client->out, client_argument_count(client) - 1);
         buf_append_slice(&client->out.bytes, buf_slice(&each->values.bytes));
@@ -103,15 +104,15 @@ static void ask_some(struct client *client)
     }
 }
 
-static void begin(struct client *client, enum request_kind kind, bool wants_values)
+static void begin(struct client *client, uint32_t keyspace, enum request_kind kind,
+                  bool wants_values)
 {
-    struct request request = {0};
     for (size_t i = 1; i < client_argument_count(client); i++)
-        if (!client_key(client, i, &request))
+        if (!client_check_key(client, keyspace, client_argument(client, i)))
             return;
     struct each *each = memory_zeroed(1, sizeof *each);
-    *each = (struct each){
-        .kind = kind, .keyspace = request.keyspace, .wants_values = wants_values, .next = 1};
+    *each =
+        (struct each){.kind = kind, .keyspace = keyspace, .wants_values = wants_values, .next = 1};
     writer_init(&each->values);
     each->values.version = client->out.version;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
@@ -121,17 +122,15 @@ static void begin(struct client *client, enum request_kind kind, bool wants_valu
     ask_some(client);
 }
 
-void handle_mget(struct client *client)
+bool each_key_serve(struct client *client, uint32_t keyspace)
 {
-    begin(client, REQUEST_READ, true);
-}
-
-void handle_exists(struct client *client)
-{
-    begin(client, REQUEST_READ, false);
-}
-
-void handle_del(struct client *client)
-{
-    begin(client, REQUEST_DELETE, false);
+    if (client_argument_is(client, 0, "mget"))
+        begin(client, keyspace, REQUEST_READ, true);
+    else if (client_argument_is(client, 0, "exists") || client_argument_is(client, 0, "touch"))
+        begin(client, keyspace, REQUEST_READ, false);
+    else if (client_argument_is(client, 0, "del") || client_argument_is(client, 0, "unlink"))
+        begin(client, keyspace, REQUEST_DELETE, false);
+    else
+        return false;
+    return true;
 }

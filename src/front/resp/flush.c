@@ -1,7 +1,8 @@
-// FLUSHDB and FLUSHALL. They list the keys page by page and delete each key with a separate
-// request, so other clients are served in between. Keys written during the flush may survive it.
+// FLUSHDB and FLUSHALL. A keyspace with one primary is emptied atomically, by the FLUSHDB of the
+// command layer. In other keyspaces, and for a token with a key prefix, the keys are listed page by
+// page and deleted one by one. Keys that are written meanwhile may survive such a flush.
 #include "base/check.h"
-#include "front/resp/handlers.h"
+#include "front/resp/client.h"
 
 #include <stdlib.h>
 
@@ -11,7 +12,8 @@ struct flush {
     struct buf page;  // the current page of the database's key listing
     struct cursor in; // the entries of `page` that remain to be deleted
     struct list_cursor next;
-    uint8_t next_key[KEY_BYTES_MAX];
+    uint8_t next_key[LONG_NAME_BYTES];
+    uint64_t deletions; // successful requests that deleted a key or emptied a database
     enum err error;
 };
 
@@ -28,7 +30,8 @@ static void respond_delete(struct client *client, unsigned place, const struct r
 {
     struct flush *flush = client->work;
     (void)place;
-    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND)
+    flush->deletions += reply->error == ERR_OK;
+    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND && flush->error != ERR_UNKNOWN)
         flush->error = reply->error;
 }
 
@@ -43,6 +46,35 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     buf_clear(&flush->page);
     buf_append_slice(&flush->page, reply->entries);
     flush->in = cursor_of(buf_slice(&flush->page));
+}
+
+static void respond_flushed(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct flush *flush = client->work;
+    struct cursor in = cursor_of(reply->value);
+    struct result result;
+    (void)place;
+    flush->error = reply->error;
+    if (result_next(&in, &result) && result.kind == RESULT_FAILED)
+        flush->error = result.body.bytes[0];
+    flush->deletions += flush->error == ERR_OK;
+    flush->next.slot = SLOTS;
+}
+
+static void flush_at_once(struct client *client, uint32_t keyspace)
+{
+    struct slice name = slice_of_text("flushdb");
+    struct buf program;
+    buf_init(&program, RUN_BYTES_MAX);
+    program_append_header(
+        &program, &(struct program_header){.version = RESP2, .caller = client_caller(client)});
+    program_append_command(&program, (struct arguments){&name, 1});
+    struct request request = {.kind = REQUEST_RUN,
+                              .keyspace = keyspace,
+                              .for_primary = true,
+                              .value = buf_slice(&program)};
+    client_ask(client, 0, &request, respond_flushed);
+    buf_release(&program);
 }
 
 static void delete_some(struct client *client)
@@ -72,7 +104,7 @@ static void go_on(struct client *client)
 {
     struct flush *flush = client->work;
     if (flush->error != ERR_OK) {
-        client_fail(client, flush->error);
+        client_fail_deleting(client, flush->error, flush->deletions);
         return;
     }
     if (cursor_left(&flush->in) == 0 && flush->next.slot == SLOTS)
@@ -86,6 +118,11 @@ static void go_on(struct client *client)
         delete_some(client);
         return;
     }
+    if (keyspace_mode(host_map(client->resp->host), flush->database) == MODE_ONE_PRIMARY &&
+        client->access.permit.prefix_bytes == 0) {
+        flush_at_once(client, flush->database);
+        return;
+    }
     struct request request = {.kind = REQUEST_LIST,
                               .keyspace = flush->database,
                               .cursor = flush->next,
@@ -95,14 +132,14 @@ static void go_on(struct client *client)
 
 static void begin(struct client *client, uint32_t first, uint32_t end)
 {
-    struct request request = {.kind = REQUEST_LIST};
+    uint32_t keyspace = 0;
     bool is_good = client_argument_count(client) == 1 || client_argument_is(client, 1, "sync") ||
                    client_argument_is(client, 1, "async");
     if (!is_good || client_argument_count(client) > 2) {
         writer_error(&client->out, "ERR syntax error");
         return;
     }
-    if (!client_keyspace(client, &request))
+    if (!client_keyspace(client, &keyspace))
         return;
     struct flush *flush = memory_zeroed(1, sizeof *flush);
     flush->database = first;
@@ -114,7 +151,7 @@ static void begin(struct client *client, uint32_t first, uint32_t end)
     go_on(client);
 }
 
-void handle_flushdb(struct client *client)
+static void handle_flushdb(struct client *client)
 {
     begin(client, client->database, client->database + 1);
 }
@@ -130,12 +167,20 @@ static bool may_flush_all(const struct client *client, uint32_t end)
     return true;
 }
 
-void handle_flushall(struct client *client)
+static void handle_flushall(struct client *client)
 {
     const struct cluster_map *map = host_map(client->resp->host);
     uint32_t end = map == NULL ? 0 : databases_end(map);
     if (may_flush_all(client, end))
         begin(client, 0, end);
     else
-        commands_refuse_scope(client);
+        client_refuse_scope(client);
 }
+
+const struct command flush_commands[] = {
+    {"flushall", NULL, -1, WRITES | NO_MULTI, .serve = handle_flushall, .syntax = "[ASYNC|SYNC]",
+     .summary = "Delete all keys of all databases"},
+    {"flushdb", NULL, -1, WRITES, .serve = handle_flushdb, .syntax = "[ASYNC|SYNC]",
+     .summary = "Delete all keys of the selected database"},
+    {NULL},
+};

@@ -1,5 +1,5 @@
 // INFO, with the field names that Redis clients and monitoring tools expect.
-#include "front/resp/handlers.h"
+#include "front/resp/client.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -202,7 +202,7 @@ static void respond_keys(struct client *client, unsigned place, const struct rep
         resp_count_keys(client->resp, place, count);
 }
 
-void handle_info(struct client *client)
+static void handle_info(struct client *client)
 {
     const struct host *host = client->resp->host;
     struct request request = {.kind = REQUEST_LIST, .limit = KEYS_SEEN_MAX};
@@ -215,3 +215,9 @@ void handle_info(struct client *client)
             access_has_all_of(&client->access, request.keyspace))
             client_ask(client, request.keyspace, &request, respond_keys);
 }
+
+const struct command info_commands[] = {
+    {"info", NULL, -1, 0, .serve = handle_info, .syntax = "[section ...]",
+     .summary = "Return this node's status and statistics"},
+    {NULL},
+};

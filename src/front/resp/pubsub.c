@@ -1,6 +1,7 @@
 // The pub/sub commands. topics.c delivers the messages and keyspace notifications.
 #include "core/command/glob.h"
-#include "front/resp/handlers.h"
+#include "core/command/help.h"
+#include "front/resp/client.h"
 
 // --- (UN)SUBSCRIBE and P(UN)SUBSCRIBE
 
@@ -59,22 +60,22 @@ static void unsubscribe(struct client *client, enum topic_kind kind, const char 
     buf_release(&name);
 }
 
-void handle_subscribe_to(struct client *client)
+static void handle_subscribe_to(struct client *client)
 {
     subscribe(client, TOPIC_CHANNEL, "subscribe");
 }
 
-void handle_psubscribe(struct client *client)
+static void handle_psubscribe(struct client *client)
 {
     subscribe(client, TOPIC_PATTERN, "psubscribe");
 }
 
-void handle_unsubscribe_from(struct client *client)
+static void handle_unsubscribe_from(struct client *client)
 {
     unsubscribe(client, TOPIC_CHANNEL, "unsubscribe");
 }
 
-void handle_punsubscribe(struct client *client)
+static void handle_punsubscribe(struct client *client)
 {
     unsubscribe(client, TOPIC_PATTERN, "punsubscribe");
 }
@@ -91,7 +92,7 @@ static void respond_publish(struct client *client, unsigned place, const struct 
         client_fail(client, reply->error);
 }
 
-void handle_publish(struct client *client)
+static void handle_publish(struct client *client)
 {
     struct request request = {.kind = REQUEST_POST,
                               .key = client_argument(client, 1),
@@ -138,13 +139,29 @@ static void pubsub_numpat(struct client *client)
     writer_integer(&client->out, (int64_t)client->resp->topics.tables[TOPIC_PATTERN].count);
 }
 
-void handle_pubsub(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "channels", .arity = -2, .handle = pubsub_channels},
-        {.name = "numpat", .arity = 2, .handle = pubsub_numpat},
-        {.name = "numsub", .arity = -2, .handle = pubsub_numsub},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "pubsub", table);
-}
+static const struct command pubsub_subcommands[] = {
+    {"pubsub|channels", NULL, -2, UNSCOPED, .serve = pubsub_channels, .syntax = "[pattern]",
+     .summary = "List the channels that have subscribers"},
+    HELP_SUBCOMMAND("pubsub"),
+    {"pubsub|numpat", NULL, 2, UNSCOPED, .serve = pubsub_numpat, .syntax = "",
+     .summary = "Count the patterns that have subscribers"},
+    {"pubsub|numsub", NULL, -2, UNSCOPED, .serve = pubsub_numsub, .syntax = "[channel ...]",
+     .summary = "Count the subscribers of channels"},
+    {NULL},
+};
+
+const struct command pubsub_commands[] = {
+    {"psubscribe", NULL, -2, SUBSCRIBER | NO_MULTI | UNSCOPED, .serve = handle_psubscribe,
+     .syntax = "pattern [pattern ...]", .summary = "Subscribe to channels that match patterns"},
+    {"publish", NULL, 3, PUBLISHES | UNSCOPED, .serve = handle_publish, .syntax = "channel text",
+     .summary = "Send a message to a channel's subscribers on all nodes"},
+    {"pubsub", NULL, -2, UNSCOPED, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
+     .summary = "Inspect the subscriptions on this node", .subcommands = pubsub_subcommands},
+    {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
+     .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
+    {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI | UNSCOPED, .serve = handle_subscribe_to,
+     .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
+    {"unsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_unsubscribe_from,
+     .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},
+    {NULL},
+};

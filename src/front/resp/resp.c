@@ -1,11 +1,10 @@
 #include "front/resp/resp.h"
 
-#include "front/entry/listener.h"
-#include "front/resp/client.h"
+#include "core/gossip/gossip.h"
 
 #include <sys/socket.h>
 
-enum { THROUGHPUT_INTERVAL_US = 1000 * 1000 };
+enum { THROUGHPUT_INTERVAL_US = 1000 * 1000, SPARE_BYTES_MAX = 64 << 10 };
 
 void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count)
 {
@@ -33,32 +32,43 @@ void resp_update_throughput(struct resp *resp)
     };
 }
 
-void resp_look_for_pause(struct resp *resp)
+void spares_borrow(struct spares *spares, struct buf *buf)
 {
-    uint64_t pauses = host_pauses(resp->host);
-    if (pauses == resp->pauses)
+    if (buf->capacity > 0 || spares->count == 0)
         return;
-    resp->pauses = pauses;
-    for (int i = 0; i < PORT_KINDS; i++)
-        if (resp->ports[i].listener >= 0)
-            resp->ports[i].stale_backlog = listener_unaccepted(resp->ports[i].listener);
-    for (struct list *at = resp->clients.next; at != &resp->clients; at = at->next)
-        client_outdate(LIST_ITEM(at, struct client, link));
+    const struct buf *spare = &spares->bufs[--spares->count];
+    buf->bytes = spare->bytes;
+    buf->capacity = spare->capacity;
 }
 
-void resp_disconnect_revoked(struct resp *resp)
+void spares_return(struct spares *spares, struct buf *buf)
 {
-    const struct cluster_map *map = host_map(resp->host);
-    struct list *next;
-    if (!resp_has_new_map(resp))
+    if (buf->capacity == 0)
         return;
-    resp->epoch = map->epoch;
-    for (struct list *at = resp->clients.next; at != &resp->clients; at = next) {
-        struct client *client = LIST_ITEM(at, struct client, link);
-        next = at->next;
-        if (!access_is_valid(&client->access, map))
-            client_end(client);
+    if (spares->count == RESP_SPARES_MAX || buf->capacity > SPARE_BYTES_MAX) {
+        buf_release(buf);
+        return;
     }
+    spares->bufs[spares->count++] = (struct buf){.bytes = buf->bytes, .capacity = buf->capacity};
+    *buf = (struct buf){.max = buf->max};
+}
+
+uint64_t resp_utc_ms(const struct resp *resp)
+{
+    const struct gossip *gossip = host_gossip(resp->host);
+    return gossip != NULL ? clocks_now_ms(&gossip->clocks, resp_now_us(resp))
+                          : resp->clock.ops->wall_ms(resp->clock.self);
+}
+
+static void ignore_reply(void *context, const struct reply *reply)
+{
+    (void)context;
+    (void)reply;
+}
+
+void resp_send(struct resp *resp, const struct request *request)
+{
+    host_request(resp->host, request, ignore_reply, NULL);
 }
 
 // Returns the address of the socket's client, or a zeroed address if the client has already

@@ -5,6 +5,9 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "base/random.h"
+#include "core/command/context.h"
+#include "core/command/families.h"
+#include "core/command/program.h"
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/entry/token.h"
@@ -50,6 +53,11 @@ struct spares {
     unsigned count;
 };
 
+// Gives memory to a buffer that has none.
+void spares_borrow(struct spares *spares, struct buf *buf);
+// Empties a buffer and takes its memory.
+void spares_return(struct spares *spares, struct buf *buf);
+
 struct resp {
     struct host *host; // executes the clients' requests; not owned
     struct clock clock;
@@ -60,17 +68,25 @@ struct resp {
     struct resp_port ports[PORT_KINDS];
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
+    struct command_context commands;       // its table also has the front's own commands
+    const struct command_family *families; // the front's own commands (tables.h)
+    // Scratch memory, which is used only within one function call.
+    struct txn txn;
+    struct writer discarded;
+    struct argument_list arguments;
+
     struct rng rng;
     struct login_limiter login_limiter;
     struct topics topics;
     struct list clients;
-    struct list turns; // the run queue: clients that can make progress
+    struct list turns;   // the run queue: clients that can make progress
+    struct list delayed; // clients that wait for the retry timer
     unsigned client_count;
     unsigned clients_max;
     size_t held_bytes; // memory used by all clients' input and unsent replies
     size_t held_bytes_max;
     struct spares spares;
-    uint64_t pauses; // the value of host_pauses at the last resp_look_for_pause
+    uint64_t pauses; // the value of host_pauses at the last clients_look_for_pause
 
     uint64_t run_us; // start of the current resp_server_run
     uint64_t began_us;
@@ -94,13 +110,13 @@ void resp_count_keys(struct resp *resp, uint32_t database, uint64_t count);
 // Updates `throughput`. Call it periodically.
 void resp_update_throughput(struct resp *resp);
 
-// Checks whether the process was paused for longer than the node's lease. If so, marks all client
-// input received so far as stale. Writes in stale input are rejected, because their clients may
-// have timed out and written elsewhere (rule 37). Call it before submitting a write.
-void resp_look_for_pause(struct resp *resp);
+// Returns the current Unix time. This is the local clock, unless a majority of the cluster's clocks
+// contradicts it (core/gossip/clocks.h).
+uint64_t resp_utc_ms(const struct resp *resp);
 
-// Disconnects clients whose named token was revoked. Call it before running clients.
-void resp_disconnect_revoked(struct resp *resp);
+// Submits a request whose reply is of no interest.
+void resp_send(struct resp *resp, const struct request *request);
+
 static inline bool resp_has_new_map(const struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);

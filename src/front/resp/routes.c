@@ -77,20 +77,22 @@ bool routes_scan_includes(const struct routes *routes, uint16_t slot)
 static bool reads_here(const struct client *client, const struct command *command,
                        const struct replica_set *set, node_id self)
 {
-    return client->reads_replicas && (command->flags & COMMAND_READS) != 0 &&
+    return client->reads_replicas &&
+           (command->flags & (READS | WRITES | BLOCKS | SCRIPTED)) == READS &&
            node_set_has(set->in_sync, self);
 }
 
-bool routes_redirect(struct client *client, const struct command *command)
+bool routes_redirect(const struct client *client, const struct command *command, struct writer *out)
 {
     const struct host *host = client->resp->host;
     const struct cluster_map *map = host_map(host);
-    size_t key = (size_t)command->first_key;
-    if (!client->finds_nodes || key == 0 || key >= client_argument_count(client) || map == NULL)
+    struct key_iterator keys = command_keys(command, client->arguments);
+    struct slice key;
+    if (!client->finds_nodes || map == NULL || !key_iterator_next(&keys, &key))
         return false;
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, client->database);
     const struct map_node *self = cluster_map_node_of_store(map, host_store_id(host));
-    uint16_t slot = slot_of_key(client_argument(client, key));
+    uint16_t slot = slot_of_key(key);
     const struct replica_set *set =
         keyspace != NULL ? map_keyspace_slot(keyspace, slot) : &(struct replica_set){0};
     const char *address = host_entrance(host, set->primary);
@@ -98,7 +100,7 @@ bool routes_redirect(struct client *client, const struct command *command)
         reads_here(client, command, set, self->id))
         return false;
     struct slice name = address_host(address);
-    writer_error(&client->out, "MOVED %u %.*s:%u", slot, (int)name.length, (const char *)name.bytes,
+    writer_error(out, "MOVED %u %.*s:%u", slot, (int)name.length, (const char *)name.bytes,
                  address_port(address));
     return true;
 }

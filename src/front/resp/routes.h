@@ -9,7 +9,7 @@
 #ifndef BRUSIO_FRONT_RESP_ROUTES_H
 #define BRUSIO_FRONT_RESP_ROUTES_H
 
-#include "front/resp/commands.h"
+#include "front/resp/client.h"
 
 // The inputs for routing the slots of a client's selected keyspace to nodes. The struct points into
 // the cluster map, and is valid until control returns to the event loop.
@@ -48,7 +48,8 @@ node_id routes_followed(const struct routes *routes, node_id node);
 // so that a scan of all owners returns every key once.
 bool routes_scan_includes(const struct routes *routes, uint16_t slot);
 
-// Replies with MOVED and returns true if the command's first key belongs to another node.
-bool routes_redirect(struct client *client, const struct command *command);
+// Writes MOVED to `out` and returns true if the command's first key belongs to another node.
+bool routes_redirect(const struct client *client, const struct command *command,
+                     struct writer *out);
 
 #endif

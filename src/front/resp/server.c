@@ -3,7 +3,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "front/entry/listener.h"
-#include "front/resp/client.h"
+#include "front/resp/client_loop.h"
+#include "front/resp/tables.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,15 +25,18 @@ enum {
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
     HANDSHAKE_TIMEOUT_S = 10,
+    RETRY_DELAY_NS = 5 * 1000 * 1000,
 };
 
 struct resp_server {
     struct resp resp;
-    // an epoll instance that watches the listeners, `handshake_timer` and all clients
+    // an epoll instance that watches the listeners, the timers and all clients
     int fd;
     int spare;           // a reserved descriptor, closed briefly to reject a client after EMFILE
     int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress
     bool timer_is_running;
+    int retry_timer; // a timerfd that resumes the delayed clients
+    bool retry_is_due;
 };
 
 // --- the TLS handshake timeout
@@ -67,6 +71,32 @@ static void expire_handshakes(struct resp_server *server)
             any_pending = true;
     }
     run_handshake_timer(server, any_pending);
+}
+
+// --- the retry timer
+
+static bool needs_retry_timer(const struct resp_server *server)
+{
+    return !server->retry_is_due && !list_empty(&server->resp.delayed);
+}
+
+static void start_retry_timer(struct resp_server *server)
+{
+    struct itimerspec delay = {.it_value.tv_nsec = RETRY_DELAY_NS};
+    CHECK(timerfd_settime(server->retry_timer, 0, &delay, NULL) == 0);
+    server->retry_is_due = true;
+}
+
+static void resume_delayed(struct resp_server *server)
+{
+    struct resp *resp = &server->resp;
+    uint64_t ticks;
+    if (read(server->retry_timer, &ticks, sizeof ticks) < 0)
+        return;
+    server->retry_is_due = false;
+    for (struct list *at = resp->delayed.next; at != &resp->delayed; at = at->next)
+        LIST_ITEM(at, struct client, turn)->is_delayed = false;
+    list_move_all(&resp->turns, &resp->delayed);
 }
 
 // --- accepting connections
@@ -144,6 +174,8 @@ static void take_events(struct resp_server *server)
             has_backlog = true;
         else if (events[i].data.ptr == &server->handshake_timer)
             timer_fired = true;
+        else if (events[i].data.ptr == &server->retry_timer)
+            resume_delayed(server);
         else
             take_event(&server->resp, &events[i]);
     }
@@ -167,15 +199,30 @@ static void evict_largest_client(struct resp *resp)
         client_end(largest);
 }
 
+static void disconnect_revoked(struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    struct list *next;
+    if (!resp_has_new_map(resp))
+        return;
+    resp->epoch = map->epoch;
+    for (struct list *at = resp->clients.next; at != &resp->clients; at = next) {
+        struct client *client = LIST_ITEM(at, struct client, link);
+        next = at->next;
+        if (!access_is_valid(&client->access, map))
+            client_end(client);
+    }
+}
+
 void resp_server_run(struct resp_server *server)
 {
     struct resp *resp = &server->resp;
     struct list now;
     struct list *turn;
     resp->run_us = resp_now_us(resp);
-    resp_look_for_pause(resp);
+    clients_look_for_pause(resp);
     resp_update_throughput(resp);
-    resp_disconnect_revoked(resp);
+    disconnect_revoked(resp);
     take_events(server);
     topics_run(resp);
     list_init(&now);
@@ -184,12 +231,14 @@ void resp_server_run(struct resp_server *server)
         client_run(LIST_ITEM(turn, struct client, turn));
     while (resp->held_bytes > resp->held_bytes_max)
         evict_largest_client(resp);
+    if (needs_retry_timer(server))
+        start_retry_timer(server);
 }
 
 bool resp_server_wants_run(const struct resp_server *server)
 {
     return !list_empty(&server->resp.turns) || topics_have_news(&server->resp) ||
-           resp_has_new_map(&server->resp);
+           resp_has_new_map(&server->resp) || needs_retry_timer(server);
 }
 
 // --- setup and teardown
@@ -238,6 +287,12 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     topics_init(&resp->topics);
     list_init(&resp->clients);
     list_init(&resp->turns);
+    list_init(&resp->delayed);
+    txn_init(&resp->txn);
+    writer_init(&resp->discarded);
+    resp->families = front_families;
+    families_add_to(&resp->commands.table, front_families);
+    families_add_to(&resp->commands.table, command_families);
 }
 
 // Listens on `address` and adds the listener to epoll. Does nothing if `address` is NULL.
@@ -254,13 +309,19 @@ static enum err open_port(struct resp_server *server, enum port_kind kind, const
     return error;
 }
 
+static bool open_timer(struct resp_server *server, int *timer)
+{
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = timer};
+    *timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    return *timer >= 0 && epoll_ctl(server->fd, EPOLL_CTL_ADD, *timer, &event) == 0;
+}
+
 static enum err open_epoll(struct resp_server *server, struct errmsg *detail)
 {
-    struct epoll_event event = {.events = EPOLLIN, .data.ptr = &server->handshake_timer};
+    server->handshake_timer = server->retry_timer = -1;
     server->fd = epoll_create1(EPOLL_CLOEXEC);
-    server->handshake_timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-    if (server->fd < 0 || server->handshake_timer < 0 ||
-        epoll_ctl(server->fd, EPOLL_CTL_ADD, server->handshake_timer, &event) != 0)
+    if (server->fd < 0 || !open_timer(server, &server->handshake_timer) ||
+        !open_timer(server, &server->retry_timer))
         return errmsg_set(detail, ERR_IO, "cannot poll for Redis clients: %s", strerror(errno));
     return ERR_OK;
 }
@@ -295,12 +356,18 @@ void resp_server_close(struct resp_server *server)
     while (!list_empty(&server->resp.clients))
         client_end(LIST_ITEM(server->resp.clients.next, struct client, link));
     topics_release(&server->resp.topics);
+    txn_release(&server->resp.txn);
+    buf_release(&server->resp.discarded.bytes);
+    free(server->resp.arguments.items);
     struct spares *spares = &server->resp.spares;
     while (spares->count > 0)
         buf_release(&spares->bufs[--spares->count]);
     const int descriptors[] = {server->resp.ports[PORT_STANDALONE].listener,
-                               server->resp.ports[PORT_CLUSTER].listener, server->fd, server->spare,
-                               server->handshake_timer};
+                               server->resp.ports[PORT_CLUSTER].listener,
+                               server->fd,
+                               server->spare,
+                               server->handshake_timer,
+                               server->retry_timer};
     for (size_t i = 0; i < sizeof descriptors / sizeof descriptors[0]; i++)
         if (descriptors[i] >= 0)
             close(descriptors[i]);

@@ -1,85 +1,12 @@
-// Server commands: COMMAND, CONFIG, TIME, WAIT and related ones.
+// Server commands: CONFIG, WAIT and related ones.
 #include "base/integer.h"
 #include "core/command/glob.h"
-#include "front/resp/handlers.h"
+#include "core/command/help.h"
+#include "front/resp/client.h"
 
 #include <stdio.h>
 
 enum { NUMBER_BYTES = 24 };
-
-// --- COMMAND
-
-static void write_command(struct writer *out, const struct command *command)
-{
-    bool writes = (command->flags & COMMAND_WRITES) != 0;
-    bool reads = (command->flags & COMMAND_READS) != 0;
-    writer_array(out, 10);
-    writer_text(out, command->name);
-    writer_integer(out, command->arity);
-    writer_array(out, writes || reads);
-    if (writes || reads)
-        writer_status(out, writes ? "write" : "readonly");
-    writer_integer(out, command->first_key);
-    writer_integer(out, command->last_key);
-    writer_integer(out, command->key_step);
-    // Empty arrays for the ACL categories, tips, key specifications and subcommands.
-    for (int i = 0; i < 4; i++)
-        writer_array(out, 0);
-}
-
-static void write_all_commands(struct writer *out)
-{
-    writer_array(out, command_count);
-    for (size_t i = 0; i < command_count; i++)
-        write_command(out, &commands[i]);
-}
-
-static void command_count_all(struct client *client)
-{
-    writer_integer(&client->out, (int64_t)command_count);
-}
-
-static void command_info(struct client *client)
-{
-    size_t count = client_argument_count(client);
-    if (count == 2) {
-        write_all_commands(&client->out);
-        return;
-    }
-    writer_array(&client->out, count - 2);
-    for (size_t i = 2; i < count; i++) {
-        const struct command *command = commands;
-        while (command < commands + command_count && !client_argument_is(client, i, command->name))
-            command++;
-        if (command < commands + command_count)
-            write_command(&client->out, command);
-        else
-            writer_null(&client->out);
-    }
-}
-
-static void command_list(struct client *client)
-{
-    writer_array(&client->out, command_count);
-    for (size_t i = 0; i < command_count; i++)
-        writer_text(&client->out, commands[i].name);
-}
-
-void handle_command(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "count", .arity = 2, .handle = command_count_all},
-        {.name = "docs", .arity = -2, .handle = handle_command_docs},
-        {.name = "info", .arity = -2, .handle = command_info},
-        {.name = "list", .arity = 2, .handle = command_list},
-        {.name = NULL},
-    };
-    if (client_argument_count(client) > 1) {
-        commands_execute_sub(client, "command", table);
-        return;
-    }
-    write_all_commands(&client->out);
-}
 
 // --- CONFIG
 
@@ -133,7 +60,7 @@ static void config_get(struct client *client)
 static void config_set(struct client *client)
 {
     struct slice value = client_argument(client, 3);
-    if (!commands_allow(client, "config|set", ROLE_ADMIN))
+    if (!client_allow(client, "config|set", ROLE_ADMIN))
         return;
     if (!client_argument_is(client, 2, "notify-keyspace-events"))
         writer_error(
@@ -145,16 +72,6 @@ static void config_set(struct client *client)
         writer_error(&client->out, "ERR CONFIG SET failed (possibly related to argument "
                                    "'notify-keyspace-events') - Invalid event class character. Use "
                                    "'Ag$lshzxeKEtmdn'.");
-}
-
-void handle_config(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "get", .arity = -3, .handle = config_get},
-        {.name = "set", .arity = 4, .handle = config_set},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "config", table);
 }
 
 // --- features that brusio lacks, which report empty results
@@ -169,55 +86,13 @@ static void answer_zero(struct client *client)
     writer_integer(&client->out, 0);
 }
 
-void handle_latency(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "history", .arity = 3, .handle = answer_none},
-        {.name = "latest", .arity = 2, .handle = answer_none},
-        {.name = "reset", .arity = -2, .handle = answer_zero},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "latency", table);
-}
-
-void handle_module(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "list", .arity = 2, .handle = answer_none},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "module", table);
-}
-
-void handle_slowlog(struct client *client)
-{
-    static const struct command table[] = {
-        {.name = "get", .arity = -2, .handle = answer_none},
-        {.name = "len", .arity = 2, .handle = answer_zero},
-        {.name = NULL},
-    };
-    commands_execute_sub(client, "slowlog", table);
-}
-
-// --- TIME and WAIT
-
-void handle_time(struct client *client)
-{
-    const struct clock *clock = &client->resp->clock;
-    uint64_t now_ms = clock->ops->wall_ms(clock->self);
-    char text[NUMBER_BYTES];
-    writer_array(&client->out, 2);
-    snprintf(text, sizeof text, "%llu", (unsigned long long)(now_ms / 1000));
-    writer_text(&client->out, text);
-    snprintf(text, sizeof text, "%llu", (unsigned long long)(now_ms % 1000 * 1000));
-    writer_text(&client->out, text);
-}
+// --- WAIT
 
 // Replication is synchronous, so WAIT never blocks. It replies with the number of other live
 // replicas that are guaranteed to have every acknowledged write.
-void handle_wait(struct client *client)
+static void handle_wait(struct client *client)
 {
-    struct request request = {0};
+    uint32_t id = 0;
     int64_t wanted = 0;
     int64_t timeout_ms = 0;
     if (!integer_read(client_argument(client, 1), &wanted)) {
@@ -230,10 +105,10 @@ void handle_wait(struct client *client)
                                        : "ERR timeout is not an integer or out of range");
         return;
     }
-    if (!client_keyspace(client, &request))
+    if (!client_keyspace(client, &id))
         return;
     const struct cluster_map *map = host_map(client->resp->host);
-    const struct map_keyspace *keyspace = cluster_map_keyspace(map, request.keyspace);
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, id);
     unsigned least = keyspace == NULL ? 0 : NODES_MAX; // optimistic writes wait for no replica
     for (unsigned i = 0; keyspace != NULL && i < keyspace->set_count; i++) {
         unsigned count = node_set_count(keyspace->sets[i].in_sync & cluster_map_live(map));
@@ -241,3 +116,56 @@ void handle_wait(struct client *client)
     }
     writer_integer(&client->out, least > 0 ? least - 1 : 0);
 }
+
+static const struct command config_subcommands[] = {
+    {"config|get", NULL, -3, 0, .serve = config_get, .syntax = "pattern [pattern ...]",
+     .summary = "Return the settings that match the patterns"},
+    HELP_SUBCOMMAND("config"),
+    {"config|set", NULL, 4, 0, .serve = config_set, .syntax = "notify-keyspace-events letters",
+     .summary = "Configure keyspace notifications"},
+    {NULL},
+};
+
+static const struct command latency_subcommands[] = {
+    HELP_SUBCOMMAND("latency"),
+    {"latency|history", NULL, 3, 0, .serve = answer_none, .syntax = "event",
+     .summary = "Return an empty list"},
+    {"latency|latest", NULL, 2, 0, .serve = answer_none, .syntax = "",
+     .summary = "Return an empty list"},
+    {"latency|reset", NULL, -2, 0, .serve = answer_zero, .syntax = "[event ...]",
+     .summary = "Return 0"},
+    {NULL},
+};
+
+static const struct command module_subcommands[] = {
+    HELP_SUBCOMMAND("module"),
+    {"module|list", NULL, 2, 0, .serve = answer_none, .syntax = "",
+     .summary = "Return an empty list"},
+    {NULL},
+};
+
+static const struct command slowlog_subcommands[] = {
+    {"slowlog|get", NULL, -2, 0, .serve = answer_none, .syntax = "[count]",
+     .summary = "Return an empty list"},
+    HELP_SUBCOMMAND("slowlog"),
+    {"slowlog|len", NULL, 2, 0, .serve = answer_zero, .syntax = "", .summary = "Return 0"},
+    {NULL},
+};
+
+const struct command node_commands[] = {
+    {"config", NULL, -2, 0, .syntax = "GET pattern|SET notify-keyspace-events letters",
+     .summary = "Read settings, or configure keyspace notifications",
+     .subcommands = config_subcommands},
+    {"latency", NULL, -2, 0, .syntax = "LATEST|HISTORY event|RESET",
+     .summary = "Accepted for compatibility; no latency events are recorded",
+     .subcommands = latency_subcommands},
+    {"module", NULL, -2, 0, .syntax = "LIST",
+     .summary = "Accepted for compatibility; modules are not supported",
+     .subcommands = module_subcommands},
+    {"slowlog", NULL, -2, 0, .syntax = "GET|LEN",
+     .summary = "Accepted for compatibility; no commands are recorded",
+     .subcommands = slowlog_subcommands},
+    {"wait", NULL, 3, 0, .serve = handle_wait, .syntax = "count timeout",
+     .summary = "Return the number of other replicas that store every acknowledged write"},
+    {NULL},
+};

@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "core/command/glob.h"
 #include "front/resp/client.h"
 #include "front/resp/databases.h"
-#include "core/command/glob.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -223,22 +223,16 @@ bool topics_set_notices(struct topics *topics, struct slice letters)
     return true;
 }
 
-static void deliver_commit(const struct topics *topics, const struct commit *commit)
+static void deliver_event(const struct topics *topics, const struct commit *commit, uint8_t code)
 {
-    static const struct {
-        const char *event;
-        char letter;
-    } kinds[] = {[COMMIT_PUT] = {"set", '$'},
-                 [COMMIT_DELETE] = {"del", 'g'},
-                 [COMMIT_EXPIRED] = {"expired", 'x'}};
+    struct event_description description = event_describe(code);
     const char *notices = topics->notices;
     struct buf channel;
-    if (commit->kind == COMMIT_MISSED)
+    if (description.name == NULL)
         return;
-    bool is_asked =
-        strchr(notices, 'A') != NULL || strchr(notices, kinds[commit->kind].letter) != NULL;
-    struct slice event = slice_of_text(kinds[commit->kind].event);
-    buf_init(&channel, HEADER_BYTES_MAX + KEY_BYTES_MAX);
+    bool is_asked = strchr(notices, 'A') != NULL || strchr(notices, description.class) != NULL;
+    struct slice event = slice_of_text(description.name);
+    buf_init(&channel, HEADER_BYTES_MAX + LONG_KEY_BYTES_MAX);
     buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", commit->keyspace);
     buf_append_slice(&channel, commit->key);
     deliver_all(topics, buf_slice(&channel), event, is_asked && strchr(notices, 'K') != NULL);
@@ -247,6 +241,18 @@ static void deliver_commit(const struct topics *topics, const struct commit *com
     buf_append_slice(&channel, event);
     deliver_all(topics, buf_slice(&channel), commit->key, is_asked && strchr(notices, 'E') != NULL);
     buf_release(&channel);
+}
+
+static void deliver_commit(const struct topics *topics, const struct commit *commit)
+{
+    // The events of writes that did not come from a Redis command.
+    static const uint8_t defaults[] = {[COMMIT_PUT] = EVENT_SET,
+                                       [COMMIT_DELETE] = EVENT_DEL,
+                                       [COMMIT_EXPIRED] = KEY_EVENT_EXPIRED,
+                                       [COMMIT_MISSED] = KEY_EVENT_NONE};
+    uint64_t events = commit->events != 0 ? commit->events : defaults[commit->kind];
+    for (int shift = 56; shift >= 0; shift -= 8)
+        deliver_event(topics, commit, (uint8_t)(events >> shift));
 }
 
 static void disconnect_all(const struct topics *topics)

@@ -42,7 +42,7 @@ struct subscription {
 
 // Keyspace notifications use the same channels as in Redis:
 //
-//     __keyspace@<database>__:<key>     the message is the event: set, del or expired
+//     __keyspace@<database>__:<key>     the message is the event (core/command/events.h)
 //     __keyevent@<database>__:<event>   the message is the key
 //
 // A pattern that does not start with "__key" receives only the notifications that

@@ -1,20 +1,14 @@
-// MULTI/EXEC transactions: commands are queued, and EXEC executes them atomically.
+// MULTI, EXEC and DISCARD.
 //
-// EXEC runs each command's handler twice. The first pass records the handler's requests, answers
-// each with "key not found", and discards the handler's output. EXEC then submits all recorded
-// requests to the node's host (host.h) as one atomic request (model/group.h). The second pass gives
-// each handler the real results, from which it writes its reply.
+// EXEC submits the queued commands on keys as one transaction (batch.h). If that commits, the front
+// serves the other queued commands, such as INFO and PUBLISH, while it writes the replies in order.
 //
-// Consecutive writes in a pipeline are batched by the same mechanism, because one atomic request
-// costs far less than many separate ones. Each write still gets its own reply. If the batch is
-// rejected, each write is executed separately.
-//
-// Both passes must make the same requests, so a command can be queued only if its handler does not
-// choose its requests based on results. Commands without keys run only in the second pass.
+// A transaction covers one keyspace. Keys that the client watches in other databases are checked
+// just before it, each database by a request of its own.
 #ifndef BRUSIO_FRONT_RESP_TRANSACTION_H
 #define BRUSIO_FRONT_RESP_TRANSACTION_H
 
-#include "front/resp/commands.h"
+#include "front/resp/client.h"
 
 struct transaction;
 
@@ -33,17 +27,11 @@ size_t transaction_count(const struct client *client);
 // Returns the bytes allocated for the client's transaction and watched keys.
 size_t transaction_held(const struct client *client);
 
-// Executes the current command in one batch with the pipelined writes that follow it. Returns false
-// if no batch is possible; the caller must then execute the command itself.
-bool transaction_joins(struct client *client);
+// Whether EXEC is running. Call transaction_continue whenever the client has no other work.
+bool transaction_is_executing(const struct client *client);
+void transaction_continue(struct client *client);
 
 // Frees the client's transaction, if any, and unwatches all keys.
 void transaction_end(struct client *client);
-
-// Intercepts the requests of command handlers during EXEC. EXEC runs each handler twice: first to
-// collect its requests, then to write its reply. Returns true after answering the request through
-// `respond`. Returns false if the caller must submit the request to the host.
-bool transaction_takes(struct client *client, unsigned place, const struct request *request,
-                       client_respond *respond);
 
 #endif

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/integer.h"
 #include "core/command/glob.h"
-#include "front/resp/handlers.h"
 #include "front/resp/routes.h"
 
 #include <stdlib.h>
@@ -19,7 +18,7 @@ struct walk {
     struct slice pattern;
     uint16_t from; // the first slot to list
     struct list_cursor cursor;
-    uint8_t cursor_bytes[KEY_BYTES_MAX];
+    uint8_t cursor_bytes[LONG_NAME_BYTES];
     uint32_t limit;
     uint64_t count;
     struct writer found;
@@ -122,7 +121,9 @@ static void ask_page(struct client *client)
                               .prefix = glob_prefix(walk->pattern),
                               .cursor = walk->cursor,
                               .limit = walk->limit};
-    if (client_keyspace(client, &request))
+    if (request.prefix.length > KEY_BYTES_MAX)
+        request.prefix.length = KEY_BYTES_MAX;
+    if (client_keyspace(client, &request.keyspace))
         client_ask(client, 0, &request, respond_page);
 }
 
@@ -134,24 +135,20 @@ static void begin(struct client *client, const struct walk *first)
     writer_init(&walk->found);
     client->work = walk;
     client->end_work = end_walk;
-    // If the pattern's literal prefix exceeds the key size limit, no key can match. Substitute the
-    // empty pattern, which also matches no key.
-    if (glob_prefix(walk->pattern).length > KEY_BYTES_MAX)
-        walk->pattern = slice_of_text("");
     ask_page(client);
 }
 
-void handle_keys(struct client *client)
+static void handle_keys(struct client *client)
 {
     begin(client, &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
 }
 
-void handle_dbsize(struct client *client)
+static void handle_dbsize(struct client *client)
 {
     begin(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
 }
 
-void handle_scan(struct client *client)
+static void handle_scan(struct client *client)
 {
     struct walk walk = {.is_scan = true, .pattern = slice_of_text("*"), .limit = COUNT_STANDARD};
     int64_t number = 0;
@@ -182,3 +179,14 @@ void handle_scan(struct client *client)
         walk.pattern = slice_of_text("");
     begin(client, &walk);
 }
+
+const struct command walk_commands[] = {
+    {"dbsize", NULL, 1, READS | NO_MULTI, .serve = handle_dbsize, .syntax = "",
+     .summary = "Count the keys"},
+    {"keys", NULL, 2, READS | NO_MULTI, .serve = handle_keys, .syntax = "pattern",
+     .summary = "List the keys that match a pattern"},
+    {"scan", NULL, -2, READS | NO_MULTI, .serve = handle_scan,
+     .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
+     .summary = "Iterate over the keys"},
+    {NULL},
+};

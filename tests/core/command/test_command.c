@@ -27,7 +27,7 @@ COMMAND_TEST(test_command__returns_published_messages_in_the_result)
 TEST(test_command__has_one_complete_row_for_each_name)
 {
     static struct command_table table;
-    families_add_to(&table);
+    families_add_to(&table, command_families);
     for (const struct command_family *family = command_families; family->group != NULL; family++) {
         for (const struct command *row = family->commands; row->name != NULL; row++) {
             assert_ptr_equal(command_table_find(&table, slice_of_text(row->name)), row);

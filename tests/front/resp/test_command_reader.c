@@ -26,7 +26,7 @@ static void read_all(const char *text, size_t piece, bool is_stranger, struct bu
             continue;
         }
         for (size_t i = 0; i < reader.arguments.count; i++) {
-            buf_append_slice(out, argument(&reader.arguments, i));
+            buf_append_slice(out, reader.arguments.items[i]);
             buf_append_u8(out, '|');
         }
         buf_append_u8(out, '\n');

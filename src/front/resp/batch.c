@@ -1,0 +1,294 @@
+#include "front/resp/batch.h"
+
+#include "base/check.h"
+#include "front/resp/remote.h"
+
+enum {
+    REFUSED_US_MAX = 30 * 1000 * 1000, // an overloaded node is retried for this long
+    POLL_US_LEAST = 2000               // a blocked command is not submitted more often than this
+};
+
+void batch_init(struct batch *batch)
+{
+    *batch = (struct batch){.count = 0};
+    buf_init(&batch->program, RUN_BYTES_MAX);
+    buf_init(&batch->replacement, RUN_BYTES_MAX);
+    buf_init(&batch->missing, RUN_BYTES_MAX);
+    buf_init(&batch->messages, RUN_REPLY_BYTES_MAX);
+    buf_init(&batch->attachments, RUN_BYTES_MAX);
+}
+
+void batch_release(struct batch *batch)
+{
+    buf_release(&batch->program);
+    buf_release(&batch->replacement);
+    buf_release(&batch->missing);
+    buf_release(&batch->messages);
+    buf_release(&batch->attachments);
+}
+
+size_t batch_held(const struct batch *batch)
+{
+    return batch->program.capacity + batch->replacement.capacity + batch->missing.capacity +
+           batch->messages.capacity + batch->attachments.capacity;
+}
+
+// --- building the program
+
+static void start_program(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    spares_borrow(&client->resp->spares, &batch->program);
+    program_append_header(&batch->program,
+                          &(struct program_header){.version = client->out.version,
+                                                   .caller = client_caller(client),
+                                                   .attachments = buf_slice(&batch->attachments)});
+    batch->header_bytes = batch->program.length;
+    batch->answered = 0;
+    batch->needs_rewrite = false;
+}
+
+void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
+{
+    struct batch *batch = &client->batch;
+    CHECK(batch->count == 0);
+    batch->kind = kind;
+    batch->keyspace = keyspace;
+    batch->flags = 0;
+    batch->finish = NULL;
+    start_program(client);
+}
+
+void batch_add(struct client *client, const struct command *command)
+{
+    struct batch *batch = &client->batch;
+    program_append_command(&batch->program, client->arguments);
+    batch->flags |= command->flags;
+    batch->is_stale |= client->stale > 0;
+    batch->count++;
+}
+
+void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
+                     size_t count, unsigned flags, batch_finish *finish)
+{
+    struct batch *batch = &client->batch;
+    program_append_multi(&batch->program, watches, count);
+    buf_append_slice(&batch->program, commands);
+    // Only the primary can tell that a watched key has stayed absent.
+    batch->flags = flags | (watches.length > 0 ? WRITES : 0);
+    batch->finish = finish;
+    batch->count = 1;
+}
+
+void batch_attach(struct batch *batch, struct slice value)
+{
+    buf_append_counted(&batch->attachments, buf_slice(&batch->missing));
+    buf_append_counted(&batch->attachments, value);
+    buf_release(&batch->missing);
+    batch->needs_rewrite = true;
+}
+
+static struct cursor transactions_of(const struct batch *batch)
+{
+    return cursor_of(slice_of(batch->program.bytes + batch->header_bytes,
+                              batch->program.length - batch->header_bytes));
+}
+
+// Drops the answered commands, and applies the replacement and the attachments.
+static void rewrite_program(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    struct buf old = batch->program;
+    struct cursor in = transactions_of(batch);
+    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++)
+        (void)program_read_command(&in, &client->resp->arguments);
+    buf_init(&batch->program, RUN_BYTES_MAX);
+    start_program(client);
+    buf_append_slice(&batch->program, buf_slice(&batch->replacement));
+    buf_append_slice(&batch->program, cursor_bytes(&in, cursor_left(&in)));
+    buf_release(&batch->replacement);
+    spares_return(&client->resp->spares, &old);
+}
+
+// --- results
+
+// Counts the first unanswered transaction as answered.
+static void complete(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    batch->answered++;
+    batch->needs_rewrite = true;
+    batch->is_blocked = false;
+    if (batch->attachments.capacity > 0)
+        buf_release(&batch->attachments);
+    if (--batch->count > 0)
+        return;
+    batch->is_stale = false;
+    batch->refused_us = 0;
+    spares_return(&client->resp->spares, &batch->program);
+}
+
+static void deliver(struct client *client, const struct result *result)
+{
+    struct batch *batch = &client->batch;
+    if (result->messages.length > 0)
+        buf_append_slice(&batch->messages, result->messages);
+    if (batch->finish != NULL)
+        batch->finish(client, result);
+    else if (result->kind == RESULT_FAILED)
+        client_fail(client, result->body.bytes[0]);
+    else
+        buf_append_slice(&client->out.bytes, result->body);
+    complete(client);
+}
+
+static void fail_all(struct client *client, enum err error)
+{
+    uint8_t code = (uint8_t)error;
+    while (client->batch.count > 0)
+        deliver(client, &(struct result){.kind = RESULT_FAILED, .body = slice_of(&code, 1)});
+}
+
+static void keep_waiting(struct client *client, const struct result *result)
+{
+    struct batch *batch = &client->batch;
+    uint64_t now_us = resp_now_us(client->resp);
+    if (!batch->is_blocked) {
+        bool has_deadline = result->timeout_ms > 0 && result->timeout_ms < REQUEST_EXPIRY_MS_MAX;
+        batch->is_blocked = true;
+        batch->blocked_ms = resp_utc_ms(client->resp);
+        batch->deadline_us = has_deadline ? now_us + result->timeout_ms * 1000 : 0;
+    } else if (batch->deadline_us != 0 && now_us >= batch->deadline_us) {
+        deliver(client, result);
+        return;
+    } else if (now_us - batch->polled_us < POLL_US_LEAST) {
+        client_delay(client);
+    }
+    buf_append_slice(&batch->replacement, result->retry);
+    batch->needs_rewrite |= result->retry.length > 0;
+}
+
+// Returns true if the client will submit the batch again after a pause.
+static bool retries_later(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    uint64_t now_us = resp_now_us(client->resp);
+    if (batch->refused_us == 0)
+        batch->refused_us = now_us;
+    if (now_us - batch->refused_us >= REFUSED_US_MAX)
+        return false;
+    client_delay(client);
+    return true;
+}
+
+static void respond(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct batch *batch = &client->batch;
+    struct cursor in = cursor_of(reply->value);
+    struct result result;
+    (void)place;
+    if (reply->error == ERR_BUSY && retries_later(client))
+        return;
+    batch->refused_us = 0;
+    if (reply->error != ERR_OK) {
+        fail_all(client, reply->error);
+        return;
+    }
+    while (batch->count > 0 && result_next(&in, &result)) {
+        if (result.kind == RESULT_BLOCKED)
+            keep_waiting(client, &result);
+        else if (result.kind == RESULT_MISSING)
+            buf_append_slice(&batch->missing, result.body);
+        else
+            deliver(client, &result);
+    }
+    if (in.failed || reply->value.length == 0)
+        fail_all(client, ERR_UNKNOWN);
+}
+
+// --- submitting
+
+static void publish_messages(struct client *client)
+{
+    struct request request = {.kind = REQUEST_POST};
+    for (struct cursor in = cursor_of(buf_slice(&client->batch.messages)); cursor_left(&in) > 0;) {
+        request.key = cursor_counted(&in);
+        request.value = cursor_counted(&in);
+        resp_send(client->resp, &request);
+    }
+    buf_release(&client->batch.messages);
+}
+
+// Returns the slot of the first key in the program, or 0 if the program has no keys.
+static uint16_t first_slot(struct resp *resp, struct cursor in)
+{
+    struct slice key = {0};
+    size_t count = 0;
+    struct watch watch;
+    (void)program_read_multi(&in, &key, &count);
+    struct cursor watches = cursor_of(key);
+    if (watch_next(&watches, &watch))
+        return slot_of_key(watch.key);
+    while (cursor_left(&in) > 0) {
+        struct arguments arguments = program_read_command(&in, &resp->arguments);
+        const struct command *command =
+            command_resolve(&resp->commands.table, arguments, &resp->discarded);
+        struct key_iterator keys = command_keys(command, arguments);
+        if (key_iterator_next(&keys, &key))
+            return slot_of_key(key);
+    }
+    return 0;
+}
+
+// Limits the request to the blocked command, and lets it wait at the primary.
+static void prepare_wait(struct client *client, struct request *request)
+{
+    struct batch *batch = &client->batch;
+    struct cursor in = transactions_of(batch);
+    uint64_t now_us = resp_now_us(client->resp);
+    uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
+    (void)program_read_command(&in, &client->resp->arguments);
+    request->value.length -= cursor_left(&in);
+    request->wait_ms =
+        batch->deadline_us == 0 || left_ms > RUN_WAIT_MS_MAX ? RUN_WAIT_MS_MAX : (uint32_t)left_ms;
+    request->wait_since_ms = batch->blocked_ms;
+    request->tag = client->id;
+    batch->polled_us = now_us;
+}
+
+void batch_continue(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    if (batch->messages.length > 0)
+        publish_messages(client);
+    if (batch->count == 0)
+        return;
+    if (batch->missing.length > 0)
+        batch_attach(batch, slice_of(NULL, 0));
+    if (batch->needs_rewrite)
+        rewrite_program(client);
+    if (batch->program.overflown || batch->attachments.overflown) {
+        fail_all(client, ERR_TOO_LARGE);
+        return;
+    }
+    if (batch->kind == BATCH_REMOTE) {
+        remote_run(client, batch->keyspace, buf_slice(&batch->program), respond);
+        return;
+    }
+    struct request request = {.kind = REQUEST_RUN,
+                              .keyspace = batch->keyspace,
+                              .slot = first_slot(client->resp, transactions_of(batch)),
+                              .for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .value = buf_slice(&batch->program)};
+    if (batch->is_blocked)
+        prepare_wait(client, &request);
+    client_ask(client, 0, &request, respond);
+}
+
+void batch_cancel(struct client *client)
+{
+    if (client->batch.is_blocked && client->asked > 0)
+        resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
+                                                  .keyspace = client->batch.keyspace,
+                                                  .tag = client->id});
+}

@@ -1,0 +1,226 @@
+#include "front/resp/client_loop.h"
+
+#include "base/check.h"
+#include "front/resp/client_socket.h"
+#include "front/resp/dispatch.h"
+#include "front/resp/transaction.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    STEPS_PER_TURN = 64,
+    COMMANDS_PER_TURN = 256,
+    // A client's commands are paused while it has more than this many unread reply bytes.
+    UNREAD_BYTES_MAX = 256 << 10
+};
+
+struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
+{
+    struct resp_port *port = &resp->ports[kind];
+    struct client *client = memory_zeroed(1, sizeof *client);
+    client->resp = resp;
+    client->socket = socket;
+    client->finds_nodes = kind == PORT_CLUSTER;
+    if (resp->pipes != NULL) {
+        client->pipe = resp->pipes->begin(socket);
+        client->is_broken = client->pipe == NULL;
+    }
+    client->id = ++resp->connection_count;
+    client->since_us = client->active_us = resp_now_us(resp);
+    client->readable = client->writable = true;
+    list_init(&client->link);
+    list_init(&client->turn);
+    buf_init(&client->in, CLIENT_INPUT_BYTES_MAX);
+    command_reader_init(&client->reader);
+    writer_init(&client->out);
+    batch_init(&client->batch);
+    buf_init(&client->news, 2 * (size_t)CLIENT_NEWS_BYTES_MAX);
+    list_init(&client->subscriptions);
+    for (unsigned i = 0; i < CLIENT_ASKED_MAX; i++)
+        client->questions[i].client = client;
+    list_append(&resp->clients, &client->link);
+    resp->client_count++;
+    if (port->stale_backlog > 0) {
+        port->stale_backlog--;
+        client_outdate(client);
+    }
+    return client;
+}
+
+void client_end(struct client *client)
+{
+    batch_cancel(client);
+    if (client->pipe != NULL)
+        client->resp->pipes->end(client->pipe);
+    client->pipe = NULL;
+    close(client->socket);
+    client->socket = -1;
+    client->resp->client_count--;
+    client->resp->held_bytes -= client->held;
+    list_remove(&client->link);
+    list_remove(&client->turn);
+    buf_release(&client->in);
+    buf_release(&client->out.bytes);
+    buf_release(&client->news);
+    topics_forget(client);
+    command_reader_release(&client->reader);
+    client_end_work(client);
+    transaction_end(client);
+    batch_release(&client->batch);
+    if (client->asked == 0)
+        free(client);
+}
+
+// --- commands
+
+static void consume_command(struct client *client)
+{
+    client->taken += client->reader.length;
+    client->stale -= client->stale < client->reader.length ? client->stale : client->reader.length;
+    command_reader_next(&client->reader);
+}
+
+static void finish_command(struct client *client)
+{
+    client->under_way = false;
+    client_end_work(client);
+    if (client->news.length > 0) {
+        buf_append_slice(&client->out.bytes, buf_slice(&client->news));
+        buf_release(&client->news);
+    }
+    consume_command(client);
+}
+
+// Parses the next command into `client->arguments`.
+static enum command_state read_command(struct client *client)
+{
+    enum command_state state = COMMAND_PARTIAL;
+    size_t left = client->in.length - client->taken;
+    client->reader.missing = 0;
+    if (left > 0)
+        state = command_reader_read(
+            &client->reader, slice_of(client->in.bytes + client->taken, left), !client->has_token);
+    client->arguments = client->reader.arguments;
+    return state;
+}
+
+// Adds the commands that have arrived to the batch, for as long as they can join it.
+static void fill_batch(struct client *client)
+{
+    while (batch_has_room(&client->batch)) {
+        enum command_state state = read_command(client);
+        if (state == COMMAND_PARTIAL && client->reader.length < BATCH_BYTES_MAX &&
+            client->reader.missing < BATCH_BYTES_MAX && client_receive(client))
+            continue;
+        if (state == COMMAND_PARTIAL)
+            return;
+        if (state == COMMAND_BROKEN || !dispatch_join(client)) {
+            command_reader_next(&client->reader); // the command is parsed again after the batch
+            return;
+        }
+        consume_command(client);
+    }
+}
+
+// Starts the next command or batch. Returns false if the client must wait for input.
+static bool begin_command(struct client *client)
+{
+    switch (read_command(client)) {
+    case COMMAND_PARTIAL:
+        if (client_receive(client))
+            return true;
+        client->ends = client->ends_when_idle && client->in.length == client->taken;
+        return false;
+    case COMMAND_BROKEN:
+        writer_error(&client->out, "%s", client->reader.problem.text);
+        client->ends = true;
+        return true;
+    case COMMAND_WHOLE:
+        break;
+    }
+    client->under_way = true;
+    client->is_writing = false;
+    if (client_argument_count(client) > 0 && dispatch_command(client)) {
+        finish_command(client);
+        fill_batch(client);
+    }
+    return true;
+}
+
+static bool is_paused(const struct client *client)
+{
+    return client->out.bytes.length - client->sent > UNREAD_BYTES_MAX &&
+           client->in.length - client->taken < COMMAND_BYTES_MAX;
+}
+
+// Advances the client by one step. Returns false if it is blocked.
+static bool advance(struct client *client)
+{
+    client_step *step = client->step;
+    if (client->asked > 0 || client->is_delayed || client->ends || client->is_broken)
+        return false;
+    if (step != NULL) {
+        client->step = NULL;
+        step(client);
+        return true;
+    }
+    // A running command must be able to finish, because no input can be read until then.
+    if (!client->under_way && is_paused(client))
+        return !client->writable && client_receive(client);
+    if (batch_is_pending(&client->batch))
+        batch_continue(client);
+    else if (transaction_is_executing(client))
+        transaction_continue(client);
+    else if (client->under_way)
+        finish_command(client);
+    else
+        return begin_command(client);
+    return true;
+}
+
+static void count_held(struct client *client)
+{
+    size_t held = client->in.capacity + client->out.bytes.capacity + client->news.capacity +
+                  client->subscribed_bytes + command_reader_held(&client->reader) +
+                  transaction_held(client) + batch_held(&client->batch);
+    client->resp->held_bytes += held - client->held;
+    client->held = held;
+}
+
+static bool is_finished(const struct client *client, bool has_more)
+{
+    bool waits = client->asked > 0 || client->is_delayed || client->step != NULL || has_more;
+    if (client->is_broken || (client->batch.is_blocked && (client->hung_up || client->has_ended)))
+        return true;
+    return client->out.bytes.length == 0 && (client->ends || (client->has_ended && !waits));
+}
+
+void client_run(struct client *client)
+{
+    struct resp *resp = client->resp;
+    uint64_t last_command = resp->command_count + COMMANDS_PER_TURN;
+    bool has_more = !is_finished(client, true);
+    spares_borrow(&resp->spares, &client->out.bytes);
+    client->is_running = true;
+    for (unsigned i = 0; has_more && i < STEPS_PER_TURN && resp->command_count < last_command;
+         i++) {
+        // A step scheduled with client_then can be slow, so yield to other clients after each one.
+        bool yields = client->step != NULL;
+        has_more = advance(client);
+        if (yields)
+            break;
+    }
+    client->is_running = false;
+    bool was_paused = is_paused(client);
+    client_send(client);
+    has_more |= was_paused && (!is_paused(client) ||
+                               (client->readable && !client->has_ended && !client->under_way));
+    if (is_finished(client, has_more)) {
+        client_end(client);
+        return;
+    }
+    count_held(client);
+    if (has_more && client->asked == 0 && !client->ends && list_empty(&client->turn))
+        list_append(&resp->turns, &client->turn);
+}

@@ -1,0 +1,16 @@
+// Moves bytes between a client's buffers and its socket, without blocking.
+#ifndef BRUSIO_FRONT_RESP_CLIENT_SOCKET_H
+#define BRUSIO_FRONT_RESP_CLIENT_SOCKET_H
+
+#include "front/resp/client.h"
+
+#define CLIENT_READ_BYTES_MAX (1u << 20)
+#define CLIENT_INPUT_BYTES_MAX (COMMAND_BYTES_MAX + 2 * CLIENT_READ_BYTES_MAX)
+
+// Appends to `in`, which may move. Returns false if no bytes were available or `in` is full.
+bool client_receive(struct client *client);
+
+// Sends as much of `out` as the socket accepts.
+void client_send(struct client *client);
+
+#endif

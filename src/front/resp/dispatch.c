@@ -1,0 +1,219 @@
+#include "front/resp/dispatch.h"
+
+#include "front/resp/each_key.h"
+#include "front/resp/remote.h"
+#include "front/resp/routes.h"
+#include "front/resp/transaction.h"
+
+// Redis commands that Brusio does not support, with the reason for each.
+static const struct {
+    const char *name;
+    const char *why;
+} refusals[] = {
+    {"move", "commands cannot span databases"},
+    {"swapdb", "commands cannot span databases"},
+    {"waitaof",
+     "with `durability = commit` on every node, a write is on disk before it is acknowledged"},
+};
+
+// --- checks
+
+// Returns the client's current command, or replies with an error and returns NULL.
+static const struct command *resolve(struct client *client)
+{
+    const struct command_table *table = &client->resp->commands.table;
+    struct writer *out = &client->out;
+    size_t mark = writer_mark(out);
+    const struct command *command = command_resolve(table, client->arguments, out);
+    if (!client->has_token) {
+        const struct command *named = command_table_find(table, client_argument(client, 0));
+        if (named != NULL && (named->flags & NO_AUTH) != 0)
+            return command;
+        writer_rewind(out, mark);
+        writer_error(out, "NOAUTH Authentication required.");
+        return NULL;
+    }
+    for (size_t i = 0; command == NULL && i < sizeof refusals / sizeof refusals[0]; i++) {
+        if (!client_argument_is(client, 0, refusals[i].name))
+            continue;
+        writer_rewind(out, mark);
+        writer_error(out, "ERR '%s' is not supported yet: %s", refusals[i].name, refusals[i].why);
+    }
+    return command;
+}
+
+static enum role role_needed(const struct command *command)
+{
+    return (command->flags & (WRITES | PUBLISHES)) != 0 ? ROLE_WRITE : ROLE_READ;
+}
+
+// Checks all keys before the command starts, so that a refused command changes nothing.
+static bool is_in_scope(const struct client *client, const struct command *command)
+{
+    if (!permit_is_limited(&client->access.permit))
+        return true;
+    struct key_iterator keys = command_keys(command, client->arguments);
+    struct slice key;
+    while (key_iterator_next(&keys, &key))
+        if (!access_has_key(&client->access, client->database, key))
+            return false;
+    return (command->flags & UNSCOPED) == 0;
+}
+
+// Replies with an error and returns false if the client may not run the command on this node.
+static bool admit(struct client *client, const struct command *command)
+{
+    if (client_is_subscriber(client) && (command->flags & SUBSCRIBER) == 0) {
+        writer_error(&client->out,
+                     "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT "
+                     "/ RESET are allowed in this context",
+                     command->name);
+        return false;
+    }
+    if ((command->flags & NO_AUTH) != 0)
+        return true;
+    if (!client_allow(client, command->name, role_needed(command)))
+        return false;
+    if (!is_in_scope(client, command)) {
+        client_refuse_scope(client);
+        return false;
+    }
+    return !client->finds_nodes || !routes_redirect(client, command, &client->out);
+}
+
+// Returns whether all keys of the command are in one slot, and that slot if there is a key.
+static bool find_slot(const struct client *client, const struct command *command, uint16_t *slot)
+{
+    struct key_iterator keys = command_keys(command, client->arguments);
+    struct slice key;
+    if (key_iterator_next(&keys, &key))
+        *slot = slot_of_key(key);
+    while (key_iterator_next(&keys, &key))
+        if (slot_of_key(key) != *slot)
+            return false;
+    return true;
+}
+
+// --- execution
+
+static void respond_get(struct client *client, unsigned place, const struct reply *reply)
+{
+    (void)place;
+    if (reply->error == ERR_OK)
+        writer_bytes(&client->out, reply->value);
+    else if (reply->error == ERR_NOT_FOUND)
+        writer_null(&client->out);
+    else
+        client_fail(client, reply->error);
+}
+
+// A GET that cannot share a batch is a plain read, which a replica answers without a transaction.
+static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mode mode)
+{
+    bool is_last = client->in.length == client->taken + client->reader.length;
+    if ((mode == MODE_ONE_PRIMARY && !is_last) || !client_argument_is(client, 0, "get"))
+        return false;
+    struct request request = {
+        .kind = REQUEST_READ, .keyspace = keyspace, .key = client_argument(client, 1)};
+    if (mode == MODE_OPTIMISTIC)
+        request.now_ms = resp_utc_ms(client->resp);
+    if (client_check_key(client, keyspace, request.key))
+        client_ask(client, 0, &request, respond_get);
+    return true;
+}
+
+// Starts a command on keys. Returns true if it has become the first command of a batch.
+static bool start_on_keys(struct client *client, const struct command *command)
+{
+    uint32_t keyspace = 0;
+    uint16_t slot = 0;
+    if (!client_keyspace(client, &keyspace))
+        return false;
+    enum keyspace_mode mode = keyspace_mode(host_map(client->resp->host), keyspace);
+    if (serve_get(client, keyspace, mode))
+        return false;
+    bool spans_slots = mode == MODE_SLOTS && !find_slot(client, command, &slot);
+    if ((spans_slots || mode_is_remote(mode)) && each_key_serve(client, keyspace))
+        return false;
+    if (mode_is_remote(mode) && !remote_admit(client, command, keyspace))
+        return false;
+    // A read of strings in several slots, such as LCS, fetches its keys one by one.
+    bool is_remote =
+        mode_is_remote(mode) || (spans_slots && (command->flags & (PORTABLE | WRITES)) == PORTABLE);
+    batch_begin(client, keyspace,
+                is_remote            ? BATCH_REMOTE
+                : mode == MODE_SLOTS ? BATCH_ONE_SLOT
+                                     : BATCH_ANY_SLOT);
+    client->batch.slot = slot;
+    batch_add(client, command);
+    return true;
+}
+
+// A subscribed RESP2 client expects every reply in the form of a pub/sub message.
+static bool ping_subscriber(struct client *client)
+{
+    size_t count = client_argument_count(client);
+    if (!client_is_subscriber(client) || count > 2 || !client_argument_is(client, 0, "ping"))
+        return false;
+    writer_array(&client->out, 2);
+    writer_text(&client->out, "pong");
+    writer_bytes(&client->out, count == 2 ? client_argument(client, 1) : slice_of_text(""));
+    return true;
+}
+
+static void count_command(struct client *client, const struct command *command)
+{
+    client->resp->command_count++;
+    client->active_us = client->resp->run_us;
+    if (command != NULL)
+        client->recent = command;
+}
+
+bool dispatch_command(struct client *client)
+{
+    const struct command *command = resolve(client);
+    count_command(client, command);
+    if (command == NULL || !admit(client, command)) {
+        if (client_queues(client))
+            transaction_break(client);
+        else if (client_argument_is(client, 0, "watch") && command != NULL)
+            client->failed_watches++;
+    } else if (client_queues(client) && (command->flags & IMMEDIATE) == 0) {
+        transaction_queue(client, command);
+    } else if (!command_is_local(command)) {
+        return start_on_keys(client, command);
+    } else if (!ping_subscriber(client)) {
+        client_serve(client, command);
+    }
+    return false;
+}
+
+static bool may_join(struct client *client, const struct command *command)
+{
+    const struct batch *batch = &client->batch;
+    uint16_t slot = batch->slot;
+    if (command->serve != NULL ||
+        !role_includes(client->access.permit.role, role_needed(command)) ||
+        !is_in_scope(client, command))
+        return false;
+    if (client->finds_nodes && routes_redirect(client, command, &client->resp->discarded))
+        return false;
+    return batch->kind == BATCH_ANY_SLOT ||
+           (find_slot(client, command, &slot) && slot == batch->slot);
+}
+
+bool dispatch_join(struct client *client)
+{
+    struct resp *resp = client->resp;
+    if (client_argument_count(client) == 0 || client->reader.length > BATCH_BYTES_MAX)
+        return false;
+    const struct command *command =
+        command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
+    if (command == NULL || !may_join(client, command)) {
+        writer_rewind(&resp->discarded, 0);
+        return false;
+    }
+    count_command(client, command);
+    batch_add(client, command);
+    return true;
+}
