@@ -25,9 +25,11 @@ enum store_kind {
 // time. A record whose tag has the bit SYSTEM_SPANS is in slot 0 and concerns several slots. The
 // keyspace keeps a single primary until all such records are gone (rule 43).
 enum system_tag {
-    SYSTEM_DONE = 1, // the result of a write that had an idempotency key
+    SYSTEM_DONE = 1,    // the result of a write that had an idempotency key
+    SYSTEM_GARBAGE = 2, // pages of a collection that are to be deleted
     SYSTEM_SPANS = 0x80,
-    SYSTEM_FLUSH = SYSTEM_SPANS | 1 // the last FLUSHDB, until its keys have been removed
+    SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a collection whose pages are not in its key's slot
+    SYSTEM_FLUSH = SYSTEM_SPANS | 1       // the last FLUSHDB, until its keys have been removed
 };
 
 struct store_key {

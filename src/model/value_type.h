@@ -2,6 +2,7 @@
 #ifndef BRUSIO_MODEL_VALUE_TYPE_H
 #define BRUSIO_MODEL_VALUE_TYPE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum value_type {
@@ -13,6 +14,11 @@ enum value_type {
     VALUE_STREAM,
     VALUE_TYPE_COUNT
 };
+
+static inline bool value_type_is_collection(uint8_t type)
+{
+    return type != VALUE_STRING && type < VALUE_TYPE_COUNT;
+}
 
 // Returns the name that the Redis command TYPE reports, or "unknown" for a type of a later release.
 static inline const char *value_type_name(uint8_t type)

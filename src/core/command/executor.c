@@ -4,6 +4,8 @@
 #include "core/command/families.h"
 #include "core/command/long_key.h"
 #include "core/command/runner.h"
+#include "core/tree/garbage.h"
+#include "core/tree/relocation.h"
 #include "core/txn/flush.h"
 #include "core/txn/requests.h"
 
@@ -30,6 +32,10 @@ static void run_task(void *context, struct txn *txn, struct slice name)
     (void)context;
     if (flush_is_name(name))
         flush_collect(txn);
+    else if (store_key_name(name).bytes[0] == SYSTEM_GARBAGE)
+        (void)garbage_collect(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION)
+        relocation_step(txn, name);
     else
         txn_fail(txn, ERR_INVALID);
 }

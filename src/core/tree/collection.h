@@ -30,6 +30,7 @@
 struct collection {
     struct key key; // remains usable after collection_close, for example by key_notify
     enum value_type type;
+    bool replaces; // opened by collection_open_new
     struct pager pager;
     unsigned tree_count;
     struct tree trees[COLLECTION_TREES_MAX];
@@ -48,6 +49,10 @@ WARN_UNUSED bool collection_open(struct txn *txn, struct slice text, enum value_
 void collection_open_new(struct txn *txn, struct slice text, enum value_type type,
                          struct collection *out);
 
+// Opens a head that the caller has read. The result is only for reading, and `key` is not set.
+void collection_open_head(struct txn *txn, enum value_type type, struct slice head,
+                          struct collection *out);
+
 // Replaces the metadata. This also creates a stream that has no entries.
 void collection_set_metadata(struct collection *collection, struct slice metadata);
 
@@ -56,17 +61,17 @@ void collection_set_metadata(struct collection *collection, struct slice metadat
 // that existed.
 bool collection_close(struct collection *collection);
 
-// --- Operations on opened keys of any type, strings included
+// --- Operations on an opened key that exists and holds a collection
 
-// Moves the value and the TTL of the existing key `from` to a different key, in constant time.
-void value_rename(struct txn *txn, struct key *from, struct key *to);
-// Copies the value and the TTL of the existing key `from` to a different key. A collection that
+// Moves the value and the TTL of `from` to a different key, in constant time.
+void collection_rename(struct txn *txn, struct key *from, struct key *to);
+// Copies the value and the TTL of `from` to a different key. A collection that
 // exceeds the limit on a transaction's size fails the transaction with ERR_TOO_LARGE.
-void value_copy(struct txn *txn, const struct key *from, struct key *to);
+void collection_copy(struct txn *txn, const struct key *from, struct key *to);
 
-// Returns the reply of OBJECT ENCODING for an existing key that holds a collection.
+// Returns the reply of OBJECT ENCODING.
 const char *collection_encoding(struct txn *txn, const struct key *key);
-// Estimates the stored size in bytes of an existing key that holds a collection.
+// Estimates the stored size in bytes.
 uint64_t collection_size(struct txn *txn, const struct key *key);
 
 #endif

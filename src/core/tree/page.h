@@ -70,10 +70,16 @@ size_t page_offset(const struct page *page, unsigned index);
 
 // Decodes the entry `index`. Returns false, with an empty entry, if it is malformed.
 bool page_entry(const struct page *page, unsigned index, struct entry *out);
+// Like page_entry, but decodes only the key or the separator.
+bool page_key(const struct page *page, unsigned index, struct cell *out);
 // Returns the weight of one entry. Every entry of a leaf weighs 1.
 uint64_t page_weight(const struct page *page, unsigned index);
 // Returns the total weight of the entries before `index`.
 uint64_t page_weight_before(const struct page *page, unsigned index);
+
+// Appends the number of each page and blob that the entries with first <= index < end refer to, as
+// 8 big-endian bytes. Returns false if an entry is malformed.
+bool page_list_references(const struct page *page, unsigned first, unsigned end, struct buf *out);
 
 void draft_init(struct draft *draft, unsigned level);
 void draft_add(struct draft *draft, const struct entry *entry);

@@ -6,6 +6,7 @@
 #ifndef BRUSIO_CORE_TREE_PAGER_H
 #define BRUSIO_CORE_TREE_PAGER_H
 
+#include "core/tree/page.h"
 #include "core/txn/extent.h"
 
 // Limits the work on one opened collection, including reads that the transaction has cached.
@@ -33,5 +34,26 @@ uint64_t pager_allocate(struct pager *pager, bool is_blob);
 struct slice pager_read(struct pager *pager, uint64_t number);
 void pager_write(struct pager *pager, uint64_t number, struct slice bytes);
 void pager_free(struct pager *pager, uint64_t number);
+
+// Reads a page that must have this level and at least one entry. Returns false after an error.
+bool pager_read_page(struct pager *pager, uint64_t number, unsigned level, struct page *out);
+// Decodes an entry. A malformed entry fails the transaction and is returned as an empty one.
+struct entry pager_entry(struct pager *pager, const struct page *page, unsigned index);
+
+// These return a cell for a key or a value, and write a blob if necessary. The cell borrows
+// `bytes`.
+struct cell pager_new_key(struct pager *pager, struct slice bytes);
+struct cell pager_new_value(struct pager *pager, struct slice bytes);
+// Returns all bytes of a cell, or an empty slice after an error.
+struct slice pager_read_cell(struct pager *pager, const struct cell *cell);
+// Compares a key with `bytes`, like slice_compare. It reads the blob only if the prefix is equal.
+int pager_compare(struct pager *pager, const struct cell *key, struct slice bytes);
+// Frees the cell's blob, if it has one.
+void pager_free_cell(struct pager *pager, const struct cell *cell);
+
+static inline bool pager_has_failed(const struct pager *pager)
+{
+    return pager->txn->error != ERR_OK;
+}
 
 #endif

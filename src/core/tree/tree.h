@@ -38,7 +38,8 @@ struct tree {
     enum tree_order order;
     bool is_small; // a TREE_HASHED tree that is still in insertion order
     uint64_t count;
-    struct buf root; // the encoded root page; empty if the tree is empty
+    struct page root;      // a view of `root_bytes`
+    struct buf root_bytes; // empty if the tree is empty
 };
 
 // A position in a tree. It owns no memory. Any change to the tree invalidates all of its cursors

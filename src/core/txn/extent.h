@@ -15,7 +15,11 @@
 #include "core/txn/txn.h"
 
 #define EXTENT_ID_BYTES 16
+#define EXTENT_NUMBER_FIRST 2
 #define EXTENT_NUMBER_MAX (UINT64_C(1) << 62)
+// One step of a background task handles at most this many pages, or about this many bytes.
+#define EXTENT_BATCH_PAGES_MAX 256
+#define EXTENT_BATCH_BYTES_MAX (1u << 20)
 
 struct extent {
     uint64_t end; // 0 if the collection has never had a page; the other fields are then unused
@@ -32,6 +36,22 @@ enum garbage_kind {
     GARBAGE_EXTENT,  // all pages are garbage; the value ends with the number to continue at
     GARBAGE_SUBTREES // the value ends with the numbers of the subtrees that are garbage
 };
+
+// Some consecutive pages of an extent.
+struct extent_batch {
+    uint64_t numbers[EXTENT_BATCH_PAGES_MAX];
+    unsigned count;
+    unsigned count_max;
+    size_t bytes;
+    bool has_more;
+    uint64_t next; // the number of the following page, if `has_more` is true
+};
+
+// Tests that use tiny pages also get tiny steps, so that other transactions run between them.
+static inline unsigned extent_batch_limit(const struct txn *txn)
+{
+    return txn->page_entries_max != 0 ? txn->page_entries_max : EXTENT_BATCH_PAGES_MAX;
+}
 
 // Starts an extent that has a new id and no pages.
 void extent_create(struct txn *txn, uint16_t slot, struct extent *out);
@@ -54,8 +74,17 @@ static inline bool extent_is_relocating(const struct extent *extent)
 
 void extent_page_name(struct store_key *out, uint32_t keyspace, const struct extent *extent,
                       uint64_t number);
+// Like extent_page_name, for a given slot.
+void extent_page_name_in(struct store_key *out, uint32_t keyspace, const struct extent *extent,
+                         uint16_t slot, uint64_t number);
+// Returns the number in the store key of a page.
+uint64_t extent_page_number(struct slice name);
 void extent_garbage_name(struct store_key *out, uint32_t keyspace, const struct extent *extent);
 void extent_relocation_name(struct store_key *out, uint32_t keyspace, const struct extent *extent);
+
+// Lists the next pages that exist in `slot`, from the number `first` on.
+void extent_list(struct txn *txn, const struct extent *extent, uint16_t slot, uint64_t first,
+                 struct extent_batch *out);
 
 // Writes the garbage record that deletes all pages from the number `first` on, starting at the UTC
 // time `due_ms`.
@@ -66,7 +95,7 @@ void extent_put_garbage(struct txn *txn, const struct extent *extent, uint64_t f
 void extent_discard(struct txn *txn, const struct extent *extent);
 
 // Maintains invariant 3 after the head has moved from the store key `from` to the store key `to`.
-// `to` is empty if the head was deleted.
+// `to` is empty if the head was deleted. The relocation record holds the extent and `to`.
 void extent_follow_head(struct txn *txn, const struct extent *extent, struct slice from,
                         struct slice to);
 

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/txn/extent.h"
 #include "core/txn/flush.h"
 #include "core/txn/idempotency.h"
 
@@ -19,13 +20,37 @@ static void set_absent(struct key *key)
     key->value = slice_of(NULL, 0);
 }
 
-// Deletes the record `old`. `text` must not point into it.
-static void remove_record(struct txn *txn, struct slice name, struct slice text,
+// Frees the pages of the collection in the record `name`, unless its successor keeps them.
+static void free_pages(struct txn *txn, struct slice name, const struct record *successor)
+{
+    struct record old;
+    struct slice text;
+    struct slice head;
+    if (!txn_get(txn, name, &old) || !store_key_unpack(name, &old, &text, &head))
+        return;
+    struct extent extent = extent_of_value(old.type, head);
+    struct extent kept = extent_of_value(successor->type, successor->value);
+    if (extent.end == 0 || extent_is_same(&extent, &kept))
+        return;
+    extent_discard(txn, &extent);
+    extent_follow_head(txn, &extent, name, slice_of(NULL, 0));
+}
+
+// Deletes the record `old`, but not the pages of a collection. `text` must not point into it.
+static void detach_record(struct txn *txn, struct slice name, struct slice text,
                           const struct record *old)
 {
     if (old->repeatable || old->done.length > 0)
         idempotency_save_record(txn, name, text);
     txn_remove(txn, name, text);
+}
+
+static void remove_record(struct txn *txn, struct slice name, struct slice text,
+                          const struct record *old)
+{
+    if (old->type != 0)
+        free_pages(txn, name, &(struct record){.dead = true});
+    detach_record(txn, name, text, old);
 }
 
 static bool is_flushed(struct txn *txn, const struct record *record)
@@ -94,6 +119,8 @@ static void put_record(struct txn *txn, struct key *key, struct record record)
     buf_init(&packed, VALUE_BYTES_MAX);
     if (txn_stat(txn, name, &old) && (old.repeatable || old.done.length > 0))
         record.done = idempotency_list(txn, name, &done);
+    if (!old.dead && old.type != 0)
+        free_pages(txn, name, &record);
     record.replaced = key->exists;
     if (store_key_is_long(name)) {
         buf_append_counted(&packed, key->text);
@@ -134,6 +161,16 @@ bool key_remove(struct txn *txn, struct key *key)
     bool existed = txn_stat(txn, name_of(key), &old) && !is_flushed(txn, &old);
     if (existed)
         remove_record(txn, name_of(key), key->text, &old);
+    set_absent(key);
+    return existed;
+}
+
+bool key_detach(struct txn *txn, struct key *key)
+{
+    struct record old;
+    bool existed = key->exists && txn_stat(txn, name_of(key), &old);
+    if (existed)
+        detach_record(txn, name_of(key), key->text, &old);
     set_absent(key);
     return existed;
 }

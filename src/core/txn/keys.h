@@ -41,6 +41,9 @@ void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t
                   struct operation_id operation);
 // Deletes an opened key and returns whether it existed.
 bool key_remove(struct txn *txn, struct key *key);
+// key_put and key_remove free the pages of the collection that they replace (extent.h). This
+// variant of key_remove leaves the pages to the caller.
+bool key_detach(struct txn *txn, struct key *key);
 
 // Attaches a keyspace event to a key that this transaction has written.
 void key_notify(struct txn *txn, const struct key *key, uint8_t event);

@@ -106,6 +106,8 @@ struct txn {
     struct list read;
     struct list written;
     struct stamp flushed; // the transaction's own flush, or zero
+    // If not 0, a page of a collection holds at most this many entries. Tests use 3 or 4.
+    unsigned page_entries_max;
 };
 
 // Runs requests and background tasks on a transaction view. Replication calls it and knows nothing

@@ -1,0 +1,273 @@
+#include "core/tree/balance.h"
+
+// Where an insertion took place. Queues and logs grow at an end of the tree. Splitting there,
+// instead of in the middle, leaves their pages full.
+enum edge { EDGE_NONE, EDGE_FIRST, EDGE_LAST };
+
+struct update {
+    struct tree *tree;
+    struct pager *pager;
+    int64_t added;
+    enum edge edge;
+};
+
+static enum edge edge_of(const struct tree_cursor *cursor)
+{
+    bool is_first = true;
+    bool is_last = true;
+    for (unsigned depth = 0; depth < cursor->height; depth++) {
+        const struct tree_step *step = &cursor->path[depth];
+        is_first &= step->index == 0;
+        is_last &= step->index + (step->page.level > 0) == step->page.count;
+    }
+    return is_last ? EDGE_LAST : is_first ? EDGE_FIRST : EDGE_NONE;
+}
+
+static bool is_overfull(const struct pager *pager, const struct page *page)
+{
+    unsigned entries_max = pager->txn->page_entries_max;
+    return page_size(page) > PAGE_SPLIT_BYTES || (entries_max != 0 && page->count > entries_max);
+}
+
+static bool is_underfull(const struct pager *pager, const struct page *page)
+{
+    unsigned entries_max = pager->txn->page_entries_max;
+    return entries_max != 0 ? page->count <= entries_max / 2
+                            : page_size(page) < PAGE_SPLIT_BYTES / 4;
+}
+
+// Leaves change most often, so they get the most slack.
+static uint64_t slack_of(const struct page *page, uint64_t total)
+{
+    return page->level == 0 ? total / 4 + 1 : total / 8;
+}
+
+// Returns the weight for a new reference to a page.
+static uint64_t weight_of(const struct update *update, const struct page *page)
+{
+    uint64_t total = page_weight_before(page, page->count);
+    return update->tree->order == TREE_HASHED ? total + slack_of(page, total) : total;
+}
+
+// Returns the weight for the existing reference to a changed page.
+static uint64_t updated_weight(const struct update *update, const struct page *page, uint64_t old)
+{
+    if (update->tree->order != TREE_HASHED)
+        return old + (uint64_t)update->added;
+    uint64_t total = page_weight_before(page, page->count);
+    uint64_t slack = slack_of(page, total);
+    return old >= total && old - total <= 2 * slack ? old : total + slack;
+}
+
+// Copies the entries from `first` on. In an inner page, the first of them gets a new separator.
+static void copy_rest(struct pager *pager, const struct page *page, unsigned first,
+                      struct cell separator, struct draft *out)
+{
+    if (page->level > 0) {
+        struct entry entry = pager_entry(pager, page, first++);
+        entry.key = separator;
+        draft_add(out, &entry);
+    }
+    draft_copy(out, page, first, page->count);
+}
+
+void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
+                           unsigned end, struct draft *out)
+{
+    bool loses_separator = page->level > 0 && first == 0 && end < page->count;
+    for (unsigned i = first; i < end + loses_separator; i++) {
+        struct entry entry = pager_entry(pager, page, i);
+        pager_free_cell(pager, &entry.key);
+        pager_free_cell(pager, &entry.value);
+    }
+    draft_init(out, page->level);
+    draft_copy(out, page, 0, first);
+    if (loses_separator)
+        copy_rest(pager, page, end, (struct cell){.length = 0}, out);
+    else
+        draft_copy(out, page, end, page->count);
+}
+
+// Returns the index of the first entry of the right half.
+static unsigned split_point(const struct update *update, const struct page *page)
+{
+    if (update->edge != EDGE_NONE)
+        return update->edge == EDGE_FIRST ? 1 : page->count - 1;
+    if (page_size(page) <= PAGE_SPLIT_BYTES)
+        return page->count / 2;
+    size_t total = page_offset(page, page->count);
+    unsigned index = 1;
+    while (index + 1 < page->count &&
+           page_offset(page, index) + page_offset(page, index + 1) < total)
+        index++;
+    return index;
+}
+
+// Returns the shortest prefix of the key at `index` that is greater than the preceding key. The
+// separator gets a blob of its own if it is long, because it can outlive the entry.
+static struct cell new_separator(struct pager *pager, const struct page *leaf, unsigned index)
+{
+    struct entry left_entry = pager_entry(pager, leaf, index - 1);
+    struct entry right_entry = pager_entry(pager, leaf, index);
+    struct slice left = pager_read_cell(pager, &left_entry.key);
+    struct slice right = pager_read_cell(pager, &right_entry.key);
+    size_t shared = 0;
+    while (shared < left.length && shared < right.length &&
+           left.bytes[shared] == right.bytes[shared])
+        shared++;
+    if (shared < right.length)
+        right.length = shared + 1;
+    return pager_new_key(pager, right);
+}
+
+static void write_child(const struct update *update, struct draft *draft, struct entry reference,
+                        struct draft *parent)
+{
+    struct page page = draft_page(draft);
+    reference.weight = weight_of(update, &page);
+    draft_add(parent, &reference);
+    pager_write(update->pager, reference.child, draft_encode(draft));
+}
+
+// Writes `page` as two pages and adds their references to `parent`. The first reuses `left`.
+static void split(const struct update *update, const struct page *page, struct entry left,
+                  struct draft *parent)
+{
+    struct pager *pager = update->pager;
+    struct draft half;
+    unsigned index = split_point(update, page);
+    draft_init(&half, page->level);
+    draft_copy(&half, page, 0, index);
+    write_child(update, &half, left, parent);
+    struct entry right = {.child = pager_allocate(pager, false)};
+    right.key =
+        page->level > 0 ? pager_entry(pager, page, index).key : new_separator(pager, page, index);
+    draft_init(&half, page->level);
+    copy_rest(pager, page, index, (struct cell){.length = 0}, &half);
+    write_child(update, &half, right, parent);
+}
+
+// Merges the children `index` and `index + 1` of `above`, if they fit in one page. `page` is the
+// new content of the child that `above` points at.
+static bool merge(const struct update *update, const struct tree_step *above, unsigned index,
+                  const struct page *page, struct draft *parent)
+{
+    struct pager *pager = update->pager;
+    struct entry left = pager_entry(pager, &above->page, index);
+    struct entry right = pager_entry(pager, &above->page, index + 1);
+    bool is_left = index == above->index;
+    struct page sibling;
+    struct draft merged;
+    if (!pager_read_page(pager, is_left ? right.child : left.child, page->level, &sibling) ||
+        page_size(page) + page_size(&sibling) > PAGE_SPLIT_BYTES + PAGE_TRAILER_BYTES)
+        return false;
+    draft_init(&merged, page->level);
+    draft_copy(&merged, is_left ? page : &sibling, 0, is_left ? page->count : sibling.count);
+    copy_rest(pager, is_left ? &sibling : page, 0, right.key, &merged);
+    struct page result = draft_page(&merged);
+    if (is_overfull(pager, &result))
+        return false;
+    if (page->level == 0)
+        pager_free_cell(pager, &right.key);
+    pager_free(pager, right.child);
+    draft_copy(parent, &above->page, 0, index);
+    write_child(update, &merged, left, parent);
+    draft_copy(parent, &above->page, index + 2, above->page.count);
+    return true;
+}
+
+static bool merge_with_sibling(const struct update *update, const struct tree_step *above,
+                               const struct page *page, struct draft *parent)
+{
+    return (above->index > 0 && merge(update, above, above->index - 1, page, parent)) ||
+           (above->index + 1 < above->page.count &&
+            merge(update, above, above->index, page, parent));
+}
+
+// Writes the child that `above` points at. Returns true, with a draft, if the parent changes too.
+static bool store_child(const struct update *update, const struct tree_step *above,
+                        struct draft *draft, struct draft *parent)
+{
+    struct pager *pager = update->pager;
+    struct page page = draft_page(draft);
+    struct entry reference = pager_entry(pager, &above->page, above->index);
+    if (page.count == 0) {
+        pager_free(pager, reference.child);
+        balance_draft_without(pager, &above->page, above->index, above->index + 1, parent);
+        return true;
+    }
+    draft_init(parent, above->page.level);
+    if (update->added < 0 && is_underfull(pager, &page) &&
+        merge_with_sibling(update, above, &page, parent))
+        return true;
+    if (is_overfull(pager, &page)) {
+        draft_copy(parent, &above->page, 0, above->index);
+        split(update, &page, reference, parent);
+    } else {
+        uint64_t weight = updated_weight(update, &page, reference.weight);
+        pager_write(pager, reference.child, draft_encode(draft));
+        if (weight == reference.weight)
+            return false;
+        reference.weight = weight;
+        draft_copy(parent, &above->page, 0, above->index);
+        draft_add(parent, &reference);
+    }
+    draft_copy(parent, &above->page, above->index + 1, above->page.count);
+    return true;
+}
+
+bool balance_set_root(struct tree *tree, struct slice bytes)
+{
+    buf_clear(&tree->root_bytes);
+    buf_append_slice(&tree->root_bytes, bytes);
+    return page_decode(buf_slice(&tree->root_bytes), &tree->root) || bytes.length == 0;
+}
+
+// Makes the only child of the root the new root, as often as possible.
+static void shorten(struct tree *tree)
+{
+    struct pager *pager = tree->pager;
+    while (tree->root.level > 0 && tree->root.count == 1 && !pager_has_failed(pager)) {
+        uint64_t child = pager_entry(pager, &tree->root, 0).child;
+        if (!balance_set_root(tree, pager_read(pager, child)))
+            txn_fail(pager->txn, ERR_CORRUPT);
+        pager_free(pager, child);
+    }
+}
+
+static void store_root(const struct update *update, struct draft *draft, struct draft *spare)
+{
+    struct pager *pager = update->pager;
+    struct page page = draft_page(draft);
+    if (!update->tree->is_small && is_overfull(pager, &page)) {
+        if (page.level + 1 == PAGE_LEVELS_MAX)
+            txn_fail(pager->txn, ERR_TOO_LARGE);
+        draft_init(spare, page.level + 1);
+        split(update, &page, (struct entry){.child = pager_allocate(pager, false)}, spare);
+        draft = spare;
+    }
+    if (!balance_set_root(update->tree, page.count > 0 ? draft_encode(draft) : slice_of(NULL, 0)))
+        txn_fail(pager->txn, ERR_CORRUPT);
+    shorten(update->tree);
+}
+
+void balance_store(struct tree_cursor *cursor, unsigned depth, struct draft *draft, int64_t added)
+{
+    struct tree *tree = cursor->tree;
+    struct update update = {tree, tree->pager, added, added > 0 ? edge_of(cursor) : EDGE_NONE};
+    struct draft second;
+    struct draft *spare = &second;
+    cursor->is_valid = false;
+    tree->count += (uint64_t)added;
+    tree->pager->is_changed = true;
+    for (; depth > 0; depth--) {
+        if (!store_child(&update, &cursor->path[depth - 1], draft, spare))
+            return;
+        struct draft *stored = draft;
+        draft = spare;
+        spare = stored;
+    }
+    store_root(&update, draft, spare);
+    if ((tree->count == 0) != (tree->root.count == 0))
+        txn_fail(tree->pager->txn, ERR_CORRUPT);
+}

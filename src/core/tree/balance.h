@@ -1,0 +1,23 @@
+// Writes a changed page and restores the invariants of tree.h along the path to the root. Only
+// core/tree includes this header.
+//
+// A page that overflows is split. A page that is less than a quarter full is merged with a sibling
+// if both fit in one page. Entries are never moved between siblings otherwise.
+#ifndef BRUSIO_CORE_TREE_BALANCE_H
+#define BRUSIO_CORE_TREE_BALANCE_H
+
+#include "core/tree/tree.h"
+
+// Replaces the page `cursor->path[depth]` with `draft`, whose subtree has `added` more leaf
+// entries. The function invalidates the cursor and overwrites the draft.
+void balance_store(struct tree_cursor *cursor, unsigned depth, struct draft *draft, int64_t added);
+
+// Drafts a page without the entries with first <= index < end, and frees the blobs of those
+// entries. The caller is responsible for their children.
+void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
+                           unsigned end, struct draft *out);
+
+// Replaces the root with an encoded page, or with nothing. Returns false if the page is malformed.
+bool balance_set_root(struct tree *tree, struct slice bytes);
+
+#endif

@@ -1,0 +1,157 @@
+// A head consists of:
+//
+//   extent
+//   seed:u64                                 only if the type has a TREE_HASHED tree
+//   2*count+is_small:varint  root:counted    for each tree
+//   metadata
+#include "core/tree/collection.h"
+
+#include "base/check.h"
+#include "core/tree/balance.h"
+
+#define COUNT_MAX (UINT64_C(1) << 60)
+
+enum { HEAD_BYTES_MAX = (COLLECTION_TREES_MAX + 1) * PAGE_BYTES_MAX };
+
+static const struct layout {
+    unsigned tree_count;
+    enum tree_order first;
+    enum tree_order others;
+} layouts[VALUE_TYPE_COUNT] = {
+    [VALUE_LIST] = {1, TREE_LIST, TREE_LIST},
+    [VALUE_SET] = {1, TREE_HASHED, TREE_HASHED},
+    [VALUE_SORTED_SET] = {2, TREE_SORTED, TREE_HASHED},
+    [VALUE_HASH] = {1, TREE_HASHED, TREE_HASHED},
+    [VALUE_STREAM] = {COLLECTION_TREES_MAX, TREE_SORTED, TREE_SORTED},
+};
+
+static bool has_seed(const struct collection *collection)
+{
+    return layouts[collection->type].others == TREE_HASHED;
+}
+
+static void init_empty(struct txn *txn, enum value_type type, struct collection *out)
+{
+    CHECK(value_type_is_collection((uint8_t)type));
+    out->type = type;
+    out->replaces = false;
+    out->pager = (struct pager){.txn = txn};
+    out->tree_count = layouts[type].tree_count;
+    for (unsigned i = 0; i < out->tree_count; i++) {
+        struct tree *tree = &out->trees[i];
+        *tree = (struct tree){.pager = &out->pager,
+                              .order = i == 0 ? layouts[type].first : layouts[type].others};
+        tree->is_small = i == 0 && tree->order == TREE_HASHED;
+        buf_init(&tree->root_bytes, PAGE_BYTES_MAX);
+    }
+    buf_init(&out->metadata, COLLECTION_METADATA_BYTES_MAX);
+}
+
+static bool decode_tree(struct cursor *in, struct tree *tree)
+{
+    uint64_t tag = cursor_varint_max(in, 2 * COUNT_MAX);
+    tree->count = tag / 2;
+    tree->is_small = tag % 2 == 1;
+    if (!balance_set_root(tree, cursor_counted(in)))
+        return false;
+    if (tree->is_small && (tree->order != TREE_HASHED || tree->root.level > 0))
+        return false;
+    return tree->root.level == 0 ? tree->count == tree->root.count : tree->count > 0;
+}
+
+void collection_open_head(struct txn *txn, enum value_type type, struct slice head,
+                          struct collection *out)
+{
+    struct cursor in = cursor_of(head);
+    init_empty(txn, type, out);
+    out->pager.extent = extent_decode(&in);
+    out->pager.seed = has_seed(out) ? cursor_u64_be(&in) : 0;
+    for (unsigned i = 0; i < out->tree_count; i++)
+        if (!decode_tree(&in, &out->trees[i]))
+            in.failed = true;
+    buf_append_slice(&out->metadata, cursor_bytes(&in, cursor_left(&in)));
+    if (in.failed || out->metadata.overflown)
+        txn_fail(txn, ERR_CORRUPT);
+}
+
+static void init_new(struct txn *txn, enum value_type type, struct collection *out)
+{
+    init_empty(txn, type, out);
+    out->pager.seed = has_seed(out) ? rng_u64(txn->setting.rng) : 0;
+}
+
+bool collection_open(struct txn *txn, struct slice text, enum value_type type,
+                     struct collection *out)
+{
+    bool exists = key_stat(txn, text, &out->key);
+    if (exists && out->key.type == type)
+        collection_open_head(txn, type, out->key.value, out);
+    else
+        init_new(txn, type, out);
+    out->pager.key_slot = store_key_slot(store_key_slice(&out->key.name));
+    return !exists || out->key.type == type;
+}
+
+void collection_open_new(struct txn *txn, struct slice text, enum value_type type,
+                         struct collection *out)
+{
+    (void)key_stat(txn, text, &out->key);
+    init_new(txn, type, out);
+    out->replaces = true;
+    out->pager.key_slot = store_key_slot(store_key_slice(&out->key.name));
+}
+
+void collection_set_metadata(struct collection *collection, struct slice metadata)
+{
+    buf_clear(&collection->metadata);
+    buf_append_slice(&collection->metadata, metadata);
+    CHECK(!collection->metadata.overflown);
+    collection->pager.is_changed = true;
+}
+
+static void write_head(struct collection *collection)
+{
+    struct key *key = &collection->key;
+    struct buf head;
+    buf_init(&head, HEAD_BYTES_MAX);
+    extent_encode(&head, &collection->pager.extent);
+    if (has_seed(collection))
+        buf_append_u64_be(&head, collection->pager.seed);
+    for (unsigned i = 0; i < collection->tree_count; i++) {
+        const struct tree *tree = &collection->trees[i];
+        buf_append_varint(&head, 2 * tree->count + tree->is_small);
+        buf_append_counted(&head, buf_slice(&tree->root_bytes));
+    }
+    buf_append_slice(&head, buf_slice(&collection->metadata));
+    CHECK(!head.overflown);
+    key_put(collection->pager.txn, key, (uint8_t)collection->type, buf_slice(&head),
+            collection->replaces ? 0 : key->expiry_ms);
+    buf_release(&head);
+}
+
+// Returns true if the key was deleted.
+static bool save(struct collection *collection)
+{
+    struct txn *txn = collection->pager.txn;
+    struct key *key = &collection->key;
+    if (collection->trees[0].count > 0 || collection->type == VALUE_STREAM) {
+        write_head(collection);
+        return false;
+    }
+    if (collection->replaces || !key->exists)
+        return key_remove(txn, key);
+    // The pages have already been deleted or handed to a garbage record.
+    struct extent extent = extent_of_value(key->type, key->value);
+    extent_follow_head(txn, &extent, store_key_slice(&key->name), slice_of(NULL, 0));
+    return key_detach(txn, key);
+}
+
+bool collection_close(struct collection *collection)
+{
+    bool must_save = collection->pager.is_changed || collection->replaces;
+    bool is_deleted = must_save && !pager_has_failed(&collection->pager) && save(collection);
+    for (unsigned i = 0; i < collection->tree_count; i++)
+        buf_release(&collection->trees[i].root_bytes);
+    buf_release(&collection->metadata);
+    return is_deleted;
+}

@@ -1,0 +1,236 @@
+#include "core/tree/page.h"
+
+#include "base/check.h"
+
+enum { END_BYTES = 2, VARINT_BITS_MAX = 63 };
+
+// The unread part of an entry. This is struct cursor in a form that the compiler can inline.
+struct reader {
+    const uint8_t *next;
+    const uint8_t *end;
+    bool failed;
+};
+
+static size_t load_u16(const uint8_t *at)
+{
+    return at[0] | (size_t)at[1] << 8;
+}
+
+static void store_u16(uint8_t *at, size_t value)
+{
+    at[0] = (uint8_t)value;
+    at[1] = (uint8_t)(value >> 8);
+}
+
+bool page_decode(struct slice bytes, struct page *out)
+{
+    *out = (struct page){.count = 0};
+    if (bytes.length < PAGE_TRAILER_BYTES || bytes.length > PAGE_BYTES_MAX)
+        return false;
+    size_t length = bytes.length - PAGE_TRAILER_BYTES;
+    size_t count = load_u16(bytes.bytes + length);
+    unsigned level = bytes.bytes[bytes.length - 1];
+    if (count == 0 || count * END_BYTES > length || level >= PAGE_LEVELS_MAX)
+        return false;
+    length -= count * END_BYTES;
+    const uint8_t *ends = bytes.bytes + length;
+    size_t start = 0;
+    bool is_valid = true;
+    for (size_t i = 0; i < count; i++) {
+        size_t end = load_u16(ends + i * END_BYTES);
+        is_valid &= end - start - ENTRY_BYTES_MIN <= ENTRY_BYTES_MAX - ENTRY_BYTES_MIN;
+        start = end;
+    }
+    if (!is_valid || start != length)
+        return false;
+    *out = (struct page){bytes.bytes, ends, (unsigned)count, level};
+    return true;
+}
+
+size_t page_offset(const struct page *page, unsigned index)
+{
+    return index == 0 ? 0 : load_u16(page->ends + (size_t)(index - 1) * END_BYTES);
+}
+
+size_t page_size(const struct page *page)
+{
+    return page_offset(page, page->count) + (size_t)page->count * END_BYTES + PAGE_TRAILER_BYTES;
+}
+
+static inline struct reader reader_of(const struct page *page, unsigned index)
+{
+    CHECK(index < page->count);
+    return (struct reader){.next = page->entries + page_offset(page, index),
+                           .end = page->entries + page_offset(page, index + 1)};
+}
+
+static inline uint64_t read_varint(struct reader *in)
+{
+    uint64_t value = 0;
+    for (unsigned shift = 0; in->next < in->end && shift <= VARINT_BITS_MAX; shift += 7) {
+        uint8_t byte = *in->next++;
+        value |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80)
+            return value;
+    }
+    in->failed = true;
+    return 0;
+}
+
+static inline struct cell read_cell(struct reader *in, size_t inline_max, size_t prefix)
+{
+    uint64_t tag = read_varint(in);
+    struct cell cell = {.length = (size_t)(tag / 2)};
+    size_t stored = cell.length;
+    if (tag % 2 == 1) {
+        cell.blob = read_varint(in);
+        stored = prefix;
+        in->failed |= cell.blob % 2 != 1;
+    }
+    in->failed |= (cell.length > inline_max) != (tag % 2 == 1);
+    in->failed |= stored > (size_t)(in->end - in->next);
+    if (in->failed)
+        return (struct cell){.length = 0};
+    cell.bytes = slice_of(in->next, stored);
+    in->next += stored;
+    return cell;
+}
+
+bool page_key(const struct page *page, unsigned index, struct cell *out)
+{
+    struct reader in = reader_of(page, index);
+    if (page->level > 0) {
+        (void)read_varint(&in);
+        (void)read_varint(&in);
+    }
+    *out = read_cell(&in, CELL_KEY_BYTES_MAX, CELL_PREFIX_BYTES);
+    return !in.failed;
+}
+
+bool page_entry(const struct page *page, unsigned index, struct entry *out)
+{
+    struct reader in = reader_of(page, index);
+    *out = (struct entry){.weight = 1};
+    if (page->level > 0) {
+        out->weight = read_varint(&in);
+        out->child = read_varint(&in);
+        in.failed |= out->child == 0 || out->child % 2 != 0;
+    }
+    out->key = read_cell(&in, CELL_KEY_BYTES_MAX, CELL_PREFIX_BYTES);
+    if (page->level == 0)
+        out->value = read_cell(&in, CELL_VALUE_BYTES_MAX, 0);
+    if (!in.failed && in.next == in.end)
+        return true;
+    *out = (struct entry){.weight = 0};
+    return false;
+}
+
+uint64_t page_weight(const struct page *page, unsigned index)
+{
+    struct reader in = reader_of(page, index);
+    return page->level == 0 ? 1 : read_varint(&in);
+}
+
+uint64_t page_weight_before(const struct page *page, unsigned index)
+{
+    uint64_t weight = 0;
+    if (page->level == 0)
+        return index;
+    for (unsigned i = 0; i < index; i++)
+        weight += page_weight(page, i);
+    return weight;
+}
+
+bool page_list_references(const struct page *page, unsigned first, unsigned end, struct buf *out)
+{
+    struct entry entry;
+    for (unsigned i = first; i < end; i++) {
+        if (!page_entry(page, i, &entry))
+            return false;
+        const uint64_t numbers[] = {entry.child, entry.key.blob, entry.value.blob};
+        for (size_t n = 0; n < sizeof numbers / sizeof *numbers; n++)
+            if (numbers[n] != 0)
+                buf_append_u64_be(out, numbers[n]);
+    }
+    return true;
+}
+
+void draft_init(struct draft *draft, unsigned level)
+{
+    draft->count = 0;
+    draft->level = level;
+    draft->length = 0;
+}
+
+static void write_varint(uint8_t **at, uint64_t value)
+{
+    for (; value >= 0x80; value >>= 7)
+        *(*at)++ = (uint8_t)(value | 0x80);
+    *(*at)++ = (uint8_t)value;
+}
+
+static void write_cell(uint8_t **at, const struct cell *cell)
+{
+    write_varint(at, 2 * (uint64_t)cell->length + (cell->blob != 0));
+    if (cell->blob != 0)
+        write_varint(at, cell->blob);
+    (void)slice_copy_to(at, cell->bytes);
+}
+
+// Checks that the draft can still be encoded after it has grown.
+static void check_room(const struct draft *draft, size_t count, size_t bytes)
+{
+    size_t ends = (draft->count + count) * END_BYTES;
+    CHECK(ends <= sizeof draft->ends &&
+          draft->length + bytes + ends + PAGE_TRAILER_BYTES <= sizeof draft->entries);
+}
+
+void draft_add(struct draft *draft, const struct entry *entry)
+{
+    uint8_t *at = draft->entries + draft->length;
+    check_room(draft, 1, ENTRY_BYTES_MAX);
+    if (draft->level > 0) {
+        write_varint(&at, entry->weight);
+        write_varint(&at, entry->child);
+    }
+    write_cell(&at, &entry->key);
+    if (draft->level == 0)
+        write_cell(&at, &entry->value);
+    draft->length = (size_t)(at - draft->entries);
+    store_u16(draft->ends + (size_t)draft->count++ * END_BYTES, draft->length);
+}
+
+void draft_copy(struct draft *draft, const struct page *page, unsigned first, unsigned end)
+{
+    if (first >= end)
+        return;
+    size_t start = page_offset(page, first);
+    size_t bytes = page_offset(page, end) - start;
+    size_t count = end - first;
+    check_room(draft, count, bytes);
+    memcpy(draft->entries + draft->length, page->entries + start, bytes);
+    const uint8_t *from = page->ends + (size_t)first * END_BYTES;
+    uint8_t *to = draft->ends + (size_t)draft->count * END_BYTES;
+    size_t shift = draft->length - start;
+    if (shift == 0)
+        memcpy(to, from, count * END_BYTES);
+    for (size_t i = 0; shift != 0 && i < count; i++)
+        store_u16(to + i * END_BYTES, load_u16(from + i * END_BYTES) + shift);
+    draft->count += (unsigned)count;
+    draft->length += bytes;
+}
+
+struct page draft_page(const struct draft *draft)
+{
+    return (struct page){draft->entries, draft->ends, draft->count, draft->level};
+}
+
+struct slice draft_encode(struct draft *draft)
+{
+    size_t ends = (size_t)draft->count * END_BYTES;
+    uint8_t *at = draft->entries + draft->length;
+    memcpy(at, draft->ends, ends);
+    store_u16(at + ends, draft->count);
+    at[ends + END_BYTES] = (uint8_t)draft->level;
+    return slice_of(draft->entries, draft->length + ends + PAGE_TRAILER_BYTES);
+}

@@ -1,0 +1,107 @@
+#include "core/tree/pager.h"
+
+uint64_t pager_allocate(struct pager *pager, bool is_blob)
+{
+    if (pager->extent.end == 0)
+        extent_create(pager->txn, pager->key_slot, &pager->extent);
+    if (pager->extent.end >= EXTENT_NUMBER_MAX)
+        txn_fail(pager->txn, ERR_TOO_LARGE);
+    uint64_t number = pager->extent.end + is_blob;
+    pager->extent.end += 2;
+    return number;
+}
+
+// A number that has not been allocated is refused, because a new page could overwrite its record.
+static struct slice name_of(struct pager *pager, uint64_t number, struct store_key *name)
+{
+    if (number >= pager->extent.end)
+        txn_fail(pager->txn, ERR_CORRUPT);
+    extent_page_name(name, pager->txn->setting.keyspace, &pager->extent, number);
+    return store_key_slice(name);
+}
+
+struct slice pager_read(struct pager *pager, uint64_t number)
+{
+    struct store_key name;
+    struct record record;
+    if (++pager->reads > PAGER_READS_MAX)
+        txn_fail(pager->txn, ERR_TOO_LARGE);
+    if (txn_get(pager->txn, name_of(pager, number, &name), &record))
+        return record.value;
+    txn_fail(pager->txn, ERR_CORRUPT);
+    return slice_of(NULL, 0);
+}
+
+void pager_write(struct pager *pager, uint64_t number, struct slice bytes)
+{
+    struct store_key name;
+    txn_put(pager->txn, name_of(pager, number, &name), &(struct record){.value = bytes});
+}
+
+void pager_free(struct pager *pager, uint64_t number)
+{
+    struct store_key name;
+    txn_remove(pager->txn, name_of(pager, number, &name), slice_of(NULL, 0));
+}
+
+bool pager_read_page(struct pager *pager, uint64_t number, unsigned level, struct page *out)
+{
+    if (page_decode(pager_read(pager, number), out) && out->level == level)
+        return true;
+    txn_fail(pager->txn, ERR_CORRUPT);
+    return false;
+}
+
+struct entry pager_entry(struct pager *pager, const struct page *page, unsigned index)
+{
+    struct entry entry;
+    if (!page_entry(page, index, &entry))
+        txn_fail(pager->txn, ERR_CORRUPT);
+    return entry;
+}
+
+static struct cell new_cell(struct pager *pager, struct slice bytes, size_t inline_max,
+                            size_t prefix)
+{
+    struct cell cell = {.bytes = bytes, .length = bytes.length};
+    if (bytes.length > inline_max) {
+        cell.bytes.length = prefix;
+        cell.blob = pager_allocate(pager, true);
+        pager_write(pager, cell.blob, bytes);
+    }
+    return cell;
+}
+
+struct cell pager_new_key(struct pager *pager, struct slice bytes)
+{
+    return new_cell(pager, bytes, CELL_KEY_BYTES_MAX, CELL_PREFIX_BYTES);
+}
+
+struct cell pager_new_value(struct pager *pager, struct slice bytes)
+{
+    return new_cell(pager, bytes, CELL_VALUE_BYTES_MAX, 0);
+}
+
+struct slice pager_read_cell(struct pager *pager, const struct cell *cell)
+{
+    if (cell->blob == 0)
+        return cell->bytes;
+    struct slice bytes = pager_read(pager, cell->blob);
+    if (bytes.length == cell->length)
+        return bytes;
+    txn_fail(pager->txn, ERR_CORRUPT);
+    return slice_of(NULL, 0);
+}
+
+int pager_compare(struct pager *pager, const struct cell *key, struct slice bytes)
+{
+    if (key->blob == 0 || !slice_begins(bytes, key->bytes))
+        return slice_compare(key->bytes, bytes);
+    return slice_compare(pager_read_cell(pager, key), bytes);
+}
+
+void pager_free_cell(struct pager *pager, const struct cell *cell)
+{
+    if (cell->blob != 0)
+        pager_free(pager, cell->blob);
+}

@@ -1,0 +1,95 @@
+#include "core/tree/relocation.h"
+
+#include "core/tree/garbage.h"
+#include "core/txn/keys.h"
+
+static void move_pages(struct txn *txn, struct extent *extent)
+{
+    struct extent_batch batch;
+    struct store_key from;
+    struct store_key to;
+    struct record record;
+    uint32_t keyspace = txn->setting.keyspace;
+    extent_list(txn, extent, extent->old_slot, extent->old_first, &batch);
+    for (unsigned i = 0; i < batch.count; i++) {
+        extent_page_name_in(&from, keyspace, extent, extent->old_slot, batch.numbers[i]);
+        extent_page_name_in(&to, keyspace, extent, extent->slot, batch.numbers[i]);
+        if (txn_get(txn, store_key_slice(&from), &record))
+            txn_put(txn, store_key_slice(&to), &(struct record){.value = record.value});
+        txn_remove(txn, store_key_slice(&from), slice_of(NULL, 0));
+    }
+    extent->old_first = batch.has_more ? batch.next : extent->old_end;
+}
+
+// Moves some pages of the collection at `key` and writes its head.
+static void advance(struct txn *txn, struct key *key, struct slice relocation)
+{
+    struct slice name = store_key_slice(&key->name);
+    struct cursor in = cursor_of(key->value);
+    struct extent extent = extent_decode(&in);
+    struct buf head;
+    if (!extent_is_relocating(&extent) && extent.slot != store_key_slot(name)) {
+        extent.old_slot = extent.slot;
+        extent.old_first = 0;
+        extent.old_end = extent.end;
+        extent.slot = store_key_slot(name);
+    }
+    if (extent_is_relocating(&extent))
+        move_pages(txn, &extent);
+    buf_init(&head, VALUE_BYTES_MAX);
+    extent_encode(&head, &extent);
+    buf_append_slice(&head, cursor_bytes(&in, cursor_left(&in)));
+    key_put(txn, key, key->type, buf_slice(&head), key->expiry_ms);
+    buf_release(&head);
+    txn_remove(txn, relocation, slice_of(NULL, 0));
+    extent_follow_head(txn, &extent, name, name);
+}
+
+// Opens the key whose store key is `name`. Its text is copied to `text`.
+static bool open_head(struct txn *txn, struct slice name, struct buf *text, struct key *out)
+{
+    struct record record;
+    struct slice key;
+    struct slice value;
+    if (!store_key_is_valid(name) || store_key_kind(name) != RECORD_KEY)
+        return false;
+    key_collect(txn, name);
+    if (!txn_get(txn, name, &record) || !store_key_unpack(name, &record, &key, &value))
+        return false;
+    buf_append_slice(text, key);
+    return key_open(txn, buf_slice(text), out);
+}
+
+void relocation_step(struct txn *txn, struct slice name)
+{
+    struct record record;
+    struct store_key garbage;
+    struct store_key head;
+    struct key key;
+    struct buf text;
+    if (!txn_get(txn, name, &record))
+        return;
+    struct cursor in = cursor_of(record.value);
+    struct extent extent = extent_decode(&in);
+    if (in.failed || cursor_left(&in) >= sizeof head.bytes) {
+        txn_fail(txn, ERR_CORRUPT);
+        return;
+    }
+    store_key_copy(&head, cursor_bytes(&in, cursor_left(&in)));
+    // The keys of all slots are still on this primary.
+    if (txn->setting.reach == TXN_PARTING)
+        txn->setting.reach = TXN_ALL_SLOTS;
+    // The step must write its record, unless it removes it.
+    txn_put(txn, name, &record);
+    buf_init(&text, LONG_KEY_BYTES_MAX);
+    bool exists = open_head(txn, store_key_slice(&head), &text, &key);
+    // A garbage record has its own copy of the extent, so no page may move while it exists.
+    extent_garbage_name(&garbage, txn->setting.keyspace, &extent);
+    if (!garbage_collect(txn, store_key_slice(&garbage))) {
+        if (exists)
+            advance(txn, &key, name);
+        else
+            txn_remove(txn, name, slice_of(NULL, 0));
+    }
+    buf_release(&text);
+}

@@ -1,0 +1,317 @@
+// The functions of tree.h that read.
+#include "core/tree/search.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+
+#include <stdlib.h>
+
+// Most attempts to sample succeed. If this many fail, the weights are corrupt.
+enum { SAMPLE_ATTEMPTS_MAX = 10000 };
+
+static void store_hash(uint8_t *out, uint64_t hash)
+{
+    for (unsigned i = 0; i < TREE_HASH_BYTES; i++)
+        out[i] = (uint8_t)(hash >> (8 * (TREE_HASH_BYTES - 1 - i)));
+}
+
+void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key)
+{
+    out->bytes = key;
+    out->allocated = NULL;
+    if (tree->order != TREE_HASHED)
+        return;
+    size_t length = TREE_HASH_BYTES + key.length;
+    if (length > sizeof out->local)
+        out->allocated = memory_new(length);
+    uint8_t *at = out->allocated != NULL ? out->allocated : out->local;
+    out->bytes = slice_of(at, length);
+    store_hash(at, hash64(key, tree->pager->seed));
+    at += TREE_HASH_BYTES;
+    (void)slice_copy_to(&at, key);
+}
+
+void stored_key_release(struct stored_key *key)
+{
+    free(key->allocated);
+}
+
+// Starts a path at the root.
+static void begin(struct tree *tree, struct tree_cursor *cursor)
+{
+    cursor->tree = tree;
+    cursor->is_valid = false;
+    cursor->height = 1;
+    cursor->path[0] = (struct tree_step){.page = tree->root};
+}
+
+// Extends the path to the child that its last step points at. Returns false after an error.
+static bool descend(struct tree_cursor *cursor)
+{
+    struct pager *pager = cursor->tree->pager;
+    const struct tree_step *parent = search_leaf(cursor);
+    struct tree_step *step = &cursor->path[cursor->height];
+    step->number = pager_entry(pager, &parent->page, parent->index).child;
+    step->index = 0;
+    if (!pager_read_page(pager, step->number, parent->page.level - 1, &step->page))
+        return false;
+    cursor->height++;
+    return true;
+}
+
+// Extends the path to the first or the last entry below its last step.
+static bool descend_to_edge(struct tree_cursor *cursor, bool to_last)
+{
+    cursor->is_valid = false;
+    while (search_leaf(cursor)->page.level > 0) {
+        if (!descend(cursor))
+            return false;
+        struct tree_step *step = search_leaf(cursor);
+        step->index = to_last ? step->page.count - 1 : 0;
+    }
+    cursor->is_valid = !pager_has_failed(cursor->tree->pager);
+    return cursor->is_valid;
+}
+
+bool tree_first(struct tree *tree, struct tree_cursor *out)
+{
+    begin(tree, out);
+    return tree->root.count > 0 && descend_to_edge(out, false);
+}
+
+bool tree_last(struct tree *tree, struct tree_cursor *out)
+{
+    begin(tree, out);
+    out->path[0].index = tree->root.count - 1;
+    return tree->root.count > 0 && descend_to_edge(out, true);
+}
+
+static bool move(struct tree_cursor *cursor, bool is_backward)
+{
+    for (unsigned height = cursor->height; cursor->is_valid && height > 0; height--) {
+        struct tree_step *step = &cursor->path[height - 1];
+        if (is_backward ? step->index > 0 : step->index + 1 < step->page.count) {
+            step->index = is_backward ? step->index - 1 : step->index + 1;
+            cursor->height = height;
+            return descend_to_edge(cursor, is_backward);
+        }
+    }
+    cursor->is_valid = false;
+    return false;
+}
+
+bool tree_next(struct tree_cursor *cursor)
+{
+    return move(cursor, false);
+}
+
+bool tree_previous(struct tree_cursor *cursor)
+{
+    return move(cursor, true);
+}
+
+// Follows the weights to a rank. Returns false if the rank lies in the slack of a weight.
+static bool search_rank(struct tree *tree, uint64_t rank, struct tree_cursor *cursor)
+{
+    begin(tree, cursor);
+    struct tree_step *step = search_leaf(cursor);
+    for (; step->page.level > 0; step = search_leaf(cursor)) {
+        for (; step->index < step->page.count; step->index++) {
+            uint64_t weight = page_weight(&step->page, step->index);
+            if (rank < weight)
+                break;
+            rank -= weight;
+        }
+        if (step->index == step->page.count || !descend(cursor))
+            return false;
+    }
+    step->index = (unsigned)rank;
+    cursor->is_valid = rank < step->page.count;
+    return cursor->is_valid;
+}
+
+bool tree_at(struct tree *tree, uint64_t rank, struct tree_cursor *out)
+{
+    CHECK(tree->order != TREE_HASHED);
+    begin(tree, out);
+    if (rank >= tree_count(tree))
+        return false;
+    if (rank == tree->count - 1)
+        return tree_last(tree, out);
+    if (!search_rank(tree, rank, out))
+        txn_fail(tree->pager->txn, ERR_CORRUPT);
+    return out->is_valid;
+}
+
+uint64_t tree_rank(const struct tree_cursor *cursor)
+{
+    uint64_t rank = 0;
+    for (unsigned depth = 0; depth < cursor->height; depth++)
+        rank += page_weight_before(&cursor->path[depth].page, cursor->path[depth].index);
+    return rank;
+}
+
+// Each entry owns exactly one of the ranks below the root's weight, so rejecting the other ranks
+// leaves a uniform distribution.
+bool tree_random(struct tree *tree, struct tree_cursor *out)
+{
+    struct txn *txn = tree->pager->txn;
+    uint64_t weight = page_weight_before(&tree->root, tree->root.count);
+    begin(tree, out);
+    for (unsigned attempt = 0; tree_count(tree) > 0; attempt++) {
+        if (weight == 0 || attempt == SAMPLE_ATTEMPTS_MAX)
+            txn_fail(txn, ERR_CORRUPT);
+        else if (search_rank(tree, rng_below(txn->setting.rng, weight), out))
+            return true;
+    }
+    return false;
+}
+
+static struct cell key_at(struct pager *pager, const struct page *page, unsigned index)
+{
+    struct cell key;
+    if (!page_key(page, index, &key))
+        txn_fail(pager->txn, ERR_CORRUPT);
+    return key;
+}
+
+// Sets the step to the first entry from `low` on whose key is at least `key`. Returns whether that
+// entry has exactly this key.
+static bool search_page(struct pager *pager, struct tree_step *step, unsigned low, struct slice key)
+{
+    unsigned high = step->page.count;
+    while (low < high) {
+        step->index = low + (high - low) / 2;
+        struct cell cell = key_at(pager, &step->page, step->index);
+        int order = pager_compare(pager, &cell, key);
+        if (order == 0)
+            return true;
+        if (order < 0)
+            low = step->index + 1;
+        else
+            high = step->index;
+    }
+    step->index = low;
+    return false;
+}
+
+static bool search_unordered(struct pager *pager, struct tree_step *step, struct slice key)
+{
+    for (; step->index < step->page.count; step->index++) {
+        struct cell cell = key_at(pager, &step->page, step->index);
+        if (cell.length == key.length && cell.length > 0 && cell.bytes.bytes[0] == key.bytes[0] &&
+            pager_compare(pager, &cell, key) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool search_key(struct tree *tree, struct slice key, struct tree_cursor *out)
+{
+    CHECK(tree->order != TREE_LIST);
+    begin(tree, out);
+    struct tree_step *step = search_leaf(out);
+    for (; step->page.level > 0; step = search_leaf(out)) {
+        if (!search_page(tree->pager, step, 1, key))
+            step->index--;
+        if (!descend(out))
+            return false;
+    }
+    bool is_found = tree->is_small ? search_unordered(tree->pager, step, key)
+                                   : search_page(tree->pager, step, 0, key);
+    out->is_valid = is_found && !pager_has_failed(tree->pager);
+    return out->is_valid;
+}
+
+bool tree_find(struct tree *tree, struct slice key, struct tree_cursor *out)
+{
+    struct stored_key stored;
+    stored_key_init(&stored, tree, key);
+    bool is_found = search_key(tree, stored.bytes, out);
+    stored_key_release(&stored);
+    return is_found;
+}
+
+bool tree_seek(struct tree *tree, struct slice key, struct tree_cursor *out)
+{
+    (void)search_key(tree, key, out);
+    const struct tree_step *leaf = search_leaf(out);
+    out->is_valid = !pager_has_failed(tree->pager);
+    return leaf->index < leaf->page.count ? out->is_valid : tree_next(out);
+}
+
+uint64_t tree_count_below(struct tree *tree, struct slice key)
+{
+    struct tree_cursor cursor;
+    CHECK(tree->order == TREE_SORTED);
+    (void)search_key(tree, key, &cursor);
+    uint64_t rank = tree_rank(&cursor);
+    return rank < tree_count(tree) ? rank : tree_count(tree);
+}
+
+struct entry search_entry(const struct tree_cursor *cursor)
+{
+    const struct tree_step *leaf = &cursor->path[cursor->height - 1];
+    if (!cursor->is_valid)
+        return (struct entry){.weight = 0};
+    return pager_entry(cursor->tree->pager, &leaf->page, leaf->index);
+}
+
+// Returns the length of the hash at the start of a stored key.
+static size_t hash_length(const struct tree_cursor *cursor, size_t key_length)
+{
+    return cursor->tree->order == TREE_HASHED && key_length >= TREE_HASH_BYTES ? TREE_HASH_BYTES
+                                                                               : 0;
+}
+
+struct slice tree_key(const struct tree_cursor *cursor)
+{
+    struct entry entry = search_entry(cursor);
+    struct slice key = pager_read_cell(cursor->tree->pager, &entry.key);
+    size_t skipped = hash_length(cursor, key.length);
+    return skipped > 0 ? slice_of(key.bytes + skipped, key.length - skipped) : key;
+}
+
+struct slice tree_value(const struct tree_cursor *cursor)
+{
+    struct entry entry = search_entry(cursor);
+    return pager_read_cell(cursor->tree->pager, &entry.value);
+}
+
+size_t tree_key_length(const struct tree_cursor *cursor)
+{
+    size_t length = search_entry(cursor).key.length;
+    return length - hash_length(cursor, length);
+}
+
+size_t tree_value_length(const struct tree_cursor *cursor)
+{
+    return search_entry(cursor).value.length;
+}
+
+static uint64_t hash_at(const struct tree_cursor *cursor)
+{
+    struct cursor in = cursor_of(search_entry(cursor).key.bytes);
+    return cursor_u32_be(&in);
+}
+
+// A position is a hash, so a step must not end between two entries that have the same hash.
+uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_visit *visit,
+                   void *context)
+{
+    struct tree_cursor cursor;
+    uint8_t start[TREE_HASH_BYTES];
+    CHECK(tree->order == TREE_HASHED);
+    store_hash(start, position);
+    bool has_more = tree->is_small ? tree_first(tree, &cursor)
+                                   : position <= UINT32_MAX &&
+                                         tree_seek(tree, slice_of(start, sizeof start), &cursor);
+    for (uint64_t visited = 0; has_more; visited++, has_more = tree_next(&cursor)) {
+        uint64_t hash = hash_at(&cursor);
+        if (!tree->is_small && visited >= count && hash > position)
+            return hash;
+        position = hash;
+        visit(context, &cursor);
+    }
+    return 0;
+}

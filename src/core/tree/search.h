@@ -1,0 +1,30 @@
+// The search by key that reads and writes of a tree share. Only core/tree includes this header.
+#ifndef BRUSIO_CORE_TREE_SEARCH_H
+#define BRUSIO_CORE_TREE_SEARCH_H
+
+#include "core/tree/tree.h"
+
+// A key in the form in which a tree stores it. It must be released with stored_key_release.
+struct stored_key {
+    struct slice bytes;
+    uint8_t *allocated;
+    uint8_t local[CELL_KEY_BYTES_MAX];
+};
+
+void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key);
+void stored_key_release(struct stored_key *key);
+
+// Sets the cursor's path to the entry with this stored key, and returns true if it exists.
+// Otherwise the path leads to the place for the key, which can be the end of a leaf. After an error
+// the path is unusable.
+bool search_key(struct tree *tree, struct slice key, struct tree_cursor *out);
+
+static inline struct tree_step *search_leaf(struct tree_cursor *cursor)
+{
+    return &cursor->path[cursor->height - 1];
+}
+
+// Returns the entry at a valid cursor.
+struct entry search_entry(const struct tree_cursor *cursor);
+
+#endif

@@ -1,0 +1,40 @@
+// The members and scores of a sorted set. Scores are the integers of base/score.h.
+//
+// The first tree orders the members. Its keys are the 8 big-endian bytes of the score followed by
+// the member, and its ranks are those of the sorted set. The second tree is an index from member to
+// score. It is built when the first tree outgrows its root, which is searched linearly until then.
+#ifndef BRUSIO_CORE_TREE_SORTED_SET_H
+#define BRUSIO_CORE_TREE_SORTED_SET_H
+
+#include "core/tree/collection.h"
+
+// Returns the tree that orders the members.
+static inline struct tree *sorted_set_tree(struct collection *set)
+{
+    return &set->trees[0];
+}
+
+// These accept a cursor in either tree.
+struct slice sorted_set_member(const struct tree_cursor *cursor);
+uint64_t sorted_set_score(const struct tree_cursor *cursor);
+
+// Returns whether the member exists, and its score.
+bool sorted_set_find(struct collection *set, struct slice member, uint64_t *score);
+
+// Returns the number of members that sort before this score and member.
+uint64_t sorted_set_count_below(struct collection *set, uint64_t score, struct slice member);
+
+// Adds a member that does not exist. In these functions, `member` must not point into the set.
+void sorted_set_add(struct collection *set, struct slice member, uint64_t score);
+// Changes the score of a member whose score is `old`.
+void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score);
+// Returns whether the member existed.
+bool sorted_set_remove(struct collection *set, struct slice member);
+// Removes up to `count` members from the rank `first` on. The cost is proportional to `count`.
+void sorted_set_remove_range(struct collection *set, uint64_t first, uint64_t count);
+
+// One step of ZSCAN. See tree_scan.
+uint64_t sorted_set_scan(struct collection *set, uint64_t position, uint64_t count,
+                         tree_visit *visit, void *context);
+
+#endif

@@ -1,0 +1,168 @@
+// The functions of tree.h that write.
+#include "core/tree/tree.h"
+
+#include "base/check.h"
+#include "core/tree/balance.h"
+#include "core/tree/garbage.h"
+#include "core/tree/search.h"
+
+// Drafts the cursor's leaf with `entry` in place of the next `replaced` entries.
+static void draft_leaf(struct tree_cursor *cursor, const struct entry *entry, unsigned replaced,
+                       struct draft *out)
+{
+    const struct tree_step *leaf = search_leaf(cursor);
+    draft_init(out, 0);
+    draft_copy(out, &leaf->page, 0, leaf->index);
+    draft_add(out, entry);
+    draft_copy(out, &leaf->page, leaf->index + replaced, leaf->page.count);
+}
+
+static bool fits_small(const struct tree *tree, const struct page *page)
+{
+    unsigned entries_max = tree->pager->txn->page_entries_max;
+    return page_size(page) <= PAGE_BYTES_MAX &&
+           page->count <= (entries_max != 0 ? 2 * entries_max : TREE_SMALL_ENTRIES_MAX);
+}
+
+// Rebuilds a small tree in hash order from `page`. The entries keep their blobs.
+static void grow_large(struct tree *tree, const struct page *page)
+{
+    struct tree_cursor cursor;
+    struct draft draft;
+    tree->is_small = false;
+    tree->count = 0;
+    (void)balance_set_root(tree, slice_of(NULL, 0));
+    for (unsigned i = 0; i < page->count; i++) {
+        struct entry entry = pager_entry(tree->pager, page, i);
+        (void)search_key(tree, pager_read_cell(tree->pager, &entry.key), &cursor);
+        if (pager_has_failed(tree->pager))
+            return;
+        draft_leaf(&cursor, &entry, 0, &draft);
+        balance_store(&cursor, cursor.height - 1, &draft, 1);
+    }
+}
+
+static void write_entry(struct tree_cursor *cursor, const struct entry *entry, bool replaces)
+{
+    struct tree *tree = cursor->tree;
+    struct draft draft;
+    if (pager_has_failed(tree->pager))
+        return;
+    draft_leaf(cursor, entry, replaces, &draft);
+    struct page page = draft_page(&draft);
+    if (tree->is_small && !fits_small(tree, &page))
+        grow_large(tree, &page);
+    else
+        balance_store(cursor, cursor->height - 1, &draft, !replaces);
+    cursor->is_valid = false;
+}
+
+void tree_replace_at(struct tree_cursor *cursor, struct slice value)
+{
+    struct pager *pager = cursor->tree->pager;
+    if (!cursor->is_valid)
+        return;
+    struct entry entry = search_entry(cursor);
+    struct cell old = entry.value;
+    if (old.blob != 0 && value.length > CELL_VALUE_BYTES_MAX) {
+        pager_write(pager, old.blob, value);
+        entry.value.length = value.length;
+        write_entry(cursor, &entry, true);
+        return;
+    }
+    entry.value = pager_new_value(pager, value);
+    write_entry(cursor, &entry, true);
+    pager_free_cell(pager, &old);
+}
+
+bool tree_put(struct tree *tree, struct slice key, struct slice value)
+{
+    struct tree_cursor cursor;
+    struct stored_key stored;
+    stored_key_init(&stored, tree, key);
+    bool exists = search_key(tree, stored.bytes, &cursor);
+    if (exists) {
+        tree_replace_at(&cursor, value);
+    } else {
+        struct entry entry = {.key = pager_new_key(tree->pager, stored.bytes)};
+        entry.value = pager_new_value(tree->pager, value);
+        write_entry(&cursor, &entry, false);
+    }
+    stored_key_release(&stored);
+    return !exists;
+}
+
+void tree_insert(struct tree *tree, uint64_t rank, struct slice value)
+{
+    struct tree_cursor cursor;
+    if (pager_has_failed(tree->pager))
+        return;
+    CHECK(tree->order == TREE_LIST && rank <= tree->count);
+    if (rank < tree->count)
+        (void)tree_at(tree, rank, &cursor);
+    else if (tree_last(tree, &cursor))
+        search_leaf(&cursor)->index++;
+    else
+        search_leaf(&cursor)->index = 0;
+    write_entry(&cursor, &(struct entry){.value = pager_new_value(tree->pager, value)}, false);
+}
+
+void tree_remove_at(struct tree_cursor *cursor)
+{
+    const struct tree_step *leaf = search_leaf(cursor);
+    struct draft draft;
+    if (!cursor->is_valid)
+        return;
+    balance_draft_without(cursor->tree->pager, &leaf->page, leaf->index, leaf->index + 1, &draft);
+    balance_store(cursor, cursor->height - 1, &draft, -1);
+}
+
+bool tree_remove(struct tree *tree, struct slice key)
+{
+    struct tree_cursor cursor;
+    bool exists = tree_find(tree, key, &cursor);
+    tree_remove_at(&cursor);
+    return exists;
+}
+
+// Removes the largest run of one page's entries that starts at the cursor and covers at most
+// `count` leaf entries. Appends the detached children to `subtrees` and returns the number removed.
+static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct buf *subtrees)
+{
+    struct pager *pager = cursor->tree->pager;
+    struct draft draft;
+    unsigned depth = cursor->height - 1;
+    while (depth > 0 && cursor->path[depth].index == 0 &&
+           page_weight(&cursor->path[depth - 1].page, cursor->path[depth - 1].index) <= count)
+        depth--;
+    const struct tree_step *step = &cursor->path[depth];
+    uint64_t removed = 0;
+    unsigned end = step->index;
+    for (; end < step->page.count && page_weight(&step->page, end) <= count - removed; end++) {
+        removed += page_weight(&step->page, end);
+        if (step->page.level > 0)
+            buf_append_u64_be(subtrees, pager_entry(pager, &step->page, end).child);
+    }
+    if (removed == 0)
+        txn_fail(pager->txn, ERR_CORRUPT);
+    balance_draft_without(pager, &step->page, step->index, end, &draft);
+    balance_store(cursor, depth, &draft, -(int64_t)removed);
+    return removed;
+}
+
+// The runs climb from the first entry of the range to its top page and descend to its last entry,
+// so there are about two of them for each level.
+void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count)
+{
+    struct tree_cursor cursor;
+    struct buf subtrees;
+    if (first >= tree_count(tree))
+        return;
+    if (count > tree->count - first)
+        count = tree->count - first;
+    buf_init(&subtrees, VALUE_BYTES_MAX);
+    while (count > 0 && tree_at(tree, first, &cursor))
+        count -= remove_run(&cursor, count, &subtrees);
+    garbage_add(tree->pager, &subtrees);
+    buf_release(&subtrees);
+}

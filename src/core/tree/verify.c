@@ -1,0 +1,245 @@
+#include "core/tree/verify.h"
+
+#include "core/tree/garbage.h"
+#include "core/tree/search.h"
+#include "core/tree/sorted_set.h"
+
+#include <stdlib.h>
+
+enum { PAGE_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES + 8 };
+
+struct check {
+    struct txn *txn;
+    const char *violation;
+    struct buf owners;  // the length-prefixed store keys of heads and garbage records
+    struct buf stored;  // the store keys of all pages, in order
+    struct buf reached; // the store keys of the pages that the owners refer to
+};
+
+static void require(struct check *check, bool holds, const char *violation)
+{
+    if (!holds && check->violation == NULL && check->txn->error == ERR_OK)
+        check->violation = violation;
+}
+
+static bool has_stopped(const struct check *check)
+{
+    return check->violation != NULL || check->txn->error != ERR_OK;
+}
+
+static bool list_record(void *context, struct slice name, const struct record *record)
+{
+    struct check *check = context;
+    enum store_kind kind = store_key_kind(name);
+    if (kind == RECORD_PAGE) {
+        require(check, name.length == PAGE_NAME_BYTES, "a page has a malformed name");
+        buf_append_slice(&check->stored, name);
+    } else if (kind == RECORD_KEY ? value_type_is_collection(record->type)
+                                  : store_key_name(name).bytes[0] == SYSTEM_GARBAGE) {
+        buf_append_counted(&check->owners, name);
+    }
+    return true;
+}
+
+static bool reach_record(void *context, struct slice name, const struct record *record)
+{
+    (void)record;
+    buf_append_slice(&((struct check *)context)->reached, name);
+    return true;
+}
+
+static void check_weights(struct check *check, struct tree *tree, const struct page *page)
+{
+    struct page child;
+    for (unsigned i = 0; page->level > 0 && i < page->count; i++) {
+        struct entry entry = pager_entry(tree->pager, page, i);
+        if (!pager_read_page(tree->pager, entry.child, page->level - 1, &child))
+            return;
+        uint64_t total = page_weight_before(&child, child.count);
+        require(check, tree->order == TREE_HASHED ? entry.weight >= total : entry.weight == total,
+                "a weight does not match its subtree");
+        require(check, (entry.key.length == 0) == (i == 0 || tree->order == TREE_LIST),
+                "a separator is missing or superfluous");
+    }
+}
+
+// Marks everything below the numbers in `stack` as reached. `tree` is NULL for garbage.
+static void reach(struct check *check, struct pager *pager, struct tree *tree, struct buf *stack)
+{
+    struct store_key name;
+    struct page page;
+    while (stack->length > 0 && !has_stopped(check)) {
+        uint64_t number = garbage_pop(pager, stack);
+        extent_page_name(&name, check->txn->setting.keyspace, &pager->extent, number);
+        buf_append_slice(&check->reached, store_key_slice(&name));
+        require(check, check->reached.length <= check->stored.length,
+                "there are more references than pages");
+        if (tree != NULL && !pager_is_blob(number) && page_decode(pager_read(pager, number), &page))
+            check_weights(check, tree, &page);
+    }
+}
+
+// Returns whether a search for the cursor's key ends at the cursor.
+static bool is_findable(struct tree_cursor *cursor)
+{
+    struct tree_cursor found;
+    return tree_find(cursor->tree, tree_key(cursor), &found) &&
+           search_leaf(&found)->number == search_leaf(cursor)->number &&
+           search_leaf(&found)->index == search_leaf(cursor)->index;
+}
+
+static void check_entries(struct check *check, struct tree *tree)
+{
+    struct tree_cursor cursor;
+    struct slice previous = slice_of(NULL, 0);
+    uint64_t count = 0;
+    for (bool has_more = tree_first(tree, &cursor); has_more && !has_stopped(check); count++) {
+        struct entry entry = search_entry(&cursor);
+        struct slice key = pager_read_cell(tree->pager, &entry.key);
+        (void)tree_value(&cursor);
+        require(check, slice_begins(key, entry.key.bytes), "a key does not start with its prefix");
+        if (tree->order != TREE_LIST) {
+            require(check, count == 0 || tree->is_small || slice_compare(previous, key) < 0,
+                    "keys are out of order");
+            require(check, is_findable(&cursor), "a search misses an entry");
+        }
+        previous = key;
+        has_more = tree_next(&cursor);
+    }
+    require(check, count == tree->count, "a tree's count is wrong");
+}
+
+static void check_tree(struct check *check, struct tree *tree)
+{
+    struct buf stack;
+    buf_init(&stack, VALUE_BYTES_MAX);
+    require(check, page_list_references(&tree->root, 0, tree->root.count, &stack),
+            "a root is malformed");
+    check_weights(check, tree, &tree->root);
+    reach(check, tree->pager, tree, &stack);
+    buf_release(&stack);
+    check_entries(check, tree);
+}
+
+static void check_index(struct check *check, struct collection *set)
+{
+    struct tree *tree = sorted_set_tree(set);
+    struct tree_cursor cursor;
+    uint64_t indexed = set->trees[1].count;
+    uint64_t score;
+    require(check, indexed == tree->count || (indexed == 0 && tree->root.level == 0),
+            "the index of a sorted set has the wrong size");
+    for (bool has_more = tree_first(tree, &cursor); has_more && !has_stopped(check);
+         has_more = tree_next(&cursor))
+        require(check,
+                sorted_set_find(set, sorted_set_member(&cursor), &score) &&
+                    score == sorted_set_score(&cursor),
+                "the trees of a sorted set disagree");
+}
+
+// Checks invariant 3 of extent.h for the head or garbage record `owner`.
+static void check_relocation(struct check *check, const struct extent *extent, struct slice owner)
+{
+    struct store_key name;
+    struct record record;
+    if (extent->end == 0 ||
+        (!extent_is_relocating(extent) && extent->slot == store_key_slot(owner)))
+        return;
+    extent_relocation_name(&name, check->txn->setting.keyspace, extent);
+    require(check, txn_get(check->txn, store_key_slice(&name), &record),
+            "pages in another slot have no relocation record");
+    struct cursor in = cursor_of(record.value);
+    require(check, extent_decode(&in).slot == extent->slot, "a relocation has the wrong slot");
+    require(check,
+            store_key_kind(owner) != RECORD_KEY ||
+                slice_equal(cursor_bytes(&in, cursor_left(&in)), owner),
+            "a relocation names the wrong key");
+}
+
+static void check_head(struct check *check, struct slice name, const struct record *record)
+{
+    struct collection collection;
+    struct slice key;
+    struct slice head = slice_of(NULL, 0);
+    require(check, store_key_unpack(name, record, &key, &head), "a long key is malformed");
+    collection_open_head(check->txn, record->type, head, &collection);
+    require(check, collection.trees[0].count > 0 || record->type == VALUE_STREAM,
+            "an empty collection exists");
+    for (unsigned i = 0; i < collection.tree_count && !has_stopped(check); i++)
+        check_tree(check, &collection.trees[i]);
+    if (record->type == VALUE_SORTED_SET)
+        check_index(check, &collection);
+    check_relocation(check, &collection.pager.extent, name);
+    (void)collection_close(&collection);
+}
+
+static void reach_range(struct check *check, const struct extent *extent, uint16_t slot,
+                        uint64_t first)
+{
+    struct store_key start;
+    struct store_key end;
+    extent_page_name_in(&start, check->txn->setting.keyspace, extent, slot, first);
+    extent_page_name_in(&end, check->txn->setting.keyspace, extent, slot, UINT64_MAX);
+    txn_scan(check->txn, store_key_slice(&start), store_key_slice(&end), reach_record, check);
+}
+
+static void check_garbage(struct check *check, struct slice name, const struct record *record)
+{
+    struct garbage garbage;
+    require(check, garbage_decode(record->value, &garbage), "a garbage record is malformed");
+    require(check, record->expiry_ms != 0, "a garbage record is never due");
+    if (has_stopped(check))
+        return;
+    check_relocation(check, &garbage.extent, name);
+    if (garbage.kind == GARBAGE_EXTENT) {
+        struct cursor in = cursor_of(garbage.numbers);
+        reach_range(check, &garbage.extent, garbage.extent.slot, cursor_u64_be(&in));
+        if (extent_is_relocating(&garbage.extent))
+            reach_range(check, &garbage.extent, garbage.extent.old_slot, garbage.extent.old_first);
+        return;
+    }
+    struct pager pager = {.txn = check->txn, .extent = garbage.extent};
+    struct buf stack;
+    buf_init(&stack, VALUE_BYTES_MAX);
+    buf_append_slice(&stack, garbage.numbers);
+    reach(check, &pager, NULL, &stack);
+    buf_release(&stack);
+}
+
+static int compare_names(const void *left, const void *right)
+{
+    return memcmp(left, right, PAGE_NAME_BYTES);
+}
+
+const char *verify_collections(struct txn *txn)
+{
+    struct check check = {.txn = txn};
+    struct store_key first;
+    struct store_key end;
+    struct record record;
+    buf_init(&check.owners, TXN_READ_BYTES_MAX);
+    buf_init(&check.stored, TXN_READ_BYTES_MAX);
+    buf_init(&check.reached, TXN_READ_BYTES_MAX);
+    for (enum store_kind kind = RECORD_KEY; kind < RECORD_KIND_COUNT; kind++) {
+        store_key_of(&first, txn->setting.keyspace, kind, 0, slice_of(NULL, 0));
+        store_key_of(&end, txn->setting.keyspace, kind, SLOTS, slice_of(NULL, 0));
+        txn_scan(txn, store_key_slice(&first), store_key_slice(&end), list_record, &check);
+    }
+    struct cursor owners = cursor_of(buf_slice(&check.owners));
+    while (cursor_left(&owners) > 0 && !has_stopped(&check)) {
+        struct slice name = cursor_counted(&owners);
+        if (txn_get(txn, name, &record))
+            (store_key_kind(name) == RECORD_KEY ? check_head : check_garbage)(&check, name,
+                                                                              &record);
+    }
+    if (check.reached.length > 0)
+        qsort(check.reached.bytes, check.reached.length / PAGE_NAME_BYTES, PAGE_NAME_BYTES,
+              compare_names);
+    require(&check, slice_equal(buf_slice(&check.reached), buf_slice(&check.stored)),
+            "a page is not reachable exactly once");
+    buf_release(&check.owners);
+    buf_release(&check.stored);
+    buf_release(&check.reached);
+    return check.violation != NULL || txn->error == ERR_OK ? check.violation
+                                                           : err_sentence(txn->error);
+}

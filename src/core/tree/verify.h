@@ -1,0 +1,14 @@
+// Checks the collections of a keyspace against the invariants of tree.h and extent.h.
+//
+// The check reads every record in one transaction. It is meant for tests and the simulator.
+#ifndef BRUSIO_CORE_TREE_VERIFY_H
+#define BRUSIO_CORE_TREE_VERIFY_H
+
+#include "core/txn/txn.h"
+
+// Checks the structure of each collection, and that each page is reachable from exactly one head or
+// garbage record. Returns NULL, or a description of the first violation. It writes nothing, and
+// requires the reach TXN_ALL_SLOTS.
+const char *verify_collections(struct txn *txn);
+
+#endif
