@@ -13,6 +13,12 @@
 #define SCORE_INFINITY UINT64_C(0xfff0000000000000)
 #define SCORE_TEXT_BYTES_MAX 32
 
+// Returns false for the bit patterns of NaN and -0.
+static inline bool score_is_valid(uint64_t score)
+{
+    return score >= SCORE_MINUS_INFINITY && score <= SCORE_INFINITY && score != SCORE_ZERO - 1;
+}
+
 // Parses a score as ZADD does: the syntax of strtod, without leading spaces, overflow or underflow.
 bool score_parse(struct slice text, uint64_t *out);
 // Parses the end of a range as ZCOUNT does. It also accepts empty text, leading spaces and numbers

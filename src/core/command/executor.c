@@ -6,6 +6,7 @@
 #include "core/command/runner.h"
 #include "core/tree/garbage.h"
 #include "core/tree/relocation.h"
+#include "core/tree/staging.h"
 #include "core/txn/flush.h"
 #include "core/txn/requests.h"
 
@@ -36,6 +37,8 @@ static void run_task(void *context, struct txn *txn, struct slice name)
         (void)garbage_collect(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION)
         relocation_step(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
+        staging_discard(txn, name);
     else
         txn_fail(txn, ERR_INVALID);
 }

@@ -61,18 +61,18 @@ static uint64_t updated_weight(const struct update *update, const struct page *p
 
 // Copies the entries from `first` on. In an inner page, the first of them gets a new separator.
 static void copy_rest(struct pager *pager, const struct page *page, unsigned first,
-                      struct cell separator, struct draft *out)
+                      struct cell separator, struct page_draft *out)
 {
     if (page->level > 0) {
         struct entry entry = pager_entry(pager, page, first++);
         entry.key = separator;
-        draft_add(out, &entry);
+        page_draft_add(out, &entry);
     }
-    draft_copy(out, page, first, page->count);
+    page_draft_copy(out, page, first, page->count);
 }
 
 void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
-                           unsigned end, struct draft *out)
+                           unsigned end, struct page_draft *out)
 {
     bool loses_separator = page->level > 0 && first == 0 && end < page->count;
     for (unsigned i = first; i < end + loses_separator; i++) {
@@ -80,12 +80,12 @@ void balance_draft_without(struct pager *pager, const struct page *page, unsigne
         pager_free_cell(pager, &entry.key);
         pager_free_cell(pager, &entry.value);
     }
-    draft_init(out, page->level);
-    draft_copy(out, page, 0, first);
+    page_draft_init(out, page->level);
+    page_draft_copy(out, page, 0, first);
     if (loses_separator)
         copy_rest(pager, page, end, (struct cell){.length = 0}, out);
     else
-        draft_copy(out, page, end, page->count);
+        page_draft_copy(out, page, end, page->count);
 }
 
 // Returns the index of the first entry of the right half.
@@ -120,29 +120,29 @@ static struct cell new_separator(struct pager *pager, const struct page *leaf, u
     return pager_new_key(pager, right);
 }
 
-static void write_child(const struct update *update, struct draft *draft, struct entry reference,
-                        struct draft *parent)
+static void write_child(const struct update *update, struct page_draft *draft,
+                        struct entry reference, struct page_draft *parent)
 {
-    struct page page = draft_page(draft);
+    struct page page = page_draft_view(draft);
     reference.weight = weight_of(update, &page);
-    draft_add(parent, &reference);
-    pager_write(update->pager, reference.child, draft_encode(draft));
+    page_draft_add(parent, &reference);
+    pager_write(update->pager, reference.child, page_draft_encode(draft));
 }
 
 // Writes `page` as two pages and adds their references to `parent`. The first reuses `left`.
 static void split(const struct update *update, const struct page *page, struct entry left,
-                  struct draft *parent)
+                  struct page_draft *parent)
 {
     struct pager *pager = update->pager;
-    struct draft half;
+    struct page_draft half;
     unsigned index = split_point(update, page);
-    draft_init(&half, page->level);
-    draft_copy(&half, page, 0, index);
+    page_draft_init(&half, page->level);
+    page_draft_copy(&half, page, 0, index);
     write_child(update, &half, left, parent);
     struct entry right = {.child = pager_allocate(pager, false)};
     right.key =
         page->level > 0 ? pager_entry(pager, page, index).key : new_separator(pager, page, index);
-    draft_init(&half, page->level);
+    page_draft_init(&half, page->level);
     copy_rest(pager, page, index, (struct cell){.length = 0}, &half);
     write_child(update, &half, right, parent);
 }
@@ -150,34 +150,34 @@ static void split(const struct update *update, const struct page *page, struct e
 // Merges the children `index` and `index + 1` of `above`, if they fit in one page. `page` is the
 // new content of the child that `above` points at.
 static bool merge(const struct update *update, const struct tree_step *above, unsigned index,
-                  const struct page *page, struct draft *parent)
+                  const struct page *page, struct page_draft *parent)
 {
     struct pager *pager = update->pager;
     struct entry left = pager_entry(pager, &above->page, index);
     struct entry right = pager_entry(pager, &above->page, index + 1);
     bool is_left = index == above->index;
     struct page sibling;
-    struct draft merged;
+    struct page_draft merged;
     if (!pager_read_page(pager, is_left ? right.child : left.child, page->level, &sibling) ||
         page_size(page) + page_size(&sibling) > PAGE_SPLIT_BYTES + PAGE_TRAILER_BYTES)
         return false;
-    draft_init(&merged, page->level);
-    draft_copy(&merged, is_left ? page : &sibling, 0, is_left ? page->count : sibling.count);
+    page_draft_init(&merged, page->level);
+    page_draft_copy(&merged, is_left ? page : &sibling, 0, is_left ? page->count : sibling.count);
     copy_rest(pager, is_left ? &sibling : page, 0, right.key, &merged);
-    struct page result = draft_page(&merged);
+    struct page result = page_draft_view(&merged);
     if (is_overfull(pager, &result))
         return false;
     if (page->level == 0)
         pager_free_cell(pager, &right.key);
     pager_free(pager, right.child);
-    draft_copy(parent, &above->page, 0, index);
+    page_draft_copy(parent, &above->page, 0, index);
     write_child(update, &merged, left, parent);
-    draft_copy(parent, &above->page, index + 2, above->page.count);
+    page_draft_copy(parent, &above->page, index + 2, above->page.count);
     return true;
 }
 
 static bool merge_with_sibling(const struct update *update, const struct tree_step *above,
-                               const struct page *page, struct draft *parent)
+                               const struct page *page, struct page_draft *parent)
 {
     return (above->index > 0 && merge(update, above, above->index - 1, page, parent)) ||
            (above->index + 1 < above->page.count &&
@@ -186,33 +186,33 @@ static bool merge_with_sibling(const struct update *update, const struct tree_st
 
 // Writes the child that `above` points at. Returns true, with a draft, if the parent changes too.
 static bool store_child(const struct update *update, const struct tree_step *above,
-                        struct draft *draft, struct draft *parent)
+                        struct page_draft *draft, struct page_draft *parent)
 {
     struct pager *pager = update->pager;
-    struct page page = draft_page(draft);
+    struct page page = page_draft_view(draft);
     struct entry reference = pager_entry(pager, &above->page, above->index);
     if (page.count == 0) {
         pager_free(pager, reference.child);
         balance_draft_without(pager, &above->page, above->index, above->index + 1, parent);
         return true;
     }
-    draft_init(parent, above->page.level);
+    page_draft_init(parent, above->page.level);
     if (update->added < 0 && is_underfull(pager, &page) &&
         merge_with_sibling(update, above, &page, parent))
         return true;
     if (is_overfull(pager, &page)) {
-        draft_copy(parent, &above->page, 0, above->index);
+        page_draft_copy(parent, &above->page, 0, above->index);
         split(update, &page, reference, parent);
     } else {
         uint64_t weight = updated_weight(update, &page, reference.weight);
-        pager_write(pager, reference.child, draft_encode(draft));
+        pager_write(pager, reference.child, page_draft_encode(draft));
         if (weight == reference.weight)
             return false;
         reference.weight = weight;
-        draft_copy(parent, &above->page, 0, above->index);
-        draft_add(parent, &reference);
+        page_draft_copy(parent, &above->page, 0, above->index);
+        page_draft_add(parent, &reference);
     }
-    draft_copy(parent, &above->page, above->index + 1, above->page.count);
+    page_draft_copy(parent, &above->page, above->index + 1, above->page.count);
     return true;
 }
 
@@ -235,35 +235,38 @@ static void shorten(struct tree *tree)
     }
 }
 
-static void store_root(const struct update *update, struct draft *draft, struct draft *spare)
+static void store_root(const struct update *update, struct page_draft *draft,
+                       struct page_draft *spare)
 {
     struct pager *pager = update->pager;
-    struct page page = draft_page(draft);
+    struct page page = page_draft_view(draft);
     if (!update->tree->is_small && is_overfull(pager, &page)) {
         if (page.level + 1 == PAGE_LEVELS_MAX)
             txn_fail(pager->txn, ERR_TOO_LARGE);
-        draft_init(spare, page.level + 1);
+        page_draft_init(spare, page.level + 1);
         split(update, &page, (struct entry){.child = pager_allocate(pager, false)}, spare);
         draft = spare;
     }
-    if (!balance_set_root(update->tree, page.count > 0 ? draft_encode(draft) : slice_of(NULL, 0)))
+    if (!balance_set_root(update->tree,
+                          page.count > 0 ? page_draft_encode(draft) : slice_of(NULL, 0)))
         txn_fail(pager->txn, ERR_CORRUPT);
     shorten(update->tree);
 }
 
-void balance_store(struct tree_cursor *cursor, unsigned depth, struct draft *draft, int64_t added)
+void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft *draft,
+                   int64_t added)
 {
     struct tree *tree = cursor->tree;
     struct update update = {tree, tree->pager, added, added > 0 ? edge_of(cursor) : EDGE_NONE};
-    struct draft second;
-    struct draft *spare = &second;
+    struct page_draft second;
+    struct page_draft *spare = &second;
     cursor->is_valid = false;
     tree->count += (uint64_t)added;
     tree->pager->is_changed = true;
     for (; depth > 0; depth--) {
         if (!store_child(&update, &cursor->path[depth - 1], draft, spare))
             return;
-        struct draft *stored = draft;
+        struct page_draft *stored = draft;
         draft = spare;
         spare = stored;
     }

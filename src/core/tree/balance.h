@@ -10,12 +10,13 @@
 
 // Replaces the page `cursor->path[depth]` with `draft`, whose subtree has `added` more leaf
 // entries. The function invalidates the cursor and overwrites the draft.
-void balance_store(struct tree_cursor *cursor, unsigned depth, struct draft *draft, int64_t added);
+void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft *draft,
+                   int64_t added);
 
 // Drafts a page without the entries with first <= index < end, and frees the blobs of those
 // entries. The caller is responsible for their children.
 void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
-                           unsigned end, struct draft *out);
+                           unsigned end, struct page_draft *out);
 
 // Replaces the root with an encoded page, or with nothing. Returns false if the page is malformed.
 bool balance_set_root(struct tree *tree, struct slice bytes);

@@ -35,6 +35,7 @@ static void init_empty(struct txn *txn, enum value_type type, struct collection 
     CHECK(value_type_is_collection((uint8_t)type));
     out->type = type;
     out->replaces = false;
+    out->expiry_ms = 0;
     out->pager = (struct pager){.txn = txn};
     out->tree_count = layouts[type].tree_count;
     for (unsigned i = 0; i < out->tree_count; i++) {
@@ -59,19 +60,24 @@ static bool decode_tree(struct cursor *in, struct tree *tree)
     return tree->root.level == 0 ? tree->count == tree->root.count : tree->count > 0;
 }
 
+void collection_decode(struct collection *collection, struct slice head)
+{
+    struct cursor in = cursor_of(head);
+    collection->pager.extent = extent_decode(&in);
+    collection->pager.seed = has_seed(collection) ? cursor_u64_be(&in) : 0;
+    for (unsigned i = 0; i < collection->tree_count; i++)
+        if (!decode_tree(&in, &collection->trees[i]))
+            in.failed = true;
+    buf_append_slice(&collection->metadata, cursor_bytes(&in, cursor_left(&in)));
+    if (in.failed || collection->metadata.overflown)
+        txn_fail(collection->pager.txn, ERR_CORRUPT);
+}
+
 void collection_open_head(struct txn *txn, enum value_type type, struct slice head,
                           struct collection *out)
 {
-    struct cursor in = cursor_of(head);
     init_empty(txn, type, out);
-    out->pager.extent = extent_decode(&in);
-    out->pager.seed = has_seed(out) ? cursor_u64_be(&in) : 0;
-    for (unsigned i = 0; i < out->tree_count; i++)
-        if (!decode_tree(&in, &out->trees[i]))
-            in.failed = true;
-    buf_append_slice(&out->metadata, cursor_bytes(&in, cursor_left(&in)));
-    if (in.failed || out->metadata.overflown)
-        txn_fail(txn, ERR_CORRUPT);
+    collection_decode(out, head);
 }
 
 static void init_new(struct txn *txn, enum value_type type, struct collection *out)
@@ -89,6 +95,7 @@ bool collection_open(struct txn *txn, struct slice text, enum value_type type,
     else
         init_new(txn, type, out);
     out->pager.key_slot = store_key_slot(store_key_slice(&out->key.name));
+    out->expiry_ms = out->key.expiry_ms;
     return !exists || out->key.type == type;
 }
 
@@ -109,23 +116,27 @@ void collection_set_metadata(struct collection *collection, struct slice metadat
     collection->pager.is_changed = true;
 }
 
-static void write_head(struct collection *collection)
+void collection_encode(const struct collection *collection, struct buf *out)
 {
-    struct key *key = &collection->key;
-    struct buf head;
-    buf_init(&head, HEAD_BYTES_MAX);
-    extent_encode(&head, &collection->pager.extent);
+    extent_encode(out, &collection->pager.extent);
     if (has_seed(collection))
-        buf_append_u64_be(&head, collection->pager.seed);
+        buf_append_u64_be(out, collection->pager.seed);
     for (unsigned i = 0; i < collection->tree_count; i++) {
         const struct tree *tree = &collection->trees[i];
-        buf_append_varint(&head, 2 * tree->count + tree->is_small);
-        buf_append_counted(&head, buf_slice(&tree->root_bytes));
+        buf_append_varint(out, 2 * tree->count + tree->is_small);
+        buf_append_counted(out, buf_slice(&tree->root_bytes));
     }
-    buf_append_slice(&head, buf_slice(&collection->metadata));
+    buf_append_slice(out, buf_slice(&collection->metadata));
+}
+
+static void write_head(struct collection *collection)
+{
+    struct buf head;
+    buf_init(&head, HEAD_BYTES_MAX);
+    collection_encode(collection, &head);
     CHECK(!head.overflown);
-    key_put(collection->pager.txn, key, (uint8_t)collection->type, buf_slice(&head),
-            collection->replaces ? 0 : key->expiry_ms);
+    key_put(collection->pager.txn, &collection->key, (uint8_t)collection->type, buf_slice(&head),
+            collection->expiry_ms);
     buf_release(&head);
 }
 
@@ -146,12 +157,17 @@ static bool save(struct collection *collection)
     return key_detach(txn, key);
 }
 
+void collection_abandon(struct collection *collection)
+{
+    for (unsigned i = 0; i < collection->tree_count; i++)
+        buf_release(&collection->trees[i].root_bytes);
+    buf_release(&collection->metadata);
+}
+
 bool collection_close(struct collection *collection)
 {
     bool must_save = collection->pager.is_changed || collection->replaces;
     bool is_deleted = must_save && !pager_has_failed(&collection->pager) && save(collection);
-    for (unsigned i = 0; i < collection->tree_count; i++)
-        buf_release(&collection->trees[i].root_bytes);
-    buf_release(&collection->metadata);
+    collection_abandon(collection);
     return is_deleted;
 }

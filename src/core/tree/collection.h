@@ -30,7 +30,8 @@
 struct collection {
     struct key key; // remains usable after collection_close, for example by key_notify
     enum value_type type;
-    bool replaces; // opened by collection_open_new
+    bool replaces;      // opened by collection_open_new
+    uint64_t expiry_ms; // of the key that collection_close writes
     struct pager pager;
     unsigned tree_count;
     struct tree trees[COLLECTION_TREES_MAX];
@@ -60,6 +61,14 @@ void collection_set_metadata(struct collection *collection, struct slice metadat
 // whose first tree is empty is deleted, unless it is a stream. Returns true if this deleted a key
 // that existed.
 bool collection_close(struct collection *collection);
+
+// Frees the collection's memory without writing the key. If the collection has changed, the caller
+// must have stored its head elsewhere.
+void collection_abandon(struct collection *collection);
+// Appends the collection's head.
+void collection_encode(const struct collection *collection, struct buf *out);
+// Replaces the contents of an empty collection with those of a head.
+void collection_decode(struct collection *collection, struct slice head);
 
 // --- Operations on an opened key that exists and holds a collection
 

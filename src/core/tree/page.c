@@ -155,7 +155,7 @@ bool page_list_references(const struct page *page, unsigned first, unsigned end,
     return true;
 }
 
-void draft_init(struct draft *draft, unsigned level)
+void page_draft_init(struct page_draft *draft, unsigned level)
 {
     draft->count = 0;
     draft->level = level;
@@ -178,14 +178,14 @@ static void write_cell(uint8_t **at, const struct cell *cell)
 }
 
 // Checks that the draft can still be encoded after it has grown.
-static void check_room(const struct draft *draft, size_t count, size_t bytes)
+static void check_room(const struct page_draft *draft, size_t count, size_t bytes)
 {
     size_t ends = (draft->count + count) * END_BYTES;
     CHECK(ends <= sizeof draft->ends &&
           draft->length + bytes + ends + PAGE_TRAILER_BYTES <= sizeof draft->entries);
 }
 
-void draft_add(struct draft *draft, const struct entry *entry)
+void page_draft_add(struct page_draft *draft, const struct entry *entry)
 {
     uint8_t *at = draft->entries + draft->length;
     check_room(draft, 1, ENTRY_BYTES_MAX);
@@ -200,7 +200,8 @@ void draft_add(struct draft *draft, const struct entry *entry)
     store_u16(draft->ends + (size_t)draft->count++ * END_BYTES, draft->length);
 }
 
-void draft_copy(struct draft *draft, const struct page *page, unsigned first, unsigned end)
+void page_draft_copy(struct page_draft *draft, const struct page *page, unsigned first,
+                     unsigned end)
 {
     if (first >= end)
         return;
@@ -220,12 +221,12 @@ void draft_copy(struct draft *draft, const struct page *page, unsigned first, un
     draft->length += bytes;
 }
 
-struct page draft_page(const struct draft *draft)
+struct page page_draft_view(const struct page_draft *draft)
 {
     return (struct page){draft->entries, draft->ends, draft->count, draft->level};
 }
 
-struct slice draft_encode(struct draft *draft)
+struct slice page_draft_encode(struct page_draft *draft)
 {
     size_t ends = (size_t)draft->count * END_BYTES;
     uint8_t *at = draft->entries + draft->length;

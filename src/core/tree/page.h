@@ -52,7 +52,7 @@ struct entry {
 };
 
 // A page that is being built. It has room for two pages and two more entries.
-struct draft {
+struct page_draft {
     unsigned count;
     unsigned level;
     size_t length;
@@ -81,13 +81,14 @@ uint64_t page_weight_before(const struct page *page, unsigned index);
 // 8 big-endian bytes. Returns false if an entry is malformed.
 bool page_list_references(const struct page *page, unsigned first, unsigned end, struct buf *out);
 
-void draft_init(struct draft *draft, unsigned level);
-void draft_add(struct draft *draft, const struct entry *entry);
+void page_draft_init(struct page_draft *draft, unsigned level);
+void page_draft_add(struct page_draft *draft, const struct entry *entry);
 // Copies the entries with first <= index < end.
-void draft_copy(struct draft *draft, const struct page *page, unsigned first, unsigned end);
+void page_draft_copy(struct page_draft *draft, const struct page *page, unsigned first,
+                     unsigned end);
 // Returns a view of the entries that have been added.
-struct page draft_page(const struct draft *draft);
+struct page page_draft_view(const struct page_draft *draft);
 // Returns the encoded page, which is valid until the draft changes.
-struct slice draft_encode(struct draft *draft);
+struct slice page_draft_encode(struct page_draft *draft);
 
 #endif

@@ -110,6 +110,29 @@ bool tree_previous(struct tree_cursor *cursor)
     return move(cursor, true);
 }
 
+struct tree_bookmark tree_bookmark(const struct tree_cursor *cursor)
+{
+    struct tree_bookmark bookmark = {{0}};
+    for (unsigned depth = 0; depth < cursor->height; depth++)
+        bookmark.indexes[depth] = (uint16_t)cursor->path[depth].index;
+    return bookmark;
+}
+
+bool tree_resume(struct tree *tree, const struct tree_bookmark *bookmark, struct tree_cursor *out)
+{
+    begin(tree, out);
+    for (;;) {
+        struct tree_step *step = search_leaf(out);
+        step->index = bookmark->indexes[out->height - 1];
+        if (step->index >= step->page.count)
+            return false;
+        if (step->page.level == 0)
+            return descend_to_edge(out, false);
+        if (!descend(out))
+            return false;
+    }
+}
+
 // Follows the weights to a rank. Returns false if the rank lies in the slack of a weight.
 static bool search_rank(struct tree *tree, uint64_t rank, struct tree_cursor *cursor)
 {

@@ -5,16 +5,17 @@
 #include "core/tree/balance.h"
 #include "core/tree/garbage.h"
 #include "core/tree/search.h"
+#include "model/chunk.h"
 
 // Drafts the cursor's leaf with `entry` in place of the next `replaced` entries.
 static void draft_leaf(struct tree_cursor *cursor, const struct entry *entry, unsigned replaced,
-                       struct draft *out)
+                       struct page_draft *out)
 {
     const struct tree_step *leaf = search_leaf(cursor);
-    draft_init(out, 0);
-    draft_copy(out, &leaf->page, 0, leaf->index);
-    draft_add(out, entry);
-    draft_copy(out, &leaf->page, leaf->index + replaced, leaf->page.count);
+    page_draft_init(out, 0);
+    page_draft_copy(out, &leaf->page, 0, leaf->index);
+    page_draft_add(out, entry);
+    page_draft_copy(out, &leaf->page, leaf->index + replaced, leaf->page.count);
 }
 
 static bool fits_small(const struct tree *tree, const struct page *page)
@@ -28,7 +29,7 @@ static bool fits_small(const struct tree *tree, const struct page *page)
 static void grow_large(struct tree *tree, const struct page *page)
 {
     struct tree_cursor cursor;
-    struct draft draft;
+    struct page_draft draft;
     tree->is_small = false;
     tree->count = 0;
     (void)balance_set_root(tree, slice_of(NULL, 0));
@@ -45,11 +46,11 @@ static void grow_large(struct tree *tree, const struct page *page)
 static void write_entry(struct tree_cursor *cursor, const struct entry *entry, bool replaces)
 {
     struct tree *tree = cursor->tree;
-    struct draft draft;
+    struct page_draft draft;
     if (pager_has_failed(tree->pager))
         return;
     draft_leaf(cursor, entry, replaces, &draft);
-    struct page page = draft_page(&draft);
+    struct page page = page_draft_view(&draft);
     if (tree->is_small && !fits_small(tree, &page))
         grow_large(tree, &page);
     else
@@ -64,6 +65,8 @@ void tree_replace_at(struct tree_cursor *cursor, struct slice value)
         return;
     struct entry entry = search_entry(cursor);
     struct cell old = entry.value;
+    if (tree_key_length(cursor) + value.length > CHUNK_ITEM_BYTES_MAX)
+        txn_fail(pager->txn, ERR_TOO_LARGE);
     if (old.blob != 0 && value.length > CELL_VALUE_BYTES_MAX) {
         pager_write(pager, old.blob, value);
         entry.value.length = value.length;
@@ -79,6 +82,8 @@ bool tree_put(struct tree *tree, struct slice key, struct slice value)
 {
     struct tree_cursor cursor;
     struct stored_key stored;
+    if (key.length + value.length > CHUNK_ITEM_BYTES_MAX)
+        txn_fail(tree->pager->txn, ERR_TOO_LARGE);
     stored_key_init(&stored, tree, key);
     bool exists = search_key(tree, stored.bytes, &cursor);
     if (exists) {
@@ -110,7 +115,7 @@ void tree_insert(struct tree *tree, uint64_t rank, struct slice value)
 void tree_remove_at(struct tree_cursor *cursor)
 {
     const struct tree_step *leaf = search_leaf(cursor);
-    struct draft draft;
+    struct page_draft draft;
     if (!cursor->is_valid)
         return;
     balance_draft_without(cursor->tree->pager, &leaf->page, leaf->index, leaf->index + 1, &draft);
@@ -130,7 +135,7 @@ bool tree_remove(struct tree *tree, struct slice key)
 static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct buf *subtrees)
 {
     struct pager *pager = cursor->tree->pager;
-    struct draft draft;
+    struct page_draft draft;
     unsigned depth = cursor->height - 1;
     while (depth > 0 && cursor->path[depth].index == 0 &&
            page_weight(&cursor->path[depth - 1].page, cursor->path[depth - 1].index) <= count)

@@ -55,6 +55,12 @@ struct tree_cursor {
     } path[PAGE_LEVELS_MAX];
 };
 
+// A position that remains valid in later transactions, for as long as the tree does not change. A
+// zeroed struct is the first entry.
+struct tree_bookmark {
+    uint16_t indexes[PAGE_LEVELS_MAX];
+};
+
 static inline uint64_t tree_count(const struct tree *tree)
 {
     return tree->pager->txn->error == ERR_OK ? tree->count : 0;
@@ -69,6 +75,9 @@ bool tree_next(struct tree_cursor *cursor);
 bool tree_previous(struct tree_cursor *cursor);
 // Chooses an entry uniformly at random.
 bool tree_random(struct tree *tree, struct tree_cursor *out);
+
+struct tree_bookmark tree_bookmark(const struct tree_cursor *cursor);
+bool tree_resume(struct tree *tree, const struct tree_bookmark *bookmark, struct tree_cursor *out);
 
 // These return a part of the cursor's entry. The lengths are known without reading a blob.
 struct slice tree_key(const struct tree_cursor *cursor);
@@ -99,6 +108,7 @@ uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_vi
 // --- Writing
 
 // TREE_SORTED and TREE_HASHED: adds an entry or replaces its value. Returns true if it was added.
+// The key and the value may together have at most CHUNK_ITEM_BYTES_MAX bytes (model/chunk.h).
 bool tree_put(struct tree *tree, struct slice key, struct slice value);
 // TREE_SORTED and TREE_HASHED: returns whether the entry existed.
 bool tree_remove(struct tree *tree, struct slice key);

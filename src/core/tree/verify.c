@@ -3,6 +3,7 @@
 #include "core/tree/garbage.h"
 #include "core/tree/search.h"
 #include "core/tree/sorted_set.h"
+#include "core/tree/staging.h"
 
 #include <stdlib.h>
 
@@ -11,7 +12,7 @@ enum { PAGE_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES + 8 };
 struct check {
     struct txn *txn;
     const char *violation;
-    struct buf owners;  // the length-prefixed store keys of heads and garbage records
+    struct buf owners;  // the length-prefixed store keys of heads, garbage and staging records
     struct buf stored;  // the store keys of all pages, in order
     struct buf reached; // the store keys of the pages that the owners refer to
 };
@@ -27,6 +28,11 @@ static bool has_stopped(const struct check *check)
     return check->violation != NULL || check->txn->error != ERR_OK;
 }
 
+static bool has_tag(struct slice name, enum system_tag tag)
+{
+    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == tag;
+}
+
 static bool list_record(void *context, struct slice name, const struct record *record)
 {
     struct check *check = context;
@@ -34,8 +40,9 @@ static bool list_record(void *context, struct slice name, const struct record *r
     if (kind == RECORD_PAGE) {
         require(check, name.length == PAGE_NAME_BYTES, "a page has a malformed name");
         buf_append_slice(&check->stored, name);
-    } else if (kind == RECORD_KEY ? value_type_is_collection(record->type)
-                                  : store_key_name(name).bytes[0] == SYSTEM_GARBAGE) {
+    } else if (kind == RECORD_KEY
+                   ? value_type_is_collection(record->type)
+                   : has_tag(name, SYSTEM_GARBAGE) || has_tag(name, SYSTEM_STAGING)) {
         buf_append_counted(&check->owners, name);
     }
     return true;
@@ -156,21 +163,36 @@ static void check_relocation(struct check *check, const struct extent *extent, s
             "a relocation names the wrong key");
 }
 
-static void check_head(struct check *check, struct slice name, const struct record *record)
+static void check_collection(struct check *check, struct slice owner, enum value_type type,
+                             struct slice head)
 {
     struct collection collection;
-    struct slice key;
-    struct slice head = slice_of(NULL, 0);
-    require(check, store_key_unpack(name, record, &key, &head), "a long key is malformed");
-    collection_open_head(check->txn, record->type, head, &collection);
-    require(check, collection.trees[0].count > 0 || record->type == VALUE_STREAM,
+    collection_open_head(check->txn, type, head, &collection);
+    require(check,
+            collection.trees[0].count > 0 || type == VALUE_STREAM || has_tag(owner, SYSTEM_STAGING),
             "an empty collection exists");
     for (unsigned i = 0; i < collection.tree_count && !has_stopped(check); i++)
         check_tree(check, &collection.trees[i]);
-    if (record->type == VALUE_SORTED_SET)
+    if (type == VALUE_SORTED_SET)
         check_index(check, &collection);
-    check_relocation(check, &collection.pager.extent, name);
+    check_relocation(check, &collection.pager.extent, owner);
     (void)collection_close(&collection);
+}
+
+static void check_head(struct check *check, struct slice name, const struct record *record)
+{
+    struct slice key;
+    struct slice head = slice_of(NULL, 0);
+    require(check, store_key_unpack(name, record, &key, &head), "a long key is malformed");
+    check_collection(check, name, record->type, head);
+}
+
+static void check_staging(struct check *check, struct slice name, const struct record *record)
+{
+    struct staging staging;
+    require(check, staging_decode(record->value, &staging), "a staging record is malformed");
+    if (!has_stopped(check) && staging.head.length > 0)
+        check_collection(check, name, staging.type, staging.head);
 }
 
 static void reach_range(struct check *check, const struct extent *extent, uint16_t slot,
@@ -228,9 +250,14 @@ const char *verify_collections(struct txn *txn)
     struct cursor owners = cursor_of(buf_slice(&check.owners));
     while (cursor_left(&owners) > 0 && !has_stopped(&check)) {
         struct slice name = cursor_counted(&owners);
-        if (txn_get(txn, name, &record))
-            (store_key_kind(name) == RECORD_KEY ? check_head : check_garbage)(&check, name,
-                                                                              &record);
+        if (!txn_get(txn, name, &record))
+            break;
+        if (has_tag(name, SYSTEM_GARBAGE))
+            check_garbage(&check, name, &record);
+        else if (has_tag(name, SYSTEM_STAGING))
+            check_staging(&check, name, &record);
+        else
+            check_head(&check, name, &record);
     }
     if (check.reached.length > 0)
         qsort(check.reached.bytes, check.reached.length / PAGE_NAME_BYTES, PAGE_NAME_BYTES,

@@ -1,0 +1,56 @@
+#include "core/tree/chunk_reader.h"
+
+#include "base/hash.h"
+#include "model/chunk.h"
+
+// Appends entries of the reader's tree. Returns false if the chunk became full before its end.
+static bool read_tree(struct chunk_reader *reader, struct tree *tree, uint64_t first,
+                      struct buf *items)
+{
+    struct tree_cursor at;
+    unsigned tiny_pages = tree->pager->txn->page_entries_max;
+    uint64_t items_max = tiny_pages != 0 ? 2 * tiny_pages : CHUNK_FULL_ITEMS;
+    bool has_more = tree_resume(tree, &reader->bookmark, &at);
+    for (; has_more; has_more = tree_next(&at)) {
+        size_t bytes = items->length + tree_key_length(&at) + tree_value_length(&at);
+        if (reader->position - first >= items_max ||
+            (items->length > 0 && bytes > CHUNK_FULL_BYTES)) {
+            reader->bookmark = tree_bookmark(&at);
+            return false;
+        }
+        struct chunk_item item = {.part = (uint8_t)reader->tree, .key = tree_key(&at)};
+        item.value = tree_value(&at);
+        chunk_append_item(items, &item);
+        reader->position++;
+    }
+    reader->bookmark = (struct tree_bookmark){{0}};
+    return true;
+}
+
+bool chunk_reader_next(struct chunk_reader *reader, struct txn *txn, enum value_type type,
+                       struct slice head, struct buf *out)
+{
+    struct collection collection;
+    struct buf items;
+    collection_open_head(txn, type, head, &collection);
+    struct chunk_header header = {
+        .position = reader->position, .series = hash64(head, 0), .seed = collection.pager.seed};
+    unsigned tree_count = type == VALUE_SORTED_SET ? 1 : collection.tree_count;
+    buf_init(&items, CHUNK_BYTES_MAX);
+    if (reader->position == 0 && type == VALUE_STREAM) {
+        chunk_append_item(&items, &(struct chunk_item){.part = CHUNK_METADATA,
+                                                       .value = buf_slice(&collection.metadata)});
+        reader->position++;
+    }
+    while (reader->tree < tree_count &&
+           read_tree(reader, &collection.trees[reader->tree], header.position, &items))
+        reader->tree++;
+    header.is_last = reader->tree == tree_count;
+    chunk_append_header(out, &header);
+    buf_append_slice(out, buf_slice(&items));
+    if (items.overflown || out->overflown)
+        txn_fail(txn, ERR_CORRUPT);
+    buf_release(&items);
+    (void)collection_close(&collection);
+    return header.is_last || txn->error != ERR_OK;
+}

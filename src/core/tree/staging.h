@@ -1,0 +1,33 @@
+// Builds a collection of any size from a series of chunks (model/chunk.h), one per transaction.
+//
+// Until the last chunk arrives, the head is kept in a staging record and the key is unchanged. The
+// last chunk replaces the key's value in one step. A staging record is also a background task,
+// which deletes the pages if no chunk arrives for STAGING_PATIENCE_MS.
+//
+// Chunks must arrive in order, but each may be repeated. The first chunk always starts over.
+#ifndef BRUSIO_CORE_TREE_STAGING_H
+#define BRUSIO_CORE_TREE_STAGING_H
+
+#include "core/tree/collection.h"
+
+#define STAGING_PATIENCE_MS (10 * 60 * 1000)
+
+// A decoded staging record.
+struct staging {
+    enum value_type type;
+    uint64_t position; // the number of items so far
+    struct slice head; // borrowed; empty if the last chunk has arrived
+};
+
+// Returns false if the value is malformed.
+bool staging_decode(struct slice value, struct staging *out);
+
+// Adds a chunk to the collection that will replace `key`. Fails the transaction with ERR_INVALID if
+// the chunk is malformed, and with ERR_MISMATCH if an earlier chunk is missing.
+void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
+                 struct slice chunk);
+
+// Removes the staging record `name` and its pages.
+void staging_discard(struct txn *txn, struct slice name);
+
+#endif

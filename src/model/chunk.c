@@ -1,0 +1,35 @@
+#include "model/chunk.h"
+
+void chunk_append_header(struct buf *out, const struct chunk_header *header)
+{
+    buf_append_u8(out, header->is_last);
+    buf_append_varint(out, header->position);
+    buf_append_u64_be(out, header->series);
+    buf_append_u64_be(out, header->seed);
+}
+
+void chunk_append_item(struct buf *out, const struct chunk_item *item)
+{
+    buf_append_u8(out, item->part);
+    buf_append_counted(out, item->key);
+    buf_append_counted(out, item->value);
+}
+
+struct chunk_header chunk_read_header(struct cursor *in)
+{
+    struct chunk_header header = {.is_last = cursor_varint_max(in, 1) == 1};
+    header.position = cursor_varint_max(in, INT64_MAX);
+    header.series = cursor_u64_be(in);
+    header.seed = cursor_u64_be(in);
+    return header;
+}
+
+bool chunk_next_item(struct cursor *in, struct chunk_item *out)
+{
+    if (cursor_left(in) == 0)
+        return false;
+    out->part = cursor_u8(in);
+    out->key = cursor_counted(in);
+    out->value = cursor_counted(in);
+    return !in->failed;
+}
