@@ -2,28 +2,41 @@
 
 #include "base/integer.h"
 #include "core/command/dump.h"
-#include "model/value_type.h"
+#include "core/tree/collection.h"
 
 enum { EMBEDDED_BYTES_MAX = 44 };
 
+// Returns true for a collection. The type of a later release fails the transaction.
+static bool is_collection(struct txn *txn, const struct key *key)
+{
+    if (key->type >= VALUE_TYPE_COUNT)
+        txn_fail(txn, ERR_TYPE);
+    return value_type_is_collection(key->type);
+}
+
 void values_move(struct txn *txn, struct key *source, struct key *target)
 {
+    if (is_collection(txn, source)) {
+        collection_rename(txn, source, target);
+        return;
+    }
     values_copy(txn, source, target);
     (void)key_remove(txn, source);
 }
 
 void values_copy(struct txn *txn, const struct key *source, struct key *target)
 {
-    if (source->type != VALUE_STRING)
-        txn_fail(txn, ERR_TYPE);
-    key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
+    if (is_collection(txn, source))
+        collection_copy(txn, source, target);
+    else
+        key_put(txn, target, VALUE_STRING, source->value, source->expiry_ms);
 }
 
 const char *value_encoding(struct txn *txn, const struct key *key)
 {
     int64_t number = 0;
-    if (key->type != VALUE_STRING)
-        txn_fail(txn, ERR_TYPE);
+    if (is_collection(txn, key))
+        return collection_encoding(txn, key);
     if (integer_read(key->value, &number))
         return "int";
     return key->value.length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
@@ -31,9 +44,7 @@ const char *value_encoding(struct txn *txn, const struct key *key)
 
 uint64_t value_bytes(struct txn *txn, const struct key *key)
 {
-    if (key->type != VALUE_STRING)
-        txn_fail(txn, ERR_TYPE);
-    return key->value.length;
+    return is_collection(txn, key) ? collection_size(txn, key) : key->value.length;
 }
 
 void value_dump(struct txn *txn, const struct key *key, struct buf *out)
