@@ -89,7 +89,7 @@ static void carry_writes(struct host *host, const struct effects *effects)
         if (write->store == EFFECT_DATA && host->data_failed)
             continue;
         if (write->store == EFFECT_DATA && write->table == STORE_RECORDS)
-            snapshots_keep(&host->snapshots, store, key, host->stepped_us);
+            snapshots_keep(&host->snapshots, store, key, write->remove, host->stepped_us);
         host->batches[write->store].open = true;
         if (write->remove)
             store->ops->remove(store->self, write->table, key);

@@ -1,45 +1,60 @@
 #include "host/snapshot.h"
 
 #include "base/check.h"
-#include "base/list.h"
-#include "base/ordered.h"
-#include "core/strong/record_store.h"
+#include "core/tree/chunk_reader.h"
+#include "core/txn/flush.h"
+#include "host/snapshot_view.h"
 #include "model/snapshot_entry.h"
 
 #include <stdlib.h>
 
-// VISITS_MAX limits the records examined per snapshot page, so that one page cannot stall the event
-// loop.
-enum { VISITS_MAX = 8192, SLOT_BYTES = SLOTS / 8 };
+enum {
+    // Limits the records examined per snapshot page, so that one page cannot stall the event loop.
+    VISITS_MAX = 8192,
+    SLOT_BYTES = SLOTS / 8,
+    // When a collection with at least this many page numbers has been read, a note says that its
+    // pages need not be saved any longer. Such notes may use a quarter of the snapshot's memory.
+    NOTED_EXTENT_END = 64,
+    NOTES_SHARE = 4,
+    EXTENT_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES
+};
 
 struct covered {
     uint32_t keyspace;
     uint8_t slots[SLOT_BYTES]; // a bitmap of the slots in the snapshot
 };
 
-// The state that a key had when the snapshot began, saved before the key's first modification.
-// `is_there` is false if the key did not exist then.
-struct former {
-    // ordered by the record's key in the store, which is at the start of `bytes`
-    struct ordered_node node;
-    bool is_there;
-    size_t value_length;
-    uint8_t bytes[];
+// The collection that is being read. It can span many snapshot pages.
+struct open_collection {
+    bool is_open;
+    uint8_t type;
+    uint64_t expiry_ms;
+    struct buf key;
+    struct buf head;
+    struct chunk_reader reader;
 };
 
 struct snapshot {
     struct covered *covered;
     size_t covered_count;
-    struct ordered formers;
-    size_t bytes; // memory used by `formers`
-    size_t bytes_max;
-    enum err error;
-    uint64_t page;          // number of the last page read
-    struct store_key first; // first key of the page that was read last
-    struct store_key next;  // first key of the next page, or `end`
-    struct store_key end;   // exclusive upper bound of the snapshot's keys
-    bool over;              // the final page has been read
+    struct snapshot_view view;
+    struct store_key next; // the first key that has not been read
+    struct open_collection collection;
+    bool over;        // everything has been read
+    uint64_t page;    // the number of the last page read
+    struct buf bytes; // the entries of that page
 };
+
+// Continues at the first keyspace of the snapshot whose id is at least `least`.
+static void start_keyspace(struct snapshot *snapshot, uint64_t least)
+{
+    uint64_t found = UINT64_MAX;
+    for (size_t i = 0; i < snapshot->covered_count; i++)
+        if (snapshot->covered[i].keyspace >= least && snapshot->covered[i].keyspace < found)
+            found = snapshot->covered[i].keyspace;
+    snapshot->over = found == UINT64_MAX;
+    store_key_make(&snapshot->next, (uint32_t)found, 0, slice_of(NULL, 0));
+}
 
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
                               void *context, size_t bytes_max)
@@ -47,61 +62,28 @@ struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_
     struct snapshot *snapshot = memory_zeroed(1, sizeof *snapshot);
     snapshot->covered = memory_zeroed(count > 0 ? count : 1, sizeof *snapshot->covered);
     snapshot->covered_count = count;
-    snapshot->bytes_max = bytes_max;
-    ordered_init(&snapshot->formers);
-    uint32_t least = UINT32_MAX;
-    uint32_t most = 0;
+    snapshot_view_init(&snapshot->view, bytes_max);
+    buf_init(&snapshot->collection.key, VALUE_BYTES_MAX);
+    buf_init(&snapshot->collection.head, VALUE_BYTES_MAX);
+    buf_init(&snapshot->bytes, SNAPSHOT_ANSWER_BYTES_MAX);
     for (size_t i = 0; i < count; i++) {
-        least = keyspaces[i] < least ? keyspaces[i] : least;
-        most = keyspaces[i] > most ? keyspaces[i] : most;
         snapshot->covered[i].keyspace = keyspaces[i];
         for (unsigned slot = 0; slot < SLOTS; slot++)
             if (has(context, keyspaces[i], (uint16_t)slot))
                 snapshot->covered[i].slots[slot / 8] |= (uint8_t)(1u << slot % 8);
     }
-    store_key_make(&snapshot->next, least, 0, slice_of(NULL, 0));
-    store_key_make(&snapshot->end, most, SLOTS, slice_of(NULL, 0));
+    start_keyspace(snapshot, 0);
     return snapshot;
-}
-
-static void drop(struct snapshot *snapshot, struct former *former)
-{
-    snapshot->bytes -= sizeof *former + former->node.key.length + former->value_length;
-    ordered_remove(&snapshot->formers, &former->node);
-    free(former);
-}
-
-static struct former *former_of(struct ordered_node *node)
-{
-    return node == NULL ? NULL : LIST_ITEM(node, struct former, node);
-}
-
-static struct former *first_former(const struct snapshot *snapshot, struct slice from)
-{
-    return former_of(ordered_seek(&snapshot->formers, from));
-}
-
-static void drop_before(struct snapshot *snapshot, struct slice end)
-{
-    struct former *former;
-    while ((former = first_former(snapshot, slice_of(NULL, 0))) != NULL &&
-           slice_compare(former->node.key, end) < 0)
-        drop(snapshot, former);
-}
-
-static void end(struct snapshot *snapshot, enum err error)
-{
-    struct former *former;
-    snapshot->error = error;
-    while ((former = first_former(snapshot, slice_of(NULL, 0))) != NULL)
-        drop(snapshot, former);
 }
 
 void snapshot_free(struct snapshot *snapshot)
 {
     if (snapshot == NULL)
         return;
-    end(snapshot, ERR_OK);
+    snapshot_view_release(&snapshot->view);
+    buf_release(&snapshot->collection.key);
+    buf_release(&snapshot->collection.head);
+    buf_release(&snapshot->bytes);
     free(snapshot->covered);
     free(snapshot);
 }
@@ -112,163 +94,215 @@ bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slo
     return (snapshot->covered[index].slots[slot / 8] >> slot % 8 & 1) != 0;
 }
 
-static bool covers(const struct snapshot *snapshot, uint32_t keyspace, uint16_t slot)
+static bool covers(const struct snapshot *snapshot, struct slice name)
 {
     for (size_t i = 0; i < snapshot->covered_count; i++)
-        if (snapshot->covered[i].keyspace == keyspace)
-            return snapshot_covers(snapshot, i, slot);
+        if (snapshot->covered[i].keyspace == store_key_keyspace(name))
+            return snapshot_covers(snapshot, i, store_key_slot(name));
     return false;
 }
 
 // --- copy on write
 
-void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name)
+// The pages and the flush record of a keyspace sort after its keys, so they are needed until the
+// whole keyspace has been read.
+static bool is_needed(const struct snapshot *snapshot, struct slice name)
 {
-    uint32_t keyspace;
-    uint16_t slot;
-    struct slice key;
-    struct slice value;
-    if (snapshot->error != ERR_OK || slice_compare(name, store_key_slice(&snapshot->first)) < 0 ||
-        !store_key_parse(name, &keyspace, &slot, &key) || !covers(snapshot, keyspace, slot) ||
-        ordered_find(&snapshot->formers, name) != NULL)
+    if (snapshot->view.error != ERR_OK || snapshot->over || !store_key_is_valid(name) ||
+        slice_compare(name, store_key_slice(&snapshot->next)) < 0 || !covers(snapshot, name))
+        return false;
+    if (store_key_kind(name) == RECORD_PAGE)
+        return name.length > EXTENT_NAME_BYTES &&
+               !snapshot_view_has_note(&snapshot->view, slice_of(name.bytes, EXTENT_NAME_BYTES));
+    return store_key_kind(name) == RECORD_KEY || flush_is_name(name);
+}
+
+void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
+                   bool is_removal)
+{
+    // No tree of the snapshot refers to a page that was created later. Forgetting such a page when
+    // it is removed keeps a busy queue from exhausting the memory.
+    if (is_needed(snapshot, name))
+        snapshot_view_keep(&snapshot->view, store, name,
+                           is_removal && store_key_kind(name) == RECORD_PAGE);
+}
+
+// Drops the saved pages of a collection that has been read.
+static void forget_pages(struct snapshot *snapshot, uint32_t keyspace)
+{
+    struct snapshot_view *view = &snapshot->view;
+    struct extent extent =
+        extent_of_value(snapshot->collection.type, buf_slice(&snapshot->collection.head));
+    struct store_key first;
+    struct store_key end;
+    if (extent.end < NOTED_EXTENT_END)
         return;
-    enum err error = store->ops->get(store->self, STORE_RECORDS, name, &value);
-    if (error != ERR_OK && error != ERR_NOT_FOUND) {
-        end(snapshot, error);
-        return;
-    }
-    if (error == ERR_NOT_FOUND)
-        value = slice_of(NULL, 0);
-    size_t bytes = sizeof(struct former) + name.length + value.length;
-    if (snapshot->bytes + bytes > snapshot->bytes_max) {
-        end(snapshot, ERR_FULL);
-        return;
-    }
-    struct former *former = memory_new(bytes);
-    *former = (struct former){.is_there = error == ERR_OK, .value_length = value.length};
-    memcpy(former->bytes, name.bytes, name.length);
-    if (value.length > 0)
-        memcpy(former->bytes + name.length, value.bytes, value.length);
-    ordered_add(&snapshot->formers, &former->node, slice_of(former->bytes, name.length));
-    snapshot->bytes += bytes;
+    extent_page_name_in(&first, keyspace, &extent, extent.slot, 0);
+    extent_page_name_in(&end, keyspace, &extent, extent.slot, UINT64_MAX);
+    snapshot_view_forget(view, store_key_slice(&first), store_key_slice(&end));
+    if (view->bytes < view->bytes_max / NOTES_SHARE)
+        snapshot_view_add_note(view, slice_of(first.bytes, EXTENT_NAME_BYTES));
 }
 
 // --- reading
 
-struct page {
-    const struct snapshot *snapshot;
-    struct buf *out;
-    size_t begun_at;  // length of `out` before this page
-    struct slice end; // exclusive upper bound of the page's keys
-    // The snapshot page is being read a second time. It must then end at `end`, as it did before,
-    // regardless of the size limits.
-    bool is_again;
-    struct former *former; // the next saved old record version to merge into the store scan
+// The state of one call of snapshot_read.
+struct reading {
+    struct snapshot *snapshot;
+    const struct store *store;
+    uint32_t keyspace;
+    struct stamp flushed; // keys with a lower version are absent
     unsigned visits;
-    bool full;
-    bool damaged;
-    struct store_key last; // the last key examined
+    bool is_damaged;
+    bool has_stopped; // the scan ended before the end of the keyspace
 };
 
-static void take(struct page *page, struct slice name, struct slice value)
+static bool is_full(const struct reading *reading)
 {
-    struct snapshot_entry entry;
+    return reading->visits >= VISITS_MAX || reading->snapshot->bytes.length >= SNAPSHOT_PAGE_BYTES;
+}
+
+static enum err get_record(void *context, struct slice name, struct record *out)
+{
+    struct reading *reading = context;
+    struct slice value;
+    enum err error = snapshot_view_get(&reading->snapshot->view, reading->store, name, &value);
+    reading->visits++;
+    if (error != ERR_OK)
+        return error;
+    return record_decode(value, out) != ERR_OK ? ERR_CORRUPT : out->dead ? ERR_NOT_FOUND : ERR_OK;
+}
+
+static enum err read_flush(struct reading *reading)
+{
+    struct store_key name;
     struct record record;
-    uint16_t slot;
-    if (!store_key_parse(name, &entry.keyspace, &slot, &entry.key) ||
-        record_decode(value, &record) != ERR_OK) {
-        page->damaged = true;
-        return;
-    }
-    if (record.dead || !covers(page->snapshot, entry.keyspace, slot))
-        return;
-    entry.type = record.type;
-    entry.expiry_ms = record.expiry_ms;
-    entry.value = record.value;
-    snapshot_entry_append(page->out, &entry);
+    flush_name(&name, reading->keyspace);
+    enum err error = covers(reading->snapshot, store_key_slice(&name))
+                         ? get_record(reading, store_key_slice(&name), &record)
+                         : ERR_NOT_FOUND;
+    reading->flushed = error == ERR_OK ? flush_decode(&record) : (struct stamp){0};
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
-static void look_at(struct page *page, struct slice name, const struct slice *value)
+static enum err read_chunk(struct reading *reading)
 {
-    if (value != NULL)
-        take(page, name, *value);
-    CHECK(name.length <= sizeof page->last.bytes);
-    memcpy(page->last.bytes, name.bytes, name.length);
-    page->last.length = name.length;
-    page->visits++;
-    page->full = page->damaged ||
-                 (!page->is_again && (page->visits >= VISITS_MAX ||
-                                      page->out->length - page->begun_at >= SNAPSHOT_PAGE_BYTES));
+    static const struct txn_source_ops ops = {.get = get_record};
+    struct snapshot *snapshot = reading->snapshot;
+    struct open_collection *open = &snapshot->collection;
+    struct txn txn;
+    txn_init(&txn);
+    txn_begin(&txn, &(struct txn_setting){.ops = &ops,
+                                          .source = reading,
+                                          .keyspace = reading->keyspace,
+                                          .reach = TXN_ALL_SLOTS});
+    open->is_open =
+        !chunk_reader_next(&open->reader, &txn, open->type, buf_slice(&open->head), &txn.output);
+    snapshot_entry_append(&snapshot->bytes,
+                          &(struct snapshot_entry){.keyspace = reading->keyspace,
+                                                   .type = open->type,
+                                                   .expiry_ms = open->expiry_ms,
+                                                   .key = buf_slice(&open->key),
+                                                   .value = buf_slice(&txn.output)});
+    enum err error = txn.error;
+    txn_release(&txn);
+    if (!open->is_open)
+        forget_pages(snapshot, reading->keyspace);
+    return error;
 }
 
-static void look_at_former(struct page *page)
+static void open_collection(struct open_collection *open, const struct snapshot_entry *entry)
 {
-    const struct former *former = page->former;
-    struct slice value = slice_of(former->bytes + former->node.key.length, former->value_length);
-    look_at(page, former->node.key, former->is_there ? &value : NULL);
-    page->former = former_of(ordered_next(&former->node));
+    open->is_open = true;
+    open->type = entry->type;
+    open->expiry_ms = entry->expiry_ms;
+    open->reader = (struct chunk_reader){.position = 0};
+    buf_clear(&open->key);
+    buf_append_slice(&open->key, entry->key);
+    buf_clear(&open->head);
+    buf_append_slice(&open->head, entry->value);
 }
 
-static bool visit(void *context, struct slice name, struct slice value)
+// Returns false if the record is malformed.
+static bool take_key(struct reading *reading, struct slice name, struct slice value)
 {
-    struct page *page = context;
-    while (!page->full && page->former != NULL && slice_compare(page->former->node.key, name) < 0)
-        look_at_former(page);
-    if (page->full)
+    struct snapshot *snapshot = reading->snapshot;
+    struct record record;
+    if (record_decode(value, &record) != ERR_OK)
         return false;
-    if (page->former != NULL && slice_equal(page->former->node.key, name))
-        look_at_former(page);
+    if (record.dead || record.stamp.counter < reading->flushed.counter || !covers(snapshot, name))
+        return true;
+    struct snapshot_entry entry = {
+        .keyspace = reading->keyspace, .type = record.type, .expiry_ms = record.expiry_ms};
+    if (!store_key_unpack(name, &record, &entry.key, &entry.value))
+        return false;
+    if (value_type_is_collection(record.type))
+        open_collection(&snapshot->collection, &entry);
     else
-        look_at(page, name, &value);
-    return !page->full;
-}
-
-// Sets the start of the next snapshot page to just after the last record examined.
-static void move_on(struct snapshot *snapshot, const struct page *page)
-{
-    snapshot->over = !page->full;
-    snapshot->next = page->full ? page->last : snapshot->end;
-    if (page->full) {
-        CHECK(snapshot->next.length < sizeof snapshot->next.bytes);
-        snapshot->next.bytes[snapshot->next.length++] = 0;
-    }
-}
-
-static bool turn_to(struct snapshot *snapshot, uint64_t number)
-{
-    if (number != snapshot->page + 1 || snapshot->over)
-        return number == snapshot->page && number > 0;
-    snapshot->page = number;
-    snapshot->first = snapshot->next;
-    drop_before(snapshot, store_key_slice(&snapshot->first));
+        snapshot_entry_append(&snapshot->bytes, &entry);
     return true;
+}
+
+// The store cannot be read during its scan, so the scan stops at each collection.
+static bool visit_key(void *context, struct slice name, const struct slice *value)
+{
+    struct reading *reading = context;
+    reading->visits++;
+    reading->is_damaged =
+        !store_key_is_valid(name) || (value != NULL && !take_key(reading, name, *value));
+    if (!reading->is_damaged)
+        store_key_after(&reading->snapshot->next, name);
+    reading->has_stopped =
+        reading->is_damaged || reading->snapshot->collection.is_open || is_full(reading);
+    return !reading->has_stopped;
+}
+
+static enum err read_keys(struct reading *reading)
+{
+    struct snapshot *snapshot = reading->snapshot;
+    struct store_key first = snapshot->next;
+    struct store_key end;
+    store_key_make(&end, reading->keyspace, SLOTS, slice_of(NULL, 0));
+    reading->has_stopped = false;
+    enum err error = snapshot_view_scan(&snapshot->view, reading->store, store_key_slice(&first),
+                                        store_key_slice(&end), visit_key, reading);
+    if (!reading->has_stopped)
+        start_keyspace(snapshot, (uint64_t)reading->keyspace + 1);
+    return error == ERR_OK && reading->is_damaged ? ERR_CORRUPT : error;
+}
+
+static enum err read_page(struct snapshot *snapshot, const struct store *store)
+{
+    struct reading reading = {.snapshot = snapshot, .store = store};
+    enum err error = ERR_OK;
+    buf_clear(&snapshot->bytes);
+    while (error == ERR_OK && !snapshot->over && !is_full(&reading)) {
+        uint32_t keyspace = store_key_keyspace(store_key_slice(&snapshot->next));
+        bool is_first = reading.visits == 0 || keyspace != reading.keyspace;
+        reading.keyspace = keyspace;
+        if (is_first)
+            error = read_flush(&reading);
+        if (error == ERR_OK)
+            error = snapshot->collection.is_open ? read_chunk(&reading) : read_keys(&reading);
+    }
+    snapshot_view_forget(&snapshot->view, slice_of(NULL, 0), store_key_slice(&snapshot->next));
+    return error == ERR_OK && snapshot->bytes.overflown ? ERR_CORRUPT : error;
 }
 
 enum err snapshot_read(struct snapshot *snapshot, const struct store *store, uint64_t number,
                        struct buf *out, bool *over)
 {
-    if (snapshot->error != ERR_OK)
-        return snapshot->error;
-    bool is_again = number == snapshot->page;
-    if (!turn_to(snapshot, number))
+    if (snapshot->view.error != ERR_OK)
+        return snapshot->view.error;
+    if (number == snapshot->page + 1 && (!snapshot->over || number == 1)) {
+        enum err error = read_page(snapshot, store);
+        if (error != ERR_OK)
+            snapshot_view_fail(&snapshot->view, error);
+        snapshot->page = number;
+    } else if (number != snapshot->page || number == 0) {
         return ERR_INVALID;
-    struct slice first = store_key_slice(&snapshot->first);
-    struct page page = {.snapshot = snapshot,
-                        .out = out,
-                        .begun_at = out->length,
-                        .end = store_key_slice(is_again ? &snapshot->next : &snapshot->end),
-                        .is_again = is_again,
-                        .former = first_former(snapshot, first)};
-    enum err error = store->ops->scan(store->self, STORE_RECORDS, first, page.end, visit, &page);
-    while (error == ERR_OK && !page.full && page.former != NULL &&
-           slice_compare(page.former->node.key, page.end) < 0)
-        look_at_former(&page);
-    if (error == ERR_OK && (page.damaged || out->overflown))
-        error = ERR_CORRUPT;
-    if (error != ERR_OK)
-        end(snapshot, error);
-    else if (!is_again)
-        move_on(snapshot, &page);
+    }
+    buf_append_slice(out, buf_slice(&snapshot->bytes));
     *over = snapshot->over;
-    return error;
+    return snapshot->view.error;
 }

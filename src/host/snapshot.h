@@ -1,8 +1,9 @@
 // A point-in-time snapshot of a store's records, read page by page while writes continue.
 //
 // Guarantees
-//  1. The pages return each record that existed when the snapshot began exactly once, in order of
-//     (keyspace, slot, key), and nothing that was written later.
+//  1. The pages return each key that existed when the snapshot began exactly once, in order of
+//     (keyspace, slot, key), and nothing that was written later. A collection is returned as a
+//     series of chunks. Keys that a flush hides are left out.
 //  2. A page can be read again until the next page is requested.
 //  3. The snapshot uses at most SNAPSHOT_BYTES_MAX of memory. Beyond that it fails with ERR_FULL.
 //
@@ -40,7 +41,8 @@ bool snapshot_covers(const struct snapshot *snapshot, size_t index, uint16_t slo
 
 // Saves the current version of a record, if the snapshot still needs it. `name` is the record's key
 // in the store. Call this function before each put or remove.
-void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name);
+void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
+                   bool is_removal);
 
 // Appends page `number` (1, 2, ...) as snapshot entries, and sets `over` on the last page. Returns
 // ERR_INVALID unless `number` is the current or the next page, ERR_FULL if too many records were

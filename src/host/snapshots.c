@@ -66,10 +66,10 @@ void snapshots_end_all(struct snapshots *snapshots)
 }
 
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
-                    uint64_t now_us)
+                    bool is_removal, uint64_t now_us)
 {
     for (size_t i = 0; i < SNAPSHOTS_MAX; i++)
         if (snapshots->items[i].snapshot != NULL)
-            snapshot_keep(snapshots->items[i].snapshot, store, name);
+            snapshot_keep(snapshots->items[i].snapshot, store, name, is_removal);
     end_idle(snapshots, now_us);
 }

@@ -34,6 +34,6 @@ void snapshots_end_all(struct snapshots *snapshots);
 
 // Calls snapshot_keep on every open snapshot. Call it before each put or remove of a record.
 void snapshots_keep(struct snapshots *snapshots, const struct store *store, struct slice name,
-                    uint64_t now_us);
+                    bool is_removal, uint64_t now_us);
 
 #endif

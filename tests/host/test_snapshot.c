@@ -71,8 +71,9 @@ static void change(struct snapshot *snapshot, const struct store *store, struct 
                    unsigned number)
 {
     struct store_key name = name_of(number);
-    snapshot_keep(snapshot, store, store_key_slice(&name));
-    if (number % 3 == 0 && number < KEYS)
+    bool is_removal = number % 3 == 0 && number < KEYS;
+    snapshot_keep(snapshot, store, store_key_slice(&name), is_removal);
+    if (is_removal)
         memory_disk_remove(disk, STORE_RECORDS, store_key_slice(&name));
     else
         write_key(disk, number, "new");

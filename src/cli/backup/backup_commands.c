@@ -81,7 +81,7 @@ static enum err write_entry(void *context, size_t item, const struct snapshot_en
     struct snapshot_entry placed = *entry;
     placed.keyspace = (uint32_t)item;
     snapshot_entry_append(&backup->entries, &placed);
-    backup->keys++;
+    backup->keys += snapshot_entry_chunk(entry).is_last;
     if (backup->shows_progress)
         progress_step(&backup->progress, left);
     return backup->entries.length >= BACKUP_BLOCK_BYTES ? flush_entries(backup, detail) : ERR_OK;

@@ -3,6 +3,7 @@
 #include "cli/backup/backup_file.h"
 #include "cli/util/interrupt.h"
 #include "json/members.h"
+#include "model/value_type.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -64,8 +65,12 @@ static enum err add_to_digest(void *context, size_t item, const struct snapshot_
     struct backup_reader *reader = context;
     (void)left;
     (void)detail;
-    content_add_entry(&reader->contents.items[item], entry);
-    reader->has_unsupported_types |= entry->type != 0;
+    // An older brusio that backs up a newer cluster hashes each chunk like a string.
+    if (reader->format < 3 && entry->type != VALUE_STRING)
+        digest_add(&reader->contents.items[item].digest, snapshot_entry_hash(entry));
+    else
+        content_add_entry(&reader->contents.items[item], entry);
+    reader->has_unsupported_types |= entry->type >= VALUE_TYPE_COUNT;
     return ERR_OK;
 }
 
@@ -136,6 +141,7 @@ static enum err verify(struct backup_reader *reader, struct errmsg *detail)
     backup_file_init(&file, reader->stream);
     rewind(reader->stream);
     enum err error = backup_file_open(&file, detail);
+    reader->format = file.format;
     while (error == ERR_OK && file.kind != BACKUP_END) {
         error = interrupt_seen() ? errmsg_set(detail, ERR_TIMEOUT, "interrupted")
                                  : backup_file_read(&file, detail);

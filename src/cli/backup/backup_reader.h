@@ -10,9 +10,10 @@
 struct backup_reader {
     FILE *stream;               // owned unless it is stdin; seekable
     uint64_t bytes;             // the file's size
+    unsigned format;            // the version of the file format
     json_t *cluster;            // owned; cluster-wide settings; NULL in backup format 1
     struct contents contents;   // the keyspaces and channels, with their digests
-    bool has_unsupported_types; // some key's value is not of the string type
+    bool has_unsupported_types; // some key's value has a type of a later release
 };
 
 // Opens and verifies the backup at `path`, or on standard input if `path` is "-". Call

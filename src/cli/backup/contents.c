@@ -177,7 +177,10 @@ void content_digest_text(const struct content *content, char text[CONTENT_DIGEST
 void content_add_entry(struct content *content, const struct snapshot_entry *entry)
 {
     struct snapshot_entry key_only = {.key = entry->key};
-    digest_add(&content->digest, snapshot_entry_hash(content->is_signed ? &key_only : entry));
+    struct hash128 sum = snapshot_entry_summand(content->is_signed ? &key_only : entry);
+    digest_merge(&content->digest, &(struct digest){.count = snapshot_entry_chunk(entry).is_last,
+                                                    .sum_high = sum.high,
+                                                    .sum_low = sum.low});
 }
 
 // --- reading

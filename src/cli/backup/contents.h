@@ -5,7 +5,8 @@
 //  2. An optimistic (eventually consistent) keyspace has no such snapshot. It is read from one node
 //     after the cluster's members have converged (convergence.h). If a key has conflicting
 //     versions, only the version that clients see is read.
-//  3. Each key is visited once, and by one thread at a time.
+//  3. Each key is visited once, and by one thread at a time. A collection is visited once for each
+//     of its chunks, in order.
 //
 // A keyspace that contains channels (a "family") is read channel by channel. The keys of a signed
 // keyspace are skipped, because only their authors could write them again. The exception is

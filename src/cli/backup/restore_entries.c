@@ -137,7 +137,8 @@ static enum err submit_entry(void *context, size_t item, const struct snapshot_e
         return ERR_OK;
     if (content->is_signed && content->is_channel)
         return submit_signed(writer, entry, detail);
-    if (options_have(&restore->session->options, OPTION_REPLACE))
+    if (options_have(&restore->session->options, OPTION_REPLACE) &&
+        snapshot_entry_chunk(entry).is_last)
         remember_key(writer, entry);
     return batch_add(&writer->batch, item, entry) ? ERR_OK : ERR_IO; // run_pool reports the cause
 }

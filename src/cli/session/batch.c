@@ -1,13 +1,14 @@
 #include "cli/session/batch.h"
 
 #include "base/check.h"
+#include "model/value_type.h"
 
 #include <time.h>
 
 // ENTRIES_MAX is the number of writes that a node runs concurrently for one request.
 enum { ENTRIES_MAX = 64, FULL_BYTES = 1 << 18, ENTRY_BYTES = 1024 };
 
-#define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + ENTRY_BYTES)
+#define BATCH_BYTES_MAX (FULL_BYTES + VALUE_BYTES_MAX + SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX)
 // A value larger than this is sent in a request of its own.
 #define ALONE_BYTES (1u << 20)
 // A batch of entries larger than this may exceed the request body limit of older servers.
@@ -33,8 +34,11 @@ static bool submit(struct batch *batch)
 bool batch_add(struct batch *batch, uint64_t number, const struct snapshot_entry *entry)
 {
     bool is_large = entry->value.length > ALONE_BYTES;
-    if ((is_large || number != batch->number) && !submit(batch))
+    bool continues = snapshot_entry_chunk(entry).position > 0;
+    if ((is_large || continues || number != batch->number) && !submit(batch))
         return false;
+    if (continues)
+        worker_pool_wait(batch->pool);
     batch->number = number;
     batch->count++;
     snapshot_entry_append(&batch->entries, entry);
@@ -78,7 +82,10 @@ enum err batch_write(struct client *client, const char *keyspace, const struct w
     enum err error = kv_put_many(client, keyspace, bytes, written, detail);
     // An older server rejects a batch with a value near the size limit. Fall back to a single PUT,
     // which rounds the expiry to seconds.
-    return error == ERR_TOO_LARGE && bytes.length > LARGE_BYTES
+    struct cursor in = cursor_of(bytes);
+    struct snapshot_entry entry;
+    bool is_string = snapshot_entry_next(&in, &entry) && entry.type == VALUE_STRING;
+    return error == ERR_TOO_LARGE && bytes.length > LARGE_BYTES && is_string
                ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
                : error;
 }

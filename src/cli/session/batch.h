@@ -2,7 +2,8 @@
 // keys.
 //
 // Promise: every entry has been submitted when batch_end returns. A large value gets a job of its
-// own. Jobs run in no particular order, so the caller must not add a key twice.
+// own. Jobs run in no particular order, so the caller must not add a key twice. The chunks of a
+// collection are the exception: each is written after the previous one.
 #ifndef BRUSIO_CLI_SESSION_BATCH_H
 #define BRUSIO_CLI_SESSION_BATCH_H
 

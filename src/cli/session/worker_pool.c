@@ -192,6 +192,14 @@ bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job)
     return is_accepted;
 }
 
+void worker_pool_wait(struct worker_pool *pool)
+{
+    pthread_mutex_lock(&pool->mutex);
+    while (pool->error == ERR_OK && pool->bytes > 0)
+        pthread_cond_wait(&pool->not_full, &pool->mutex);
+    pthread_mutex_unlock(&pool->mutex);
+}
+
 bool worker_pool_submit_key(void *pool, struct slice key)
 {
     struct worker_job job = {.number = 0};

@@ -34,6 +34,9 @@ WARN_UNUSED enum err worker_pool_start(const struct session *session, worker_tas
 // and drops the job, if an earlier job has failed.
 bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job);
 
+// Waits until all queued jobs that hold any bytes have finished, or until a job has failed.
+void worker_pool_wait(struct worker_pool *pool);
+
 // Queues a job for `key`. `pool` points to a struct worker_pool; it is declared as `void *` so that
 // this function can be passed to key_pages_walk.
 bool worker_pool_submit_key(void *pool, struct slice key);

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/command/families.h"
+#include "core/command/load.h"
 #include "core/command/long_key.h"
 #include "core/command/runner.h"
 #include "core/tree/garbage.h"
@@ -23,7 +24,9 @@ static void run(void *context, struct txn *txn, const struct request *request, s
         requests_run(txn, &inner, reply);
         return;
     }
-    *reply = (struct reply){.error = runner_run(context, txn, request->value)};
+    *reply = (struct reply){.error = load_is_request(request)
+                                         ? load_run(txn, request)
+                                         : runner_run(context, txn, request->value)};
     if (reply->error == ERR_OK)
         reply->value = buf_slice(&txn->output);
 }

@@ -2,11 +2,14 @@
 //
 // Each key is a separate write. The writes run concurrently, so that they share disk syncs and
 // network round trips. Entries that have already expired are skipped.
+//
+// The chunks of a large collection must be sent in order, each after the reply to the previous one.
 #include "base/check.h"
+#include "core/command/load.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
-#include "model/snapshot_entry.h"
+#include "model/value_type.h"
 
 #include <stdlib.h>
 
@@ -17,6 +20,7 @@ struct work {
     struct cursor in; // the entries of the body that have not been submitted
     uint64_t now_ms;
     uint64_t written;
+    uint64_t unfinished; // the submitted chunks that are not the last of their collection
     bool writing;        // write_more is running, so a reply must not call it again
     struct reply failed; // the reply to the first failed write; ERR_OK if none
 };
@@ -34,6 +38,21 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
         write_more(exchange);
 }
 
+static bool is_plain(const struct snapshot_entry *entry)
+{
+    return entry->type == VALUE_STRING && key_is_valid(entry->key);
+}
+
+static void load_entry(struct exchange *exchange, const struct snapshot_entry *entry)
+{
+    struct work *work = exchange->work;
+    struct buf value;
+    struct request request = load_request(work->keyspace, entry, &value);
+    work->unfinished += !snapshot_entry_chunk(entry).is_last;
+    exchange_ask(exchange, &request, respond_write);
+    buf_release(&value);
+}
+
 static void write_more(struct exchange *exchange)
 {
     struct work *work = exchange->work;
@@ -43,6 +62,10 @@ static void write_more(struct exchange *exchange)
            snapshot_entry_next(&work->in, &entry)) {
         if (entry.expiry_ms != 0 && entry.expiry_ms <= work->now_ms)
             continue;
+        if (!is_plain(&entry)) {
+            load_entry(exchange, &entry);
+            continue;
+        }
         struct request request = {.kind = REQUEST_PUT,
                                   .keyspace = work->keyspace,
                                   .channel = work->channel,
@@ -60,25 +83,26 @@ static void write_more(struct exchange *exchange)
         return;
     }
     json_t *answer = exchange_success();
-    members_put_number(answer, "written", work->written);
+    members_put_number(answer, "written", work->written - work->unfinished);
     exchange_answer(exchange, 200, answer);
 }
 
 // Validates the whole request body before the first write, so that a malformed request changes
 // nothing.
-static bool is_well_formed(struct exchange *exchange)
+static bool is_well_formed(struct exchange *exchange, bool is_strong)
 {
     struct cursor in = cursor_of(buf_slice(&exchange->body));
     struct snapshot_entry entry;
     bool good = true;
     while (good && snapshot_entry_next(&in, &entry))
-        good = entry.type == 0;
+        good = is_strong ? entry.type < VALUE_TYPE_COUNT : is_plain(&entry);
     if (good && !in.failed)
         return true;
     exchange_fail(
         exchange, 400, "invalid",
-        "the body must contain entries of type 0 (strings) in the format that /v1/snapshots "
-        "returns");
+        "the body must contain entries in the format that /v1/snapshots returns; "
+        "only strong keyspaces accept collections, empty keys and keys of more than %d bytes",
+        KEY_BYTES_MAX);
     return false;
 }
 
@@ -101,7 +125,8 @@ void handle_kv_post(struct exchange *exchange)
     struct named named;
     // If the request names a channel, this node need not store that channel yet: the first write
     // creates it.
-    if (!target_holder(exchange, exchange->rest, &named) || !is_well_formed(exchange))
+    if (!target_holder(exchange, exchange->rest, &named) ||
+        !is_well_formed(exchange, named.strong != NULL))
         return;
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
     if (!is_in_scope(exchange, keyspace))
