@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import os
 import re
 
 from .connection import Connection, is_error
@@ -38,6 +39,10 @@ def run_from_lua(connection: Connection, commands: list[Words], protocol: int) -
 MODES = {"alone": run_alone, "pipelined": run_pipelined, "multi": run_in_multi, "lua": run_from_lua}
 
 
+def abbreviated(text: str) -> str:
+    return re.sub(r"(.)\1{99,}", lambda run: f"{run[1]}{{{len(run[0])}}}", text)
+
+
 @dataclasses.dataclass
 class Mismatch:
     subject: str  # the name of a command, "data" or "events"
@@ -46,7 +51,11 @@ class Mismatch:
     brusio: Reply
 
     def __str__(self) -> str:
-        return f"{self.detail[:300]}\n    Redis:  {repr(self.redis)[:900]}\n    Brusio: {repr(self.brusio)[:900]}"
+        """Shows the replies from shortly before their first difference."""
+        redis, brusio = abbreviated(repr(self.redis)), abbreviated(repr(self.brusio))
+        start = max(0, len(os.path.commonprefix([redis, brusio])) - 100)
+        shown = slice(start, start + 300)
+        return f"{abbreviated(self.detail)}\n    Redis:  {redis[shown]}\n    Brusio: {brusio[shown]}"
 
 
 class Server:
@@ -145,4 +154,4 @@ class Comparison:
                     if found is not None and found.detail == mismatch.detail:
                         parts, mismatch = shorter, found
                 size //= 2
-        return "".join(f"  {str(call)[:300]}\n" for call in parts[0] + parts[1]) + f"  Mismatch: {mismatch}"
+        return "".join(f"  {abbreviated(str(call))[:300]}\n" for call in parts[0] + parts[1]) + f"  Mismatch: {mismatch}"

@@ -31,7 +31,7 @@ INT64_MAX = 2 ** 63 - 1
 COMMON_POOLS: dict[str, Pool] = {
     "value": ["a", "b", "hello", "", "0", "7", "-3", "10", b"\x00\xff\r\n", "v" * 200, "w" * 3000],
     # Members over 128 bytes are stored outside their page. The long ones here differ only in their last byte.
-    "member": lambda rng: rng.choice(["a", "b", "c", "d", "", "1", "2", "-5", b"\x00\xff", "m" * 200 + "1",
+    "member": lambda rng: rng.choice(["a", "b", "c", "d", "", "1", "2", "-5", b"\xff\x00", "m" * 200 + "1",
                                       "m" * 200 + "2", f"member-{rng.randrange(300)}"]),
     "many": lambda rng: f"member-{rng.randrange(300)}",
     "index": [0, 0, 1, 2, 3, 5, 50, 1000, -1, -1, -2, -3, -50, -1000, INT64_MAX, -INT64_MAX],
@@ -84,7 +84,7 @@ class Family:
     # The name of the family's type, as TYPE returns it. <hash> then produces hash1, hash2, hash3, or sometimes a key of
     # another type. <key> produces a key of any type.
     type: str | None = None
-    # Creates the key $1 at the start of a round.
+    # Creates the key $1 at the start of a round. Semicolons separate commands.
     create: str = ""
     # Commands that return the whole content of the key $1, to compare the data at the end of a round.
     read: tuple[Command, ...] = ()
@@ -186,8 +186,9 @@ class Generator:
     def round(self, seed: str, length: int) -> tuple[list[Call], list[Call]]:
         """Returns the commands that create the initial keys, and at least `length` commands of the family."""
         self.rng.seed(seed)
-        setup = [Call(self.expand(family.create, [f"{name}{number}".encode()]))
-                 for name, family in self.typed.items() for number in (1, 2) if self.rng.random() < 0.8]
+        setup = [Call(self.expand(syntax, [f"{name}{number}".encode()]))
+                 for name, family in self.typed.items() for number in (1, 2) if self.rng.random() < 0.8
+                 for syntax in family.create.split(";")]
         calls: list[Call] = []
         while len(calls) < length:
             command = self.rng.choices(self.commands, [command.weight for command in self.commands])[0]

@@ -1,0 +1,329 @@
+// Commands that add, remove and list the entries of a stream.
+#include "core/command/stream_call.h"
+
+// With "~", Redis removes only whole nodes of 100 entries, and at most 100 nodes by default.
+// Trimming in the same steps lets most calls of XADD write only the last page.
+enum { TRIM_STEP = 100, TRIM_DEFAULT_LIMIT = 100 * TRIM_STEP };
+
+enum trim_kind { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
+
+struct trim {
+    enum trim_kind kind;
+    bool is_approximate;
+    int64_t length_max;
+    struct stream_id id_min;
+    int64_t limit; // 0 means no limit; -1 if the option is absent
+};
+
+// --- trimming
+
+static bool is_trim_option(const struct call *call, size_t i)
+{
+    return i + 1 < call_count(call) &&
+           (call_is(call, i, "maxlen") || call_is(call, i, "minid") || call_is(call, i, "limit"));
+}
+
+static bool parse_non_negative(struct call *call, size_t i, const char *if_negative, int64_t *out)
+{
+    return call_integer(call, i, out) && (*out >= 0 || call_error(call, if_negative));
+}
+
+// Parses the option at `*i`, and leaves `*i` at its last argument.
+static bool parse_trim_option(struct call *call, size_t *i, struct trim *trim)
+{
+    if (call_is(call, *i, "limit"))
+        return parse_non_negative(call, ++*i, "The LIMIT argument must be >= 0.", &trim->limit);
+    if (trim->kind != TRIM_NONE)
+        return call_error(call, "syntax error, MAXLEN and MINID options at the same time are not "
+                                "compatible");
+    trim->kind = call_is(call, *i, "maxlen") ? TRIM_BY_LENGTH : TRIM_BY_ID;
+    if (*i + 2 < call_count(call) && (call_is(call, *i + 1, "~") || call_is(call, *i + 1, "=")))
+        trim->is_approximate = call_is(call, ++*i, "~");
+    if (trim->kind == TRIM_BY_ID)
+        return call_stream_id(call, ++*i, &trim->id_min);
+    return parse_non_negative(call, ++*i, "The MAXLEN argument must be >= 0.", &trim->length_max);
+}
+
+static bool check_trim(struct call *call, const struct trim *trim, bool is_required)
+{
+    if (trim->limit > 0 && trim->kind == TRIM_NONE)
+        return call_error(call, "syntax error, LIMIT cannot be used without specifying a trimming "
+                                "strategy");
+    if (is_required && trim->kind == TRIM_NONE)
+        return call_error(call, "syntax error, XTRIM must be called with a trimming strategy");
+    return trim->limit < 0 || trim->is_approximate ||
+           call_error(call, "syntax error, LIMIT cannot be used without the special ~ option");
+}
+
+// Returns the number of entries that it removed.
+static uint64_t trim_stream(struct stream *stream, const struct trim *trim)
+{
+    uint64_t length = stream_length(stream);
+    uint64_t excess = 0;
+    if (trim->kind == TRIM_BY_ID)
+        excess = stream_count_below(stream, trim->id_min);
+    else if (trim->kind == TRIM_BY_LENGTH && length > (uint64_t)trim->length_max)
+        excess = length - (uint64_t)trim->length_max;
+    if (trim->is_approximate) {
+        uint64_t limit = trim->limit < 0 ? TRIM_DEFAULT_LIMIT : (uint64_t)trim->limit;
+        if (limit > 0 && excess > limit)
+            excess = limit;
+        if (excess < length)
+            excess -= excess % TRIM_STEP;
+    }
+    if (excess > 0)
+        tree_remove_range(stream_tree(stream, STREAM_ENTRIES), 0, excess);
+    return excess;
+}
+
+static void xtrim(struct call *call)
+{
+    struct trim trim = {.limit = -1};
+    struct stream stream;
+    for (size_t i = 2; i < call_count(call); i++)
+        if (is_trim_option(call, i) ? !parse_trim_option(call, &i, &trim)
+                                    : !call_syntax_error(call))
+            return;
+    if (!check_trim(call, &trim, true) || !call_open_stream(call, 1, &stream))
+        return;
+    uint64_t removed = trim_stream(&stream, &trim);
+    close_and_notify(&stream.collection, removed > 0, EVENT_XTRIM);
+    writer_integer(call->out, (int64_t)removed);
+}
+
+// --- XADD
+
+enum id_kind { ID_AUTOMATIC, ID_AUTOMATIC_SEQUENCE, ID_EXPLICIT };
+
+struct addition {
+    struct trim trim;
+    bool must_exist;
+    enum id_kind id_kind;
+    struct stream_id id;
+    size_t first_field; // a position among the arguments
+};
+
+static bool parse_new_id(struct call *call, size_t i, struct addition *addition)
+{
+    struct slice text = call_argument(call, i);
+    if (call_is(call, i, "*"))
+        return true;
+    addition->id_kind = ID_EXPLICIT;
+    if (text.length > 2 && memchr(text.bytes, '-', text.length) == text.bytes + text.length - 2 &&
+        text.bytes[text.length - 1] == '*') {
+        addition->id_kind = ID_AUTOMATIC_SEQUENCE;
+        text.length -= 2;
+    }
+    return stream_id_parse(text, 0, &addition->id) || call_invalid_id(call);
+}
+
+static bool parse_addition(struct call *call, struct addition *out)
+{
+    size_t i = 2;
+    *out = (struct addition){.trim.limit = -1};
+    for (; is_trim_option(call, i) || call_is(call, i, "nomkstream"); i++) {
+        if (call_is(call, i, "nomkstream"))
+            out->must_exist = true;
+        else if (!parse_trim_option(call, &i, &out->trim))
+            return false;
+    }
+    if ((i < call_count(call) && !parse_new_id(call, i, out)) ||
+        !check_trim(call, &out->trim, false))
+        return false;
+    out->first_field = i + 1;
+    if (out->first_field >= call_count(call) || (call_count(call) - out->first_field) % 2 != 0)
+        return call_arity_error(call);
+    return out->id_kind != ID_EXPLICIT || stream_id_compare(out->id, STREAM_ID_MIN) > 0 ||
+           call_error(call, "The ID specified in XADD must be greater than 0-0");
+}
+
+// Completes `addition->id`. Ids keep growing even if a new primary's clock is behind.
+static bool choose_id(struct call *call, const struct stream *stream, struct addition *addition)
+{
+    struct stream_id next = stream->last_id;
+    if (!stream_id_increment(&next))
+        return call_error(call, "The stream has exhausted the last possible ID, unable to add more "
+                                "items");
+    if (addition->id_kind == ID_AUTOMATIC) {
+        uint64_t now_ms = call->txn->setting.now_ms;
+        addition->id = now_ms > stream->last_id.ms ? (struct stream_id){now_ms, 0} : next;
+    } else if (addition->id_kind == ID_AUTOMATIC_SEQUENCE && addition->id.ms == next.ms) {
+        addition->id = next;
+    }
+    return stream_id_compare(addition->id, next) >= 0 ||
+           call_error(call, "The ID specified in XADD is equal or smaller than the target stream "
+                            "top item");
+}
+
+static void xadd(struct call *call)
+{
+    struct addition addition;
+    struct stream stream;
+    bool is_added = false;
+    uint64_t removed = 0;
+    if (!parse_addition(call, &addition) || !call_open_stream(call, 1, &stream))
+        return;
+    if (addition.must_exist && !stream.collection.key.exists) {
+        writer_null(call->out);
+    } else if (choose_id(call, &stream, &addition)) {
+        stream_append(&stream, addition.id, call->arguments.items + addition.first_field,
+                      call_count(call) - addition.first_field);
+        is_added = true;
+        removed = trim_stream(&stream, &addition.trim);
+        write_stream_id(call->out, addition.id);
+    }
+    close_and_notify(&stream.collection, is_added, EVENT_XADD);
+    if (removed > 0)
+        key_notify(call->txn, &stream.collection.key, EVENT_XTRIM);
+}
+
+// --- other changes
+
+static void xdel(struct call *call)
+{
+    struct stream stream;
+    struct stream_id id;
+    int64_t removed = 0;
+    if (!call_open_stream(call, 1, &stream))
+        return;
+    if (!stream.collection.key.exists || call_check_ids(call, 2)) {
+        for (size_t i = 2; i < call_count(call); i++)
+            removed +=
+                stream_id_parse(call_argument(call, i), 0, &id) && stream_delete(&stream, id);
+        writer_integer(call->out, removed);
+    }
+    close_and_notify(&stream.collection, removed > 0, EVENT_XDEL);
+}
+
+// The arguments of XSETID.
+struct counters {
+    struct stream_id last_id;
+    int64_t entries_added;           // -1 if the option is absent
+    struct stream_id max_deleted_id; // 0-0 if the option is absent
+};
+
+static bool parse_counter_option(struct call *call, size_t i, struct counters *counters)
+{
+    if (i + 1 == call_count(call))
+        return call_syntax_error(call);
+    if (call_is(call, i, "entriesadded"))
+        return parse_non_negative(call, i + 1, "entries_added must be positive",
+                                  &counters->entries_added);
+    if (!call_is(call, i, "maxdeletedid"))
+        return call_syntax_error(call);
+    if (!call_stream_id(call, i + 1, &counters->max_deleted_id))
+        return false;
+    return stream_id_compare(counters->last_id, counters->max_deleted_id) >= 0 ||
+           call_error(call, "The ID specified in XSETID is smaller than the provided "
+                            "max_deleted_entry_id");
+}
+
+static bool set_counters(struct call *call, struct stream *stream, const struct counters *counters)
+{
+    if (!stream->collection.key.exists)
+        return call_error(call, "no such key");
+    if (stream_id_compare(counters->last_id, stream->max_deleted_id) < 0)
+        return call_error(call, "The ID specified in XSETID is smaller than current "
+                                "max_deleted_entry_id");
+    if (stream_id_compare(counters->last_id, stream_top_id(stream)) < 0)
+        return call_error(call, "The ID specified in XSETID is smaller than the target stream top "
+                                "item");
+    if (counters->entries_added >= 0 && (uint64_t)counters->entries_added < stream_length(stream))
+        return call_error(call, "The entries_added specified in XSETID is smaller than the target "
+                                "stream length");
+    stream->last_id = counters->last_id;
+    if (counters->entries_added >= 0)
+        stream->entries_added = (uint64_t)counters->entries_added;
+    if (stream_id_compare(counters->max_deleted_id, STREAM_ID_MIN) > 0)
+        stream->max_deleted_id = counters->max_deleted_id;
+    stream_save(stream);
+    call_ok(call);
+    return true;
+}
+
+static void xsetid(struct call *call)
+{
+    struct counters counters = {.entries_added = -1};
+    struct stream stream;
+    if (!call_stream_id(call, 2, &counters.last_id))
+        return;
+    for (size_t i = 3; i < call_count(call); i += 2)
+        if (!parse_counter_option(call, i, &counters))
+            return;
+    if (call_open_stream(call, 1, &stream))
+        close_and_notify(&stream.collection, set_counters(call, &stream, &counters), EVENT_XSETID);
+}
+
+// --- reading
+
+static void xlen(struct call *call)
+{
+    call_reply_size(call, VALUE_STREAM);
+}
+
+static bool parse_range_count(struct call *call, uint64_t *count)
+{
+    for (size_t i = 4; i < call_count(call); i += 2) {
+        if (!call_is(call, i, "count") || i + 1 == call_count(call))
+            return call_syntax_error(call);
+        if (!call_stream_count(call, i + 1, count))
+            return false;
+    }
+    return true;
+}
+
+static void write_range(struct call *call, bool is_reversed)
+{
+    struct stream_id first;
+    struct stream_id last;
+    struct stream stream;
+    uint64_t count = UINT64_MAX;
+    if (!call_range_start(call, is_reversed ? 3 : 2, &first) ||
+        !call_range_end(call, is_reversed ? 2 : 3, &last) || !parse_range_count(call, &count) ||
+        !call_open_stream(call, 1, &stream))
+        return;
+    uint64_t start = stream_count_below(&stream, first);
+    uint64_t end = stream_count_through(&stream, last);
+    struct rank_range range = {start, end > start ? end - start : 0};
+    if (range.count > count)
+        range = (struct rank_range){is_reversed ? end - count : start, count};
+    if (count == 0 && stream.collection.key.exists)
+        writer_null_array(call->out);
+    else
+        write_stream_entries(call->out, &stream, range, is_reversed);
+    collection_close(&stream.collection);
+}
+
+static void xrange(struct call *call)
+{
+    write_range(call, false);
+}
+
+static void xrevrange(struct call *call)
+{
+    write_range(call, true);
+}
+
+// clang-format off
+const struct command stream_commands[] = {
+    {"xadd", xadd, -5, WRITES | GROWS, {1, 1, 1},
+     .syntax = "key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|id field value "
+               "[field value ...]",
+     .summary = "Append an entry to a stream"},
+    {"xdel", xdel, -3, WRITES, {1, 1, 1}, .syntax = "key id [id ...]",
+     .summary = "Delete entries of a stream"},
+    {"xlen", xlen, 2, READS, {1, 1, 1}, .syntax = "key",
+     .summary = "Return the number of entries in a stream"},
+    {"xrange", xrange, -4, READS, {1, 1, 1}, .syntax = "key start end [COUNT count]",
+     .summary = "Return the entries in a range of ids"},
+    {"xrevrange", xrevrange, -4, READS, {1, 1, 1}, .syntax = "key end start [COUNT count]",
+     .summary = "Return the entries in a range of ids, newest first"},
+    {"xsetid", xsetid, -3, WRITES | GROWS, {1, 1, 1},
+     .syntax = "key last-id [ENTRIESADDED count] [MAXDELETEDID id]",
+     .summary = "Set the last id and the counters of a stream"},
+    {"xtrim", xtrim, -4, WRITES, {1, 1, 1},
+     .syntax = "key MAXLEN|MINID [=|~] threshold [LIMIT count]",
+     .summary = "Delete the oldest entries of a stream"},
+    {NULL},
+};
+// clang-format on

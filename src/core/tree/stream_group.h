@@ -1,0 +1,96 @@
+// The consumer groups of a stream, their consumers, and the entries that have been delivered but
+// not acknowledged. stream.h describes how they are stored.
+//
+// The structs here are copies: a change takes effect when the struct is saved. A name is borrowed
+// from the caller if it was passed in, and from the tree if it was read at a cursor.
+#ifndef BRUSIO_CORE_TREE_STREAM_GROUP_H
+#define BRUSIO_CORE_TREE_STREAM_GROUP_H
+
+#include "core/tree/stream.h"
+
+// The value of a counter that deleted entries have made impossible to compute.
+#define STREAM_COUNT_UNKNOWN (-1)
+
+struct stream_group {
+    struct stream *stream; // borrowed
+    struct slice name;
+    uint64_t number;
+    struct stream_id last_id; // the last id that was delivered
+    int64_t entries_read;     // how many entries were added up to `last_id`; may be unknown
+};
+
+struct stream_consumer {
+    struct slice name;
+    uint64_t number;
+    uint64_t seen_ms;   // the time of its last attempt to read or claim
+    uint64_t active_ms; // the time of its last successful attempt, or 0
+};
+
+struct stream_delivery {
+    struct stream_id id;
+    uint64_t consumer; // its number
+    struct slice consumer_name;
+    uint64_t time_ms;
+    uint64_t count;
+};
+
+// Consecutive entries of one of a stream's trees.
+struct stream_span {
+    struct tree *tree;
+    uint64_t first; // a rank
+    uint64_t count;
+};
+
+// Positions the cursor at the span's first entry. Returns false if the span is empty.
+bool stream_span_first(const struct stream_span *span, struct tree_cursor *out);
+// Drops the first entry from the span and advances the cursor. Returns false at the end.
+bool stream_span_next(struct stream_span *span, struct tree_cursor *at);
+
+// --- groups
+
+bool stream_group_find(struct stream *stream, struct slice name, struct stream_group *out);
+struct stream_group stream_group_at(struct stream *stream, const struct tree_cursor *at);
+// Returns a group with a new number. The caller completes it and saves it.
+struct stream_group stream_group_new(struct stream *stream, struct slice name);
+void stream_group_save(const struct stream_group *group);
+// Also removes the group's consumers and pending entries, in logarithmic time.
+void stream_group_remove(const struct stream_group *group);
+
+// Moves `last_id` to the next entry that is delivered, and maintains `entries_read`.
+void stream_group_advance(struct stream_group *group, struct stream_id id);
+// Returns the number of entries that remain to be delivered, or STREAM_COUNT_UNKNOWN.
+int64_t stream_group_lag(const struct stream_group *group);
+
+// --- consumers
+
+struct stream_span stream_consumers(const struct stream_group *group);
+bool stream_consumer_find(const struct stream_group *group, struct slice name,
+                          struct stream_consumer *out);
+struct stream_consumer stream_consumer_at(const struct stream_group *group,
+                                          const struct tree_cursor *at);
+// Returns a consumer with a new number. The caller saves it.
+struct stream_consumer stream_consumer_new(const struct stream_group *group, struct slice name);
+void stream_consumer_save(const struct stream_group *group, const struct stream_consumer *consumer);
+// Also removes the consumer's pending entries, and returns their number.
+uint64_t stream_consumer_remove(const struct stream_group *group,
+                                const struct stream_consumer *consumer);
+
+// --- pending entries
+
+// Returns the pending entries with first <= id <= last: those of one consumer, or of the whole
+// group if `consumer` is NULL.
+struct stream_span stream_pending(const struct stream_group *group,
+                                  const struct stream_consumer *consumer, struct stream_id first,
+                                  struct stream_id last);
+bool stream_delivery_find(const struct stream_group *group, struct stream_id id,
+                          struct stream_delivery *out);
+// Accepts a cursor from either kind of span that stream_pending returns.
+struct stream_delivery stream_delivery_at(const struct stream_group *group,
+                                          const struct tree_cursor *at);
+// Makes an entry pending for a consumer, and takes it from any other consumer.
+void stream_deliver(const struct stream_group *group, const struct stream_consumer *consumer,
+                    struct stream_id id, uint64_t time_ms, uint64_t count);
+// Returns whether the entry was pending.
+bool stream_acknowledge(const struct stream_group *group, struct stream_id id);
+
+#endif

@@ -1,0 +1,56 @@
+// tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
+// it cannot: blocking, a full disk and the cost of a command.
+#include "command_test.h"
+#include "core/tree/verify.h"
+#include "model/slot.h"
+
+COMMAND_TEST(test_list_commands__pops_block_until_a_list_has_elements)
+{
+    EXPECT("blpop a b 1.5", "blocked 1500: nil");
+    EXPECT("brpop a 0", "blocked 0: nil");
+    EXPECT("blmpop 0.01 2 a b left count 2", "blocked 10: nil");
+    EXPECT("blmove b c left right 2", "blocked 2000: nil");
+    EXPECT("brpoplpush b c 2", "blocked 2000: nil");
+    assert_int_equal(fixture.source.writes, 0);
+    EXPECT("rpush b 1 2 3 4 5 6", ":6");
+    EXPECT("blpop a b 1.5", "[b, 1]");
+    EXPECT("blmpop 0.01 2 a b left count 2", "[b, [2, 3]]");
+    EXPECT("blmove b c left right 2", "4");
+    EXPECT("brpoplpush b c 2", "6");
+    EXPECT("lrange c 0 -1", "[6, 4]");
+}
+
+COMMAND_TEST(test_list_commands__a_queue_can_drain_on_a_full_disk)
+{
+    EXPECT("rpush queue a b c", ":3");
+    fixture.source.txn.setting.is_full = true;
+    EXPECT("rpush queue d", "-OOM...");
+    EXPECT("lmove queue active left right", "a");
+    EXPECT("lrem active 1 a", ":1");
+    EXPECT("brpop queue 0", "[queue, c]");
+    EXPECT("ltrim queue 1 0", "+OK");
+    assert_int_equal(fixture.source.counts[RECORD_KEY], 0);
+}
+
+COMMAND_TEST(test_list_commands__ltrim_leaves_most_pages_to_the_garbage_collector)
+{
+    for (int i = 0; i < 3000; i++)
+        run_line("rpush l %0100d", i);
+    size_t pages = fixture.source.counts[RECORD_PAGE];
+    size_t before = fixture.source.reads;
+    EXPECT("ltrim l 1500 1501", "+OK");
+    assert_in_range(fixture.source.reads - before, 1, pages / 3);
+    EXPECT("llen l", ":2");
+    assert_null(verify_collections(memory_source_begin(&fixture.source)));
+    memory_source_run_due(&fixture.source, &fixture.executor);
+    assert_true(fixture.source.counts[RECORD_PAGE] <= 2);
+}
+
+COMMAND_TEST(test_list_commands__a_move_between_slots_changes_nothing)
+{
+    EXPECT("rpush a 1", ":1");
+    fixture.source.txn.setting.reach = TXN_ONE_SLOT;
+    fixture.source.txn.setting.slot = slot_of_key(slice_of_text("a"));
+    EXPECT("lmove a b left left", "-CROSSSLOT...");
+    EXPECT("lmove a {a}b left left", "1");
+}

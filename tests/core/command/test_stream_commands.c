@@ -1,0 +1,95 @@
+// tests/process/test_redis_differential.py compares the replies with Redis'. These tests cover what
+// it cannot: clocks, blocking, approximate trimming and large streams.
+#include "command_test.h"
+#include "core/tree/verify.h"
+
+static void set_clock(uint64_t now_ms)
+{
+    fixture.source.txn.setting.now_ms = now_ms;
+}
+
+static void add_entries(int count)
+{
+    for (int i = 0; i < count; i++)
+        run_line("xadd s 1-* n %d", i);
+}
+
+COMMAND_TEST(test_stream_commands__ids_grow_when_the_clock_goes_back)
+{
+    set_clock(5000);
+    EXPECT("xadd s * a 1", "5000-0");
+    EXPECT("xadd s * a 2", "5000-1");
+    set_clock(4000);
+    EXPECT("xadd s * a 3", "5000-2");
+    set_clock(5001);
+    EXPECT("xadd s * a 4", "5001-0");
+}
+
+COMMAND_TEST(test_stream_commands__approximate_trimming_removes_hundreds)
+{
+    add_entries(450);
+    EXPECT("xtrim s maxlen ~ 360", ":0");
+    EXPECT("xtrim s maxlen ~ 10 limit 150", ":100");
+    EXPECT("xtrim s minid ~ 1-250", ":100");
+    EXPECT("xadd s maxlen ~ 100 2-0 a 1", "2-0");
+    EXPECT("xlen s", ":151");
+    EXPECT("xtrim s maxlen ~ 0", ":151");
+}
+
+COMMAND_TEST(test_stream_commands__xread_resolves_the_dollar_sign_once)
+{
+    struct buf expected;
+    EXPECT("xadd s 7-1 a 1", "7-1");
+    EXPECT("xread block 50 streams s absent other $ $ 3", "blocked 50: nil");
+    buf_init(&expected, 256);
+    fixture_append(&expected, "xread block 50 streams s absent other 7-1 0-0 3");
+    assert_true(slice_equal(fixture.result.retry, buf_slice(&expected)));
+    buf_release(&expected);
+    EXPECT("xread block 50 streams s 7-1", "blocked 50: nil");
+    assert_int_equal(fixture.result.retry.length, 0);
+}
+
+COMMAND_TEST(test_stream_commands__a_blocked_consumer_rarely_writes)
+{
+    set_clock(1000);
+    EXPECT("xgroup create s g $ mkstream", "+OK");
+    EXPECT("xreadgroup group g c block 0 streams s >", "blocked 0: nil");
+    size_t writes = fixture.source.writes;
+    set_clock(2000);
+    EXPECT("xreadgroup group g c block 0 streams s >", "blocked 0: nil");
+    assert_int_equal(fixture.source.writes, writes);
+    set_clock(11000);
+    EXPECT("xreadgroup group g c block 0 streams s >", "blocked 0: nil");
+    EXPECT("xinfo consumers s g", "[[name, c, pending, :0, idle, :0, inactive, :-1]]");
+}
+
+COMMAND_TEST(test_stream_commands__entries_are_claimed_after_their_idle_time)
+{
+    set_clock(1000);
+    add_entries(2);
+    EXPECT("xgroup create s g 0", "+OK");
+    EXPECT("xreadgroup group g a count 1 streams s >", "[[s, [[1-0, [n, 0]]]]]");
+    set_clock(1300);
+    EXPECT("xreadgroup group g a streams s >", "[[s, [[1-1, [n, 1]]]]]");
+    set_clock(1500);
+    EXPECT("xautoclaim s g b 500 0", "[0-0, [[1-0, [n, 0]]], []]");
+    EXPECT("xpending s g - + 10", "[[1-0, b, :0, :2], [1-1, a, :200, :1]]");
+    set_clock(900);
+    EXPECT("xpending s g - + 10 a", "[[1-1, a, :0, :1]]");
+}
+
+COMMAND_TEST(test_stream_commands__a_large_backlog_is_delivered_in_parts)
+{
+    add_entries(10050);
+    EXPECT("xgroup create s g 0", "+OK");
+    EXPECT("xgroup create s other 0", "+OK");
+    run_line("xreadgroup group other a count 3 streams s >");
+    run_line("xreadgroup group g a streams s >");
+    run_line("xreadgroup group g b streams s >");
+    EXPECT("xpending s g", "[:10050, 1-0, 1-10049, [[a, 10000], [b, 50]]]");
+    EXPECT("xgroup delconsumer s g b", ":50");
+    EXPECT("xgroup destroy s g", ":1");
+    EXPECT("xpending s other", "[:3, 1-0, 1-2, [[a, 3]]]");
+    EXPECT("xtrim s maxlen 0", ":10050");
+    assert_null(verify_collections(memory_source_begin(&fixture.source)));
+}
