@@ -35,27 +35,21 @@ void cluster_sim_trace(struct cluster_sim *cluster, const char *format, ...)
         puts(line);
 }
 
-// What a message says of one record, for the trace.
+// Describes a replication message for the trace.
 static void describe(const struct message *message, char text[128])
 {
-    struct record record = {0};
-    struct slice key = {0};
-    if (message->kind == MESSAGE_INV && record_decode(message->inv.record, &record) == ERR_OK)
-        key = message->inv.key;
-    if (message->kind == MESSAGE_ACK || message->kind == MESSAGE_VAL ||
-        message->kind == MESSAGE_CHECK) {
-        key = message->kind == MESSAGE_ACK   ? message->ack.key
-              : message->kind == MESSAGE_VAL ? message->val.key
-                                             : message->check.key;
-        record.stamp = message->kind == MESSAGE_ACK   ? message->ack.stamp
-                       : message->kind == MESSAGE_VAL ? message->val.stamp
-                                                      : message->check.stamp;
-    }
+    const struct message_batch *batch = &message->batch;
+    const struct message_batch_ack *ack = &message->batch_ack;
     text[0] = '\0';
-    if (key.length > 0)
-        snprintf(text, 128, " %.*s %" PRIx64 "-%" PRIx64 "%s", (int)key.length,
-                 (const char *)key.bytes, record.stamp.counter, record.stamp.id,
-                 record.dead ? " dead" : "");
+    if (message->kind == MESSAGE_BATCH)
+        snprintf(text, 128, " slot %" PRIu64 ": %" PRIu64 "..%" PRIu64 ", committed %" PRIu64,
+                 batch->slot, batch->first, batch->last, batch->committed);
+    else if (message->kind == MESSAGE_BATCH_ACK)
+        snprintf(text, 128, " slot %" PRIu64 ": applied %" PRIu64 ", durable %" PRIu64 "%s",
+                 ack->slot, ack->applied, ack->durable, ack->has_gap ? ", gap" : "");
+    else if (message->kind == MESSAGE_BATCH_COMMIT)
+        snprintf(text, 128, " slot %" PRIu64 ": %" PRIu64, message->batch_commit.slot,
+                 message->batch_commit.committed);
 }
 
 static void watch_net(void *context, enum net_sim_fate fate, uint64_t from, uint64_t to,

@@ -24,6 +24,9 @@ struct cluster_sim {
     uint64_t repair_delay_ms; // how long a node is down before others take its place
     bool has_entrances;       // nodes take Redis clients that find each key's node themselves
     unsigned zone_count;      // the node at index i is in zone i modulo this; 0: no zones
+    // The first node runs a release before LEVEL_SHARDS until it restarts.
+    bool upgrades;
+    uint32_t sync_range_items; // 0: the default
     struct delay sync;
     int32_t rate_ppm_max;      // how far new clocks run fast or slow
     bool steady;               // data stores are of durability `interval`

@@ -1,6 +1,6 @@
 #include "sim/cluster/coverage.h"
 
-#include "model/record.h"
+#include "core/strong/tail.h"
 
 #include <inttypes.h>
 
@@ -14,25 +14,31 @@ void coverage_add(struct coverage *to, const struct coverage *from)
         to->faults[i] += from->faults[i];
 }
 
-static void of_inv(struct coverage *coverage, const struct message *message)
+static void of_batch(struct coverage *coverage, const struct message *message)
 {
-    struct record record;
-    if (record_decode(message->inv.record, &record) != ERR_OK)
-        return;
-    if (record.dead)
-        coverage_met(coverage, COVERAGE_CERTIFICATE);
-    if (stamp_epoch(record.stamp) < message->epoch)
-        coverage_met(coverage, COVERAGE_RECORD_SENT_AGAIN);
+    struct cursor in = cursor_of(message->batch.writes);
+    struct txn_write write;
+    if (message->batch.first > 1 && message->batch.first < message->batch.last)
+        coverage_met(coverage, COVERAGE_BATCHES_MERGED);
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write)) {
+        if (write.record.dead)
+            coverage_met(coverage, COVERAGE_CERTIFICATE);
+        if (stamp_epoch(write.record.stamp) < message->epoch)
+            coverage_met(coverage, COVERAGE_RECORD_SENT_AGAIN);
+        // Only the per-key protocol stores the id of a write that has no idempotency key.
+        if (!write.record.repeatable && !operation_id_is_zero(write.record.operation))
+            coverage_met(coverage, COVERAGE_UPGRADE_IN_FLIGHT);
+    }
 }
 
 void coverage_of_message(struct coverage *coverage, const struct message *message)
 {
     coverage->messages[message->kind]++;
-    if (message->kind == MESSAGE_INV)
-        of_inv(coverage, message);
-    else if (message->kind == MESSAGE_TAKEOVER && message->takeover.records.length > 0)
+    if (message->kind == MESSAGE_BATCH)
+        of_batch(coverage, message);
+    else if (message->kind == MESSAGE_TAIL && message->tail.writes.length > 0)
         coverage_met(coverage, COVERAGE_TAKEOVER_RECORDS);
-    else if (message->kind == MESSAGE_SYNC_RECORDS && message->sync_records.records.length > 0)
+    else if (message->kind == MESSAGE_RANGE_RECORDS && message->range_records.writes.length > 0)
         coverage_met(coverage, COVERAGE_SYNC_SENT);
 }
 
@@ -136,6 +142,9 @@ static bool message_is_spared(unsigned kind)
 {
     // These are for large values, which test_slow_links.c writes.
     if (kind >= MESSAGE_INV_AGAIN && kind <= MESSAGE_FORWARD_STATE)
+        return true;
+    // Only blocking commands and large differences need these.
+    if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_SYNC_MORE)
         return true;
     return message_is_optimistic((enum message_kind)kind);
 }

@@ -115,17 +115,12 @@ static void plan_mixed(struct fault_plan *plan, struct rng *rng, const struct sc
     }
 }
 
-static uint64_t kind_bit(enum message_kind kind)
-{
-    return UINT64_C(1) << kind;
-}
-
 // A node comes and goes, as fast as an operator can say so, and the primaries with it.
 static void plan_primaries(struct fault_plan *plan, struct rng *rng, const struct scene *scene)
 {
     static const unsigned mix[KINDS] = {[FAULT_DRILL] = 16, [FAULT_NET_STORM] = 1};
-    plan->held = kind_bit(MESSAGE_INV) | kind_bit(MESSAGE_ACK) | kind_bit(MESSAGE_VAL) |
-                 kind_bit(MESSAGE_CHECK);
+    plan->held =
+        kind_bit(MESSAGE_BATCH) | kind_bit(MESSAGE_BATCH_ACK) | kind_bit(MESSAGE_BATCH_COMMIT);
     for (unsigned round = 0; round < plan->rounds; round++) {
         add_row(plan, rng, scene, round, mix,
                 rng_one_in(rng, 2) ? FAULT_AIM_VICTIM : FAULT_AIM_ORDERER);
@@ -145,7 +140,7 @@ static uint64_t add_join(struct fault_plan *plan, struct rng *rng, unsigned roun
                           .victim = rng_one_in(rng, 4) ? rng_u64(rng) : plan->victim};
     add_fault(plan, rng, &fault);
     uint64_t back_us = at_us + (100 + rng_below(rng, 300)) * MILLISECOND_US;
-    bool of_writes = (plan->held >> MESSAGE_INV & 1) != 0;
+    bool of_writes = (plan->held & kind_bit(MESSAGE_BATCH)) != 0;
     fault.kind = of_writes && !rng_one_in(rng, 4) ? FAULT_KINDS_LOST : FAULT_KINDS_LATE;
     fault.at_us = back_us - rng_below(rng, 60 * MILLISECOND_US);
     fault.lasts_us = (150 + rng_below(rng, 400)) * MILLISECOND_US;
@@ -158,7 +153,7 @@ static uint64_t add_join(struct fault_plan *plan, struct rng *rng, unsigned roun
 
 static void plan_joins(struct fault_plan *plan, struct rng *rng, const struct scene *scene)
 {
-    plan->held = kind_bit(rng_one_in(rng, 2) ? MESSAGE_INV : MESSAGE_SYNC_RECORDS);
+    plan->held = kind_bit(rng_one_in(rng, 2) ? MESSAGE_BATCH : MESSAGE_RANGE_RECORDS);
     for (unsigned round = 0; round < plan->rounds; round++) {
         uint64_t at_us = 0;
         for (uint64_t left = 1 + rng_below(rng, scene->count_max); left > 0; left--)
@@ -175,7 +170,8 @@ static void plan_crashes(struct fault_plan *plan, struct rng *rng, const struct 
                                         [FAULT_POWER_LOSS] = 1,
                                         [FAULT_SLOW_DISK] = 6,
                                         [FAULT_KINDS_LOST] = 2};
-    plan->held = kind_bit(MESSAGE_INV) | kind_bit(MESSAGE_ACK) | kind_bit(MESSAGE_VAL);
+    plan->held =
+        kind_bit(MESSAGE_BATCH) | kind_bit(MESSAGE_BATCH_ACK) | kind_bit(MESSAGE_BATCH_COMMIT);
     for (unsigned round = 0; round < plan->rounds; round++) {
         add_row(plan, rng, scene, round, mix, FAULT_AIM_VICTIM);
         uint64_t at_us = plan->round_us[round] + rng_below(rng, scene->gap_us_max);
@@ -259,10 +255,10 @@ static uint64_t add_primary_outage(struct fault_plan *plan, struct rng *rng, uns
                          .kind = FAULT_KINDS_LOST,
                          .at_us = at_us,
                          .lasts_us = (200 + rng_below(rng, 200)) * MILLISECOND_US,
-                         .messages = kind_bit(MESSAGE_INV_GROUP),
+                         .messages = kind_bit(MESSAGE_BATCH),
                          .needs_clients = true};
     if (rng_one_in(rng, 3))
-        loss.messages |= kind_bit(rng_one_in(rng, 2) ? MESSAGE_INV : MESSAGE_PIECE);
+        loss.messages |= kind_bit(MESSAGE_PIECE);
     add_fault(plan, rng, &loss);
     const struct fault drill = {.round = round,
                                 .kind = FAULT_DRILL,
@@ -367,6 +363,20 @@ void fault_plan_add(struct fault_plan *plan, struct rng *rng, enum fault_kind ki
             add_fault(plan, rng, &fault);
         }
     }
+    put_in_order(plan);
+}
+
+void fault_plan_add_first_crash(struct fault_plan *plan, struct rng *rng)
+{
+    unsigned round = (unsigned)rng_below(rng, plan->rounds);
+    if (plan->count == FAULTS_MAX)
+        return;
+    add_fault(plan, rng,
+              &(struct fault){.round = round,
+                              .kind = FAULT_CRASH,
+                              .at_us = rng_below(rng, plan->round_us[round] / 2 + 1),
+                              .lasts_us = draw_length(rng, SECOND_US),
+                              .aim = FAULT_AIM_VICTIM});
     put_in_order(plan);
 }
 

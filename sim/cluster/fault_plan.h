@@ -12,6 +12,7 @@
 #define BRUSIO_SIM_CLUSTER_FAULT_PLAN_H
 
 #include "sim/cluster/scene.h"
+#include "sim/ports/held_kinds.h"
 
 #include <stddef.h>
 
@@ -87,7 +88,7 @@ struct fault {
     uint64_t victim; // its node's index, modulo how many nodes there are
     // For late or lost messages: a bit for each kind of which every message is affected. With 0,
     // the kinds and the affected share are drawn.
-    uint64_t messages;
+    message_kinds messages;
     enum fault_drill drill;
     bool needs_clients;   // the fault matters only if transactions are sent as it begins
     bool awaits_failover; // it is postponed until all nodes know that the victim is not up
@@ -99,10 +100,10 @@ struct fault_plan {
     unsigned count;
     unsigned rounds;
     uint64_t round_us[FAULT_ROUNDS_MAX];
-    bool hot;        // faults mostly hit the primary of a key
-    uint64_t victim; // of the whole run, where the scene has one
-    uint64_t held;   // message kinds of which some are late, or lost; 0: any
-    bool optimistic; // those of optimistic keyspaces, too
+    bool hot;           // faults mostly hit the primary of a key
+    uint64_t victim;    // of the whole run, where the scene has one
+    message_kinds held; // message kinds of which some are late, or lost; 0: any
+    bool optimistic;    // those of optimistic keyspaces, too
 };
 
 // `joins` of the faults are FAULT_JOIN, at most FAULT_JOINS_MAX.
@@ -117,6 +118,9 @@ void fault_plan_draw_only(struct fault_plan *plan, struct rng *rng, const struct
 // Some faults of a kind beside the plan, each of some node. The plan's other faults stay what they
 // are, with other numbers.
 void fault_plan_add(struct fault_plan *plan, struct rng *rng, enum fault_kind kind);
+
+// Adds a crash and a restart of the first node.
+void fault_plan_add_first_crash(struct fault_plan *plan, struct rng *rng);
 
 // A fault that is not there is ignored.
 void fault_plan_leave_out(struct fault_plan *plan, unsigned number);

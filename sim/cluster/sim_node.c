@@ -309,6 +309,8 @@ static enum err open_host(struct sim_node *node)
         .strategy = cluster->strategy,
         .replication_factor = cluster->replication_factor,
         .primaries = cluster->primaries,
+        .level_max = first && cluster->upgrades ? LEVEL_RESTORES : 0,
+        .sync_range_items = cluster->sync_range_items,
         .repair_delay_ms = cluster->repair_delay_ms,
         .claim = store_sim_is_suspect(node->data) ? CLAIM_SUSPECT : CLAIM_WHOLE,
         .seed = rng_u64(&cluster->rng),

@@ -211,7 +211,8 @@ static unsigned draw_kind(const struct fault_plan *plan, struct rng *rng)
     unsigned kinds[MESSAGE_KIND_COUNT];
     unsigned count = 0;
     for (unsigned kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
-        if (plan->optimistic || !message_is_optimistic((enum message_kind)kind))
+        if ((plan->optimistic || !message_is_optimistic((enum message_kind)kind)) &&
+            held_kinds_successor((enum message_kind)kind) == kind)
             kinds[count++] = kind;
     unsigned drawn = (unsigned)rng_below(rng, count);
     while (plan->held != 0 && (plan->held >> kinds[drawn] & 1) == 0)
@@ -222,9 +223,9 @@ static unsigned draw_kind(const struct fault_plan *plan, struct rng *rng)
 static bool hold_kinds(struct faults *faults, const struct fault *fault, struct rng *rng)
 {
     bool lost = fault->kind == FAULT_KINDS_LOST;
-    uint64_t kinds = 0;
+    message_kinds kinds = 0;
     for (uint64_t left = 1 + rng_below(rng, HELD_KINDS_MAX); left > 0; left--)
-        kinds |= UINT64_C(1) << draw_kind(faults->plan, rng);
+        kinds |= kind_bit((enum message_kind)draw_kind(faults->plan, rng));
     uint64_t us_max = lost ? 0 : 1 + rng_below(rng, rng_one_in(rng, 3) ? SECOND_US : 50000);
     uint64_t in_four = 1 + rng_below(rng, 4);
     if (fault->messages != 0) {

@@ -40,9 +40,9 @@ static unsigned draw_message_kind(struct epidemic_faults *faults)
 bool epidemic_fault_hold_kinds(struct epidemic_faults *faults, enum epidemic_fault_kind kind)
 {
     bool lost = kind == EPIDEMIC_FAULT_KINDS_LOST;
-    uint64_t kinds = 0;
+    message_kinds kinds = 0;
     for (uint64_t left = 1 + rng_below(&faults->rng, HELD_KINDS_MAX); left > 0; left--)
-        kinds |= UINT64_C(1) << draw_message_kind(faults);
+        kinds |= kind_bit((enum message_kind)draw_message_kind(faults));
     uint64_t us_max = lost ? 0 : 1 + rng_below(&faults->rng, 5 * SECOND_US);
     uint64_t in_four = 1 + rng_below(&faults->rng, 4);
     held_kinds_begin(&faults->held, faults->world->net, kinds, us_max, in_four,

@@ -23,7 +23,7 @@ static const struct sim_command command = {
              "Two nodes hold N records of 100 bytes. One node is down while D records change, and\n"
              "then catches up. Prints the cost as one line of JSON: control bytes per changed\n"
              "record, which exclude the records themselves, and round trips per\n"
-             "batch of slots.\n",
+             "range of keys.\n",
     .notes = "Exit status: 0 the node caught up; 1 it did not; 2 usage error.\n",
     .options = options,
     .option_count = OPTION_COUNT,

@@ -210,6 +210,12 @@ static void draw_optimistic_plan(const struct strong_run_setting *setting, struc
             run->plan.faults[i].lasts_us += rng_below(&run->rng, ABSENCE_US_MAX);
 }
 
+// In these runs the cluster starts with the protocol of the previous release.
+static bool has_upgrade(const struct strong_run_setting *setting)
+{
+    return !setting->optimistic && setting->seed % 7 == 3;
+}
+
 static void draw_strong_plan(const struct strong_run_setting *setting, struct run *run)
 {
     run->only = setting->only;
@@ -232,6 +238,8 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
         add_ordinary(setting, run);
     if (run->only == 0 && setting->seed % 5 == 0)
         fault_plan_add(&run->plan, &run->rng, FAULT_RAISED_EPOCH);
+    if (run->only == 0 && has_upgrade(setting))
+        fault_plan_add_first_crash(&run->plan, &run->rng);
 }
 
 static void draw_plan(const struct strong_run_setting *setting, struct run *run)
@@ -271,6 +279,8 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
     run->cluster.repair_delay_ms =
         rng_one_in(&run->rng, 3) ? 100 + rng_below(&run->rng, 5000) : REPAIR_DELAY_LONG_MS;
     run->cluster.zone_count = setting->seed % 7 == 0 ? 2 + (unsigned)(setting->seed / 7 % 3) : 0;
+    run->cluster.upgrades = has_upgrade(setting);
+    run->cluster.sync_range_items = (uint32_t)(setting->seed / 3 % 4);
     run->cluster.has_entrances = setting->seed % 32 == 0 && !setting->optimistic;
     run->cluster.rate_ppm_max = rng_one_in(&run->rng, 2) ? FAULTS_RATE_PPM_MAX : 0;
     if (setting->optimistic) {

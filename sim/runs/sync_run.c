@@ -161,30 +161,25 @@ static void count_records(struct sync_run_result *result, struct slice records)
 {
     result->record_bytes += records.length;
     struct cursor in = cursor_of(records);
-    while (cursor_left(&in) > 0 && !in.failed) {
-        uint8_t entry = cursor_u8(&in);
-        if (entry != 0) {
-            cursor_counted(&in);
-            cursor_counted(&in);
-            result->records_sent++;
-        }
-    }
+    struct txn_write write;
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write))
+        result->records_sent += !write.record.dead;
 }
 
 static void count_message(struct sync_run_result *result, const struct message *message,
                           size_t length)
 {
-    bool asks = message->kind == MESSAGE_SYNC_OPEN || message->kind == MESSAGE_SYNC_MORE ||
-                message->kind == MESSAGE_SYNC_FETCH;
-    bool answers = message->kind == MESSAGE_SYNC_SYMBOLS || message->kind == MESSAGE_SYNC_RECORDS;
+    bool asks = message->kind == MESSAGE_RANGE_OPEN || message->kind == MESSAGE_RANGE_MORE ||
+                message->kind == MESSAGE_RANGE_FETCH;
+    bool answers = message->kind == MESSAGE_RANGE_SYMBOLS || message->kind == MESSAGE_RANGE_RECORDS;
     if (!asks && !answers)
         return;
     result->control_bytes += length;
     result->round_trips += asks;
-    result->sessions += message->kind == MESSAGE_SYNC_OPEN;
-    if (message->kind == MESSAGE_SYNC_RECORDS) {
-        result->control_bytes -= message->sync_records.records.length;
-        count_records(result, message->sync_records.records);
+    result->sessions += message->kind == MESSAGE_RANGE_OPEN;
+    if (message->kind == MESSAGE_RANGE_RECORDS) {
+        result->control_bytes -= message->range_records.writes.length;
+        count_records(result, message->range_records.writes);
     }
 }
 

@@ -31,7 +31,7 @@ void membership_self(const struct node_config *config, const struct identity *id
     *out = (struct want_admit){.store_id = identity->store_id,
                                .incarnation = identity->incarnation,
                                .claim = config->claim,
-                               .level = LEVEL_KNOWN};
+                               .level = config->level_max != 0 ? config->level_max : LEVEL_KNOWN};
     struct signing_key key = signing_key_of(&identity->secret);
     memcpy(out->key, key.bytes, sizeof out->key);
     CHECK(address_copy(out->peer_address, slice_of_text(config->peer_address)));

@@ -156,6 +156,8 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
     node->strong.sync_bytes_per_s = config->sync_bytes_per_s;
     node->strong.executor = executor_open();
+    if (config->sync_range_items != 0)
+        node->strong.sync_range_items = config->sync_range_items;
     node->strong.answer = router_answer;
     node->strong.answer_context = &node->router;
     node->rng = rng;

@@ -43,7 +43,11 @@ struct node_config {
     uint64_t sync_bytes_per_s; // what this node fetches to come in sync, at most; 0: no bound
     uint64_t repair_delay_ms;  // how long a node is down before others take its place
     uint32_t lease_ms;         // of a new cluster, at init; 0: the usual length
-    uint64_t seed;             // random; of everything that this run draws
+    // For the simulator: the highest cluster version that the node offers, and the number of
+    // records in a range of catch-up. 0 selects the default.
+    uint32_t level_max;
+    uint32_t sync_range_items;
+    uint64_t seed; // random; of everything that this run draws
     // Fresh from the operating system: what a new node signs with from now on.
     struct signing_secret fresh_secret;
     // Takes part in optimistic keyspaces only, and is in no map: `join_address` is of any peer.

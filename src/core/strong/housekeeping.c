@@ -236,8 +236,15 @@ static uint64_t next_step_ms(const struct strong *strong)
     return due_ms > strong->utc_ms + FULL_PASS_MS ? strong->utc_ms : due_ms;
 }
 
+static bool may_expire(const struct strong *strong)
+{
+    return strong->ready && strong->expiries.count > 0 && strong->utc_ms != 0;
+}
+
 void housekeeping_schedule(const struct strong *strong, struct effects *effects)
 {
+    if (!may_expire(strong))
+        return;
     uint64_t due_ms = latest_us(next_step_ms(strong), strong->utc_ms, 0);
     effects_wake(effects, effects->now_us + (due_ms - strong->utc_ms) * 1000);
 }
@@ -250,9 +257,6 @@ void housekeeping_tick(struct strong *strong, struct effects *effects)
     for (unsigned i = 0; i < map->keyspace_count; i++)
         if (is_parting(&map->keyspaces[i].keyspace))
             prepare_parting(strong, effects, shard_of(strong, map->keyspaces[i].keyspace.id, 0));
-    if (strong->expiries.count == 0 || strong->utc_ms == 0)
-        return;
-    if (strong->utc_ms >= next_step_ms(strong))
+    if (may_expire(strong) && strong->utc_ms >= next_step_ms(strong))
         step_all(strong, effects);
-    housekeeping_schedule(strong, effects);
 }

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/map/next_slots.h"
 #include "core/strong/local_write.h"
 #include "core/strong/strong_parts.h"
 #include "core/strong/sync_range.h"
@@ -27,6 +28,8 @@ struct learner {
     uint64_t source_incarnation;
     struct store_key next; // the start of the current range
     struct stamp newest;   // the primary's newest version when it last answered
+
+    size_t expected; // an estimate of the number of differences in the range
 
     uint64_t session;
     uint64_t salt;
@@ -118,6 +121,7 @@ static void begin_slots(struct strong *strong, struct effects *effects)
     if (set == NULL)
         return;
     learner->join_epoch = set->join_epoch;
+    learner->expected = 0;
     learner->source = set->primary;
     learner->source_incarnation = incarnation_of(strong, set->primary);
     store_key_make(&learner->next, learner->keyspace, 0, slice_of(NULL, 0));
@@ -149,6 +153,7 @@ static void send_open(struct strong *strong, struct effects *effects)
                                              .join_epoch = learner->join_epoch,
                                              .applied = shard_of_session(strong)->applied,
                                              .count = learner->range.count,
+                                             .expected = learner->expected,
                                              .first = store_key_slice(&learner->next),
                                              .end = store_key_slice(&learner->range.end),
                                              .slots = buf_slice(slots)}};
@@ -159,8 +164,10 @@ static void send_more(struct strong *strong, struct effects *effects)
 {
     const struct learner *learner = strong->learner;
     uint32_t received = learner->decoder.received;
-    // The number of symbols doubles at first. Later it grows by a quarter, to waste fewer of them.
-    uint32_t count = received < SYMBOLS_FEW ? received : received / 4;
+    // Without an estimate, the number of symbols doubles at first. Otherwise it grows more slowly,
+    // because the last symbols are mostly wasted.
+    uint32_t count =
+        received < SYMBOLS_FEW && received >= 3 * learner->expected ? received : received / 3;
     struct message message = {
         .kind = MESSAGE_RANGE_MORE,
         .range_more = {.session = learner->session,
@@ -260,10 +267,15 @@ static void open_range(struct strong *strong, struct effects *effects)
                                         .end = store_key_slice(&end),
                                         .items_max = strong->sync_range_items,
                                         .salt = learner->salt};
-    if (sync_range_list(&learner->range, strong->data, &bounds) == ERR_OK)
-        ask(strong, effects, OPENING);
-    else
+    if (sync_range_list(&learner->range, strong->data, &bounds) != ERR_OK) {
         learner->phase = IDLE; // the read error stops the node
+        return;
+    }
+    // While few slots have dropped this node, each of them did so because it was written (rule 17).
+    // A changed record is two differences: the old version and the new one.
+    if (slot_set_count(&learner->slots) <= SHRINK_ONE_BY_ONE)
+        learner->expected = 2 * sync_range_slot_count(&learner->range);
+    ask(strong, effects, OPENING);
 }
 
 // The learner has everything up to the primary's newest version, including the deletes before its
@@ -282,6 +294,7 @@ static void finish_range(struct strong *strong, struct effects *effects)
     struct store_key end;
     keyspace_end(learner, &end);
     learner->next = learner->range.end;
+    learner->expected = learner->wants_all ? 0 : difference_count(learner);
     bool is_last = slice_equal(store_key_slice(&learner->next), store_key_slice(&end));
     if (is_last)
         note_progress(strong, effects);

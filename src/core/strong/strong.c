@@ -342,8 +342,7 @@ void strong_end_loop_turn(struct strong *strong, struct effects *effects)
             list_remove(link);
     }
     strong->shards.has_turn_work = false;
-    if (strong->expiries.count > 0 && strong->expiries.next_ms <= strong->utc_ms)
-        housekeeping_schedule(strong, effects);
+    housekeeping_schedule(strong, effects);
 }
 
 static void tick_shards(struct strong *strong, struct effects *effects)

@@ -99,6 +99,18 @@ enum err sync_range_list(struct sync_range *range, const struct store *store,
     return error == ERR_OK && listing.is_damaged ? ERR_CORRUPT : error;
 }
 
+size_t sync_range_slot_count(const struct sync_range *range)
+{
+    size_t count = 0;
+    unsigned last = SLOTS;
+    for (size_t i = 0; i < range->count; i++) {
+        struct slice name = sync_range_name(range, &range->items[i]);
+        count += store_key_kind(name) == RECORD_KEY && store_key_slot(name) != last;
+        last = store_key_slot(name);
+    }
+    return count;
+}
+
 void sync_range_cut(struct sync_range *range, struct slice end)
 {
     while (range->count > 0 &&

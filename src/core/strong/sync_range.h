@@ -44,6 +44,9 @@ void sync_range_release(struct sync_range *range);
 WARN_UNUSED enum err sync_range_list(struct sync_range *range, const struct store *store,
                                      const struct range_bounds *bounds);
 
+// Returns the number of slots in which the range has user keys. The range must not be sorted yet.
+size_t sync_range_slot_count(const struct sync_range *range);
+
 // Drops the items from `end` on.
 void sync_range_cut(struct sync_range *range, struct slice end);
 

@@ -103,8 +103,10 @@ static uint32_t first_symbol_count(const struct sync_range *range,
 {
     uint64_t own = range->count;
     uint64_t differing = own > open->count ? own - open->count : open->count - own;
-    if (open->count == 0 || !slice_equal(store_key_slice(&range->end), open->end))
+    if (open->count == 0)
         differing = 0;
+    else if (differing < open->expected || !slice_equal(store_key_slice(&range->end), open->end))
+        differing = open->expected;
     if (differing >= RIBLT_BATCH_SYMBOLS_MAX / 2)
         return RIBLT_BATCH_SYMBOLS_MAX;
     return (uint32_t)differing * SYMBOLS_PER_TEN_ITEMS / 10 + SYMBOLS_SPARE;

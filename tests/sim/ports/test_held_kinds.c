@@ -7,8 +7,6 @@
 
 enum { SENDER = 1, RECEIVER = 2, MESSAGES = 4000, DELAY_US = 100, LATE_US_MAX = 50000 };
 
-#define BIT(kind) (UINT64_C(1) << (kind))
-
 // Two nodes; what came, by its kind and how late it was.
 struct bench {
     struct timeline *timeline;
@@ -79,12 +77,12 @@ static void send(struct bench *bench, enum message_kind kind, unsigned count)
 TEST_WITH(test_held_kinds__some_of_four_are_late_each_by_its_own_time, open_bench, close_bench)
 {
     struct bench *bench = *state;
-    held_kinds_begin(&bench->held, bench->net, BIT(MESSAGE_ACK), LATE_US_MAX, 1, 7);
-    send(bench, MESSAGE_ACK, MESSAGES);
-    assert_int_equal(bench->came[MESSAGE_ACK], MESSAGES);
-    assert_in_range(bench->late[MESSAGE_ACK], MESSAGES / 5, 3 * MESSAGES / 10);
+    held_kinds_begin(&bench->held, bench->net, kind_bit(MESSAGE_BATCH_ACK), LATE_US_MAX, 1, 7);
+    send(bench, MESSAGE_BATCH_ACK, MESSAGES);
+    assert_int_equal(bench->came[MESSAGE_BATCH_ACK], MESSAGES);
+    assert_in_range(bench->late[MESSAGE_BATCH_ACK], MESSAGES / 5, 3 * MESSAGES / 10);
     // Evenly from nothing to the greatest.
-    uint64_t mean_us = bench->sum_us / bench->late[MESSAGE_ACK];
+    uint64_t mean_us = bench->sum_us / bench->late[MESSAGE_BATCH_ACK];
     assert_in_range(mean_us, 9 * LATE_US_MAX / 20, 11 * LATE_US_MAX / 20);
     assert_in_range(bench->latest_us, 9 * LATE_US_MAX / 10, LATE_US_MAX + DELAY_US);
     held_kinds_end(&bench->held, bench->net);
@@ -93,26 +91,27 @@ TEST_WITH(test_held_kinds__some_of_four_are_late_each_by_its_own_time, open_benc
 TEST_WITH(test_held_kinds__are_lost_when_they_never_come, open_bench, close_bench)
 {
     struct bench *bench = *state;
-    held_kinds_begin(&bench->held, bench->net, BIT(MESSAGE_INV) | BIT(MESSAGE_VAL), 0, 3, 7);
-    held_kinds_begin(&bench->held, bench->net, BIT(MESSAGE_ACK), 0, 3, 8); // these too
-    send(bench, MESSAGE_INV, MESSAGES);
-    send(bench, MESSAGE_ACK, MESSAGES);
-    assert_in_range(bench->came[MESSAGE_INV], MESSAGES / 5, 3 * MESSAGES / 10);
-    assert_in_range(bench->came[MESSAGE_ACK], MESSAGES / 5, 3 * MESSAGES / 10);
-    assert_int_equal(bench->late[MESSAGE_INV] + bench->late[MESSAGE_ACK], 0);
+    held_kinds_begin(&bench->held, bench->net,
+                     kind_bit(MESSAGE_BATCH) | kind_bit(MESSAGE_BATCH_COMMIT), 0, 3, 7);
+    held_kinds_begin(&bench->held, bench->net, kind_bit(MESSAGE_BATCH_ACK), 0, 3, 8); // these too
+    send(bench, MESSAGE_BATCH, MESSAGES);
+    send(bench, MESSAGE_BATCH_ACK, MESSAGES);
+    assert_in_range(bench->came[MESSAGE_BATCH], MESSAGES / 5, 3 * MESSAGES / 10);
+    assert_in_range(bench->came[MESSAGE_BATCH_ACK], MESSAGES / 5, 3 * MESSAGES / 10);
+    assert_int_equal(bench->late[MESSAGE_BATCH] + bench->late[MESSAGE_BATCH_ACK], 0);
     held_kinds_end(&bench->held, bench->net);
 }
 
 TEST_WITH(test_held_kinds__others_pass_and_all_do_in_the_end, open_bench, close_bench)
 {
     struct bench *bench = *state;
-    held_kinds_begin(&bench->held, bench->net, BIT(MESSAGE_ACK), 0, 4, 7);
-    send(bench, MESSAGE_INV, 100);
-    send(bench, MESSAGE_ACK, 100);
-    assert_int_equal(bench->came[MESSAGE_INV], 100);
-    assert_int_equal(bench->came[MESSAGE_ACK], 0);
+    held_kinds_begin(&bench->held, bench->net, kind_bit(MESSAGE_BATCH_ACK), 0, 4, 7);
+    send(bench, MESSAGE_BATCH, 100);
+    send(bench, MESSAGE_BATCH_ACK, 100);
+    assert_int_equal(bench->came[MESSAGE_BATCH], 100);
+    assert_int_equal(bench->came[MESSAGE_BATCH_ACK], 0);
     held_kinds_end(&bench->held, bench->net);
-    send(bench, MESSAGE_ACK, 100);
-    assert_int_equal(bench->came[MESSAGE_ACK], 100);
-    assert_int_equal(bench->late[MESSAGE_ACK], 0);
+    send(bench, MESSAGE_BATCH_ACK, 100);
+    assert_int_equal(bench->came[MESSAGE_BATCH_ACK], 100);
+    assert_int_equal(bench->late[MESSAGE_BATCH_ACK], 0);
 }
