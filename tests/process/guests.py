@@ -5,6 +5,7 @@ import os
 import socket
 import ssl
 import struct
+import subprocess
 import urllib.parse
 
 import cluster
@@ -70,6 +71,16 @@ class Guest(cluster.Cluster):
         self.succeed("join", *words)
         self.learn()
         return self
+
+    def run_daemon(self, *words: str) -> "subprocess.Popen[bytes]":
+        """Starts the stopped peer without `brusio join`, as a service manager would."""
+        with open(os.path.join(self.directory, "node-1.log"), "ab") as log:
+            starts = self.log(1).count("running as a guest")
+            daemon = subprocess.Popen(
+                [cluster.BRUSIOD, "--guest", "--data", os.path.join(self.directory, "node-1"), "--token-file",
+                 os.path.join(self.directory, "token"), "--http", f"127.0.0.1:{self.http_port(1)}", *words], stderr=log)
+        cluster.wait_for("the guest runs", lambda: self.log(1).count("running as a guest") > starts)
+        return daemon
 
     def own(self) -> cluster.Client:
         client: cluster.Client = self.client(1)

@@ -9,6 +9,7 @@ from typing import Any
 import cluster
 import guests
 import people
+import test_discovery
 
 REFUSED = {"link": people.LINK, "text": "refused"}
 
@@ -74,6 +75,29 @@ class Story(GuestTest):
         self.assertNotIn("after the revocation", people.notes(anna.own(), "films"))
         self.expect_no_secret(anna, nodes)
 
+    def test_guests_that_have_never_met_find_each_other_by_beacon(self) -> None:
+        if (why := test_discovery.why_no_broadcast()) is not None:
+            self.skipTest(f"this machine cannot broadcast on the loopback interface: {why}")
+        nodes = self.new_cluster(1)
+        anna = self.new_guest().join(guests.invite(nodes, "films"))
+        anna.stop()
+        people.write(nodes.client(1), "films", "by the member")
+        ben = self.new_guest().join(guests.invite(nodes, "films"))
+        cluster.wait_for("the note is stable", lambda: people.notes(ben.own(), "films").get(
+            "by the member", {}).get("state") == "stable")
+        nodes.stop()
+        people.write(ben.own(), "films", "by Ben, before a crash")
+        ben.kill(1)
+        beacon = ["--beacon", str(test_discovery.free_datagram_port()),
+                  "--beacon-address", test_discovery.LOOPBACK_BROADCAST]
+        for guest in (anna, ben):
+            daemon = guest.run_daemon("--guest-listen", "127.0.0.1:0", *beacon)
+            self.addCleanup(daemon.wait)
+            self.addCleanup(daemon.terminate)
+        people.write(anna.own(), "films", "by Anna")
+        for guest in (anna, ben):
+            people.await_texts(guest.own(), "films", "by the member", "by Ben, before a crash", "by Anna")
+
     def expect_no_secret(self, guest: guests.Guest, nodes: cluster.Cluster) -> None:
         with open(os.path.join(nodes.directory, "key"), "rb") as stream:
             secrets = [stream.read().strip(), nodes.token.encode(), b"diary", b"a private entry"]
@@ -97,6 +121,7 @@ class OneMember(GuestTest):
         self.expect_failure(self.new_guest(), link, "used")
         anna.join(link)
         self.assertEqual(list(people.channels(anna.own())), ["once"])
+        self.assertIn("this node is a guest", anna.command("subscribe", "annotations/other").errors)
 
     def test_invitations_add_channels_and_devices(self) -> None:
         laptop = self.new_guest().join(guests.invite(self.cluster, "first"), "--name", "Cleo")

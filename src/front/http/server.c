@@ -408,6 +408,7 @@ enum err http_server_open(const struct http_server_config *config, struct http_s
     server->front.measure = config->measure;
     server->front.room_bytes = config->room_bytes;
     server->front.compactor = config->compactor;
+    server->front.is_guest = config->is_guest;
     server->front.guest_addresses = config->guest_addresses;
     server->front.measure_context = config->measure_context;
     error = http_server_set_token(server, config->token, detail);

@@ -44,6 +44,12 @@ static enum err create_device(const char *path, struct guest_credentials *out,
     return save(path, out, detail);
 }
 
+static bool is_loopback(struct slice addresses)
+{
+    return text_begins(addresses, "127.") || text_begins(addresses, "[::1]") ||
+           text_begins(addresses, "localhost:");
+}
+
 // Another member may succeed where one is unreachable, cut off or overloaded.
 static bool is_final(enum err error)
 {
@@ -66,8 +72,13 @@ static enum err apply(const struct invitation_link *link, struct slice applicati
         enum err error = guest_call(&link->authority, address, application, reply, &problem);
         if (error == ERR_OK)
             error = guest_admission_decode(buf_slice(reply), out, &problem);
+        const char *hint = error == ERR_NETWORK && is_loopback(slice_of_text(address))
+                               ? "; the link works only on the computer of the inviting node, "
+                                 "unless that node sets --guest-listen"
+                               : "";
         if (first == ERR_OK || is_final(error))
-            first = errmsg_set(detail, error, "cannot accept the invitation: %.400s", problem.text);
+            first = errmsg_set(detail, error, "cannot accept the invitation: %.300s%s",
+                               problem.text, hint);
         if (is_final(error))
             return error;
     }
@@ -110,7 +121,7 @@ done:
     return error;
 }
 
-enum err join_inspect(const char *data_directory, bool *is_loopback, struct errmsg *detail)
+enum err join_inspect(const char *data_directory, bool *is_local, struct errmsg *detail)
 {
     char path[FILE_PATH_BYTES_MAX];
     struct guest_credentials credentials = {.admission.person = 0};
@@ -121,9 +132,7 @@ enum err join_inspect(const char *data_directory, bool *is_loopback, struct errm
         error = load(path, &file, &credentials, detail);
     if (error == ERR_OK && credentials.admission.person == 0)
         error = ERR_NOT_FOUND;
-    *is_loopback = text_begins(credentials.addresses, "127.") ||
-                   text_begins(credentials.addresses, "[::1]") ||
-                   text_begins(credentials.addresses, "localhost:");
+    *is_local = is_loopback(credentials.addresses);
     buf_release(&file);
     return error;
 }

@@ -10,9 +10,9 @@
 WARN_UNUSED enum err join_enroll(const char *data_directory, const struct invitation_link *link,
                                  struct slice name, struct errmsg *detail);
 
-// Sets `*is_loopback` to whether the guest reaches its cluster only through the loopback interface.
+// Sets `*is_local` to whether the guest reaches its cluster only through the loopback interface.
 // Returns ERR_NOT_FOUND if the directory holds no guest that has redeemed an invitation.
-WARN_UNUSED enum err join_inspect(const char *data_directory, bool *is_loopback,
+WARN_UNUSED enum err join_inspect(const char *data_directory, bool *is_local,
                                   struct errmsg *detail);
 
 #endif

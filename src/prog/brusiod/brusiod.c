@@ -586,6 +586,7 @@ static enum err open_http(struct daemon *daemon, struct errmsg *detail)
                                         .compactor = store_logged_compactor(daemon->data),
                                         .guest_addresses = append_guest_addresses,
                                         .measure_context = daemon,
+                                        .is_guest = daemon->options->is_guest,
                                         .routes = &annotation_routes};
     if (daemon->options->https_certificate != NULL) {
         config.certificate_callback = client_tls_certificate_callback();

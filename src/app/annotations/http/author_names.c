@@ -59,13 +59,11 @@ bool author_names_read_record(struct host *host, uint32_t family,
 }
 
 // Only guests use the published name of an author who is not a person, because that copy outlives
-// the name's deletion. A guest's cluster map has no registry.
+// the name's deletion.
 static bool read_from(const struct exchange *exchange, struct replica *control, struct slice author,
                       struct control_record *out)
 {
-    bool is_guest = cluster_map_keyspace_named(host_map(exchange->front->host),
-                                               slice_of_text(KEYSPACE_REGISTRY)) == NULL;
-    return (is_guest || control_read(control, CONTROL_GRANT, author, out)) &&
+    return (exchange->front->is_guest || control_read(control, CONTROL_GRANT, author, out)) &&
            control_read(control, CONTROL_NAME, author, out);
 }
 

@@ -175,8 +175,8 @@ static void answer_created(struct exchange *exchange)
     members_put(answer, "invitation", invitation_to_json(&work->invitation));
     members_put(answer, "link", members_new_string("", buf_slice(&link)));
     members_put(answer, "fragment", members_new_string("", buf_slice(&fragment)));
-    members_put(answer, "loopback",
-                json_boolean(is_loopback(public_address(exchange)) || is_first_loopback(&guests)));
+    members_put(answer, "loopback", json_boolean(is_loopback(public_address(exchange))));
+    members_put(answer, "guest_loopback", json_boolean(is_first_loopback(&guests)));
     exchange_answer(exchange, 201, answer);
     buf_release(&fragment);
     buf_release(&link);

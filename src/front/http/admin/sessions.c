@@ -34,10 +34,8 @@ void handle_session(struct exchange *exchange)
                     members_new_time(browser_session_begin(exchange, map, &access)));
         members_put(answer, "name", json_string(access_name(&access)));
         members_put(answer, "role", json_string(role_name(access.permit.role)));
-        bool roams = host_status(exchange->front->host).roams;
-        members_put(answer, "roaming", json_boolean(roams));
-        // A guest's node receives a map without strong keyspaces.
-        members_put(answer, "guest_node", json_boolean(roams && map->keyspace_count == 0));
+        members_put(answer, "roaming", json_boolean(host_status(exchange->front->host).roams));
+        members_put(answer, "guest_node", json_boolean(exchange->front->is_guest));
         permits_put_scope(answer, map, &access.permit);
     }
     struct person person;

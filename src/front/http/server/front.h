@@ -103,6 +103,7 @@ struct front {
     size_t held_bytes_max;
     struct intake_queue intake_queues[INTAKE_STAGES];
     bool is_secret;         // what clients send and read is encrypted
+    bool is_guest;          // the node is a guest peer
     bool resumed;           // an exchange was woken, or may go on, since the server last ran
     int listener;           // borrowed
     front_measure *measure; // NULL: nothing

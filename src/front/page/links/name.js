@@ -1,4 +1,5 @@
 // The user's display name. The name is signed with the user's private key, so nobody else can change it.
+import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
 import { Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
@@ -25,6 +26,7 @@ export function NameForm() {
 /** Suggests setting a display name, if the user has none. */
 export function NameHint() {
     const { me, myName } = useLinksContext();
-    if (myName || !me) return null;
+    const { canSetName } = useAccess();
+    if (myName || !me || !canSetName) return null;
     return html`<p class="quiet">Others see you as ${shortId(me)}. <a href=${hrefOf("links", "author", me)}>Set a display name</a></p>`;
 }
