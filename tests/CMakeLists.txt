@@ -9,7 +9,7 @@ target_link_libraries(tests_testing PUBLIC PkgConfig::CMOCKA)
 
 # These have a main() of their own, or functions in the place of a library's: each is a program of its own.
 set(programs_apart adapter/net/test_net_names store/test_store store/lmdb/test_store_pages
-  core/strong/test_strong_storm)
+  core/strong/legacy/test_strong_storm)
 
 set(tested_folders "")
 
@@ -69,6 +69,7 @@ brusio_tests(core/txn core_txn)
 brusio_tests(core/command core_command tests_core_txn_helpers)
 brusio_tests(core/tree core_command tests_core_txn_helpers)
 brusio_tests(core/strong core_strong tests_disk tests_broken_rule)
+brusio_tests(core/strong/legacy tests_core_strong_helpers)
 brusio_tests(core/causal core_causal tests_broken_rule)
 brusio_tests(core/space core_space tests_core_causal_helpers tests_disk tests_broken_rule)
 brusio_tests(core/gossip core_gossip tests_core_space_helpers tests_broken_rule)

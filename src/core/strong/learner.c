@@ -131,12 +131,15 @@ static void begin_slots(struct strong *strong, struct effects *effects)
 void learner_on_map(struct strong *strong, struct effects *effects)
 {
     struct learner *learner = strong->learner;
+    unsigned slot_count = slot_set_count(&learner->slots);
     const struct replica_set *set = learner->phase != IDLE ? narrow_slots(strong) : NULL;
     if (set == NULL || set->join_epoch != learner->join_epoch || set->primary != learner->source ||
         incarnation_of(strong, set->primary) != learner->source_incarnation)
         begin_slots(strong, effects);
-    else if (learner->phase != PERSISTING)
+    else if (learner->phase != PERSISTING && slot_set_count(&learner->slots) != slot_count)
         wait_for_store(learner, effects, SETTLING);
+    learner->resends = 0;
+    effects_wake(effects, effects->now_us + RESEND_FIRST_US);
 }
 
 // --- asking the primary
@@ -151,7 +154,6 @@ static void send_open(struct strong *strong, struct effects *effects)
                                              .salt = learner->salt,
                                              .keyspace = learner->keyspace,
                                              .join_epoch = learner->join_epoch,
-                                             .applied = shard_of_session(strong)->applied,
                                              .count = learner->range.count,
                                              .expected = learner->expected,
                                              .first = store_key_slice(&learner->next),
@@ -404,7 +406,8 @@ void learner_on_records(struct strong *strong, struct effects *effects, node_id 
     struct learner *learner = strong->learner;
     if (learner->phase != FETCHING || from != learner->source ||
         records->session != learner->session || records->number != learner->fetch_number ||
-        (shard_of_session(strong)->applied != records->batch && RULE(SYNC_IN_STEP)))
+        (records->fetched > 0 && shard_of_session(strong)->applied != records->batch &&
+         RULE(SYNC_IN_STEP)))
         return;
     if (records->fetched == 0 || records->fetched > learner->asked ||
         !apply_records(strong, effects, records->writes)) {

@@ -10,8 +10,8 @@
 //  2. A slot is reported as complete only after everything that catch-up wrote is durable (rule
 //     24).
 //
-// Every step can be repeated, so a lost message costs only time. A new cluster map restarts the
-// current range. A new join epoch or another primary process restarts the slots (rule 23).
+// Every step can be repeated, so a lost message costs only time. A new join epoch or another
+// primary process restarts the slots from the first range (rule 23).
 #ifndef BRUSIO_CORE_STRONG_LEARNER_H
 #define BRUSIO_CORE_STRONG_LEARNER_H
 

@@ -158,6 +158,7 @@ void primary_on_batch_ack(struct strong *strong, struct effects *effects, node_i
         return;
     struct follower *follower = &shard->progress[from];
     bool is_news = ack->durable > follower->acknowledged;
+    follower->applied = ack->applied;
     follower->committed = ack->committed;
     if (is_news) {
         follower->acknowledged = ack->durable;

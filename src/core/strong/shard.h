@@ -32,6 +32,7 @@ struct shard_batch {
 // What the primary knows about another replica.
 struct follower {
     uint64_t sent;         // the last batch that was sent to it
+    uint64_t applied;      // the last batch that it has reported as received
     uint64_t acknowledged; // the last batch that is durable there
     uint64_t committed;    // the last commit that it has confirmed
     uint64_t round;        // counts retransmissions, so that one gap causes only one of them

@@ -52,7 +52,7 @@ void strong_release(struct strong *strong)
         legacy_release(strong);
     waiting_abandon_held(strong, NULL);
     waiting_release(&strong->waiting);
-    sync_source_reset(strong);
+    sync_source_release(strong);
     shards_discard(strong);
     learner_free(strong->learner);
     housekeeping_free(strong->housekeeping);
@@ -134,7 +134,6 @@ static void end_epoch(struct strong *strong, struct effects *effects)
     for (struct list *link = all->next; link != all; link = link->next)
         primary_seal(strong, effects, LIST_ITEM(link, struct shard, link));
     waiting_abandon_held(strong, effects);
-    sync_source_reset(strong);
     shards_discard(strong);
 }
 
@@ -152,6 +151,7 @@ static void begin_epoch(struct strong *strong, struct effects *effects)
 {
     strong->sweep_next.length = 0;
     housekeeping_on_map(strong);
+    sync_source_on_map(strong);
     learner_on_map(strong, effects);
     failover_begin(strong, effects);
     execute_unblock_all(strong);

@@ -12,7 +12,10 @@ enum { SYMBOLS_SPARE = 8, SYMBOLS_PER_TEN_ITEMS = 14, RECORDS_BYTES = 1 << 20 };
 
 struct sync_session {
     uint64_t id;
-    struct shard *shard;
+    uint32_t keyspace;
+    uint64_t join_epoch;
+    struct slot_set slots;
+    struct shard *shard; // of the current epoch
     struct sync_range range;
     struct riblt_encoder encoder;
     uint32_t first_count; // the number of symbols in the first answer
@@ -30,28 +33,33 @@ static void end_session(struct strong *strong, node_id learner)
     strong->sync_sessions[learner] = NULL;
 }
 
-void sync_source_reset(struct strong *strong)
+void sync_source_release(struct strong *strong)
 {
     for (unsigned id = 0; id <= NODES_MAX; id++)
         end_session(strong, (node_id)id);
 }
 
-// Returns the learner's session, unless an earlier answer is still in transit. Also sends the
-// learner the batches that it lacks, so that it can apply the answer.
-static struct sync_session *prepare_answer(struct strong *strong, struct effects *effects,
-                                           node_id learner, uint64_t id, uint64_t applied)
+static struct sync_session *session_of(const struct strong *strong, node_id learner, uint64_t id)
 {
     struct sync_session *session = strong->sync_sessions[learner];
+    return session != NULL && session->id == id ? session : NULL;
+}
+
+// Sends the learner the batches that it needs in order to apply an answer. Returns false if the
+// takeover is not finished or an earlier answer is still in transit.
+static bool prepare_answer(struct strong *strong, struct effects *effects, node_id learner,
+                           struct shard *shard)
+{
     uint64_t peer = strong_store(strong, learner);
-    if (session == NULL || session->id != id ||
-        parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_SYMBOLS) ||
+    if (!strong->ready || parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_SYMBOLS) ||
         parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_RECORDS))
-        return NULL;
-    if (applied == 0 && session->shard->progress[learner].sent > 0)
-        primary_probe(strong, effects, session->shard, node_bit(learner));
+        return false;
+    // An empty batch 1 needs no acknowledgment, so only a probe can detect its loss.
+    if (shard->progress[learner].applied == 0 && shard->progress[learner].sent > 0)
+        primary_probe(strong, effects, shard, node_bit(learner));
     else
-        primary_send(strong, effects, session->shard, node_bit(learner));
-    return session;
+        primary_send(strong, effects, shard, node_bit(learner));
+    return true;
 }
 
 static void send_symbols(struct strong *strong, struct effects *effects, node_id to,
@@ -74,21 +82,31 @@ static void send_symbols(struct strong *strong, struct effects *effects, node_id
     agreement_send(strong->agreement, effects, to, &message);
 }
 
-// Returns the shard of the slots, if they all belong to one in which `learner` has this join.
+// Returns the shard of the session's slots, if they all belong to one in which `learner` has the
+// session's join.
 static struct shard *shard_to_sync(struct strong *strong, node_id learner,
-                                   const struct message_range_open *open,
-                                   const struct slot_set *slots)
+                                   const struct sync_session *session)
 {
-    struct shard *shard = strong_message_shard(strong, open->keyspace, slot_set_next(slots, 0));
+    const struct slot_set *slots = &session->slots;
+    struct shard *shard = strong_message_shard(strong, session->keyspace, slot_set_next(slots, 0));
     if (shard == NULL || !shard->is_primary ||
         !node_set_has(shard->set->joining & shard->followers, learner) ||
-        shard->set->join_epoch != open->join_epoch)
+        shard->set->join_epoch != session->join_epoch)
         return NULL;
     for (unsigned slot = slot_set_next(slots, 0); slot < SLOTS;
          slot = slot_set_next(slots, slot + 1))
         if (map_keyspace_slot(shard->placement, (uint16_t)slot) != shard->set)
             return NULL;
     return shard;
+}
+
+void sync_source_on_map(struct strong *strong)
+{
+    for (node_id id = 1; id <= NODES_MAX; id++) {
+        struct sync_session *session = strong->sync_sessions[id];
+        if (session != NULL && (session->shard = shard_to_sync(strong, id, session)) == NULL)
+            end_session(strong, id);
+    }
 }
 
 static bool is_bound(struct slice key, uint32_t keyspace)
@@ -116,25 +134,25 @@ static void begin_session(struct strong *strong, node_id learner,
                           const struct message_range_open *open)
 {
     struct cursor in = cursor_of(open->slots);
-    struct slot_set slots;
-    slot_set_decode(&in, &slots);
-    struct shard *shard = in.failed ? NULL : shard_to_sync(strong, learner, open, &slots);
-    end_session(strong, learner);
-    if (shard == NULL || !is_bound(open->first, shard->keyspace) ||
-        !is_bound(open->end, shard->keyspace))
-        return;
     struct sync_session *session = memory_zeroed(1, sizeof *session);
-    const struct range_bounds bounds = {.slots = &slots,
+    const struct range_bounds bounds = {.slots = &session->slots,
                                         .first = open->first,
                                         .end = open->end,
                                         .items_max = strong->sync_range_items,
                                         .salt = open->salt};
+    end_session(strong, learner);
     strong->sync_sessions[learner] = session;
     session->id = open->session;
-    session->shard = shard;
+    session->keyspace = (uint32_t)open->keyspace;
+    session->join_epoch = open->join_epoch;
+    slot_set_decode(&in, &session->slots);
     sync_range_init(&session->range);
     riblt_encoder_init(&session->encoder, open->salt);
-    enum err error = sync_range_list(&session->range, strong->data, &bounds);
+    session->shard = in.failed ? NULL : shard_to_sync(strong, learner, session);
+    bool is_valid = session->shard != NULL && is_bound(open->first, session->keyspace) &&
+                    is_bound(open->end, session->keyspace);
+    enum err error =
+        is_valid ? sync_range_list(&session->range, strong->data, &bounds) : ERR_INVALID;
     for (size_t i = 0; i < session->range.count && error == ERR_OK; i++)
         error = riblt_encoder_add(&session->encoder, session->range.items[i].hash);
     sync_range_sort(&session->range);
@@ -146,24 +164,24 @@ static void begin_session(struct strong *strong, node_id learner,
 void sync_source_on_open(struct strong *strong, struct effects *effects, node_id from,
                          const struct message_range_open *open)
 {
-    const struct sync_session *current = strong->sync_sessions[from];
-    if (!strong->ready)
-        return;
-    if (current == NULL || current->id != open->session)
+    if (strong->ready && session_of(strong, from, open->session) == NULL)
         begin_session(strong, from, open);
-    struct sync_session *session =
-        prepare_answer(strong, effects, from, open->session, open->applied);
-    if (session != NULL)
+    struct sync_session *session = session_of(strong, from, open->session);
+    if (session != NULL && prepare_answer(strong, effects, from, session->shard))
         send_symbols(strong, effects, from, session, 0, session->first_count);
 }
 
 void sync_source_on_more(struct strong *strong, struct effects *effects, node_id from,
                          const struct message_range_more *more)
 {
-    struct sync_session *session = prepare_answer(strong, effects, from, more->session, 1);
+    struct sync_session *session = session_of(strong, from, more->session);
+    struct message unknown = {.kind = MESSAGE_RANGE_SYMBOLS,
+                              .range_symbols.session = more->session};
+    if (session == NULL)
+        agreement_send(strong->agreement, effects, from, &unknown);
     // Symbols are served in order, because the encoder's memory grows with the highest index.
-    if (session != NULL && more->first <= session->symbols_sent &&
-        more->count <= RIBLT_BATCH_SYMBOLS_MAX)
+    else if (more->first <= session->symbols_sent && more->count <= RIBLT_BATCH_SYMBOLS_MAX &&
+             prepare_answer(strong, effects, from, session->shard))
         send_symbols(strong, effects, from, session, (uint32_t)more->first, (uint32_t)more->count);
 }
 
@@ -211,16 +229,17 @@ static uint64_t append_records(const struct strong *strong, const struct sync_se
 void sync_source_on_fetch(struct strong *strong, struct effects *effects, node_id from,
                           const struct message_range_fetch *fetch)
 {
-    struct sync_session *session = prepare_answer(strong, effects, from, fetch->session, 1);
-    if (session == NULL)
-        return;
-    struct buf *writes = strong_scratch(strong);
+    struct sync_session *session = session_of(strong, from, fetch->session);
     struct message message = {
         .kind = MESSAGE_RANGE_RECORDS,
-        .range_records = {.session = fetch->session,
-                          .number = fetch->number,
-                          .batch = session->shard->applied,
-                          .fetched = append_records(strong, session, fetch, writes)}};
-    message.range_records.writes = buf_slice(writes);
+        .range_records = {.session = fetch->session, .number = fetch->number}};
+    if (session != NULL) {
+        if (!prepare_answer(strong, effects, from, session->shard))
+            return;
+        struct buf *writes = strong_scratch(strong);
+        message.range_records.batch = session->shard->applied;
+        message.range_records.fetched = append_records(strong, session, fetch, writes);
+        message.range_records.writes = buf_slice(writes);
+    }
     agreement_send(strong->agreement, effects, from, &message);
 }

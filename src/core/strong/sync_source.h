@@ -7,8 +7,10 @@
 
 #include "core/strong/strong.h"
 
-// Ends all sessions. Each one is valid for a single epoch.
-void sync_source_reset(struct strong *strong);
+void sync_source_release(struct strong *strong);
+
+// Ends the sessions of joins that this node no longer serves as one shard.
+void sync_source_on_map(struct strong *strong);
 
 void sync_source_on_open(struct strong *strong, struct effects *effects, node_id from,
                          const struct message_range_open *open);

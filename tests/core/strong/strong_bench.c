@@ -1,6 +1,9 @@
 #include "strong_bench.h"
 
 #include "base/check.h"
+#include "core/txn/flush.h"
+#include "core/txn/keys.h"
+#include "core/txn/requests.h"
 #include "testing.h"
 
 #include <stdio.h>
@@ -27,6 +30,36 @@ static void keep_answer(void *context, struct effects *effects, uint64_t handle,
     buf_append_slice(&answer->cursor_key, reply->cursor.key);
 }
 
+// A REQUEST_RUN on the bench flushes the keyspace if its value is empty. Otherwise it is a blocking
+// pop: it removes and returns the key that its value names.
+static void run_request(void *context, struct txn *txn, const struct request *request,
+                        struct reply *reply)
+{
+    struct key key;
+    (void)context;
+    if (request->kind != REQUEST_RUN) {
+        requests_run(txn, request, reply);
+        return;
+    }
+    if (request->value.length == 0) {
+        flush_keyspace(txn);
+    } else if (key_open(txn, request->value, &key)) {
+        buf_append_slice(&txn->output, key.value);
+        (void)key_remove(txn, &key);
+    } else if (txn->setting.may_wait) {
+        key_wait(txn, &key);
+    }
+    *reply = (struct reply){.error = txn_commit(txn)};
+    reply->value = buf_slice(&txn->output);
+}
+
+static void run_task(void *context, struct txn *txn, struct slice name)
+{
+    (void)context;
+    assert_true(flush_is_name(name));
+    flush_collect(txn);
+}
+
 // Opens the node's process on what its store holds.
 static void start(struct strong_bench *bench, node_id id)
 {
@@ -39,6 +72,7 @@ static void start(struct strong_bench *bench, node_id id)
     node->effects.incarnation = identity.incarnation;
     enum err error = strong_init(&node->strong, &node->agreement, &node->reader, id, bench->now_us);
     assert_int_equal(error, ERR_OK);
+    node->strong.executor = (struct executor){.run = run_request, .run_task = run_task};
     node->strong.answer = keep_answer;
     node->strong.answer_context = bench;
 }
@@ -120,6 +154,11 @@ struct replica_set bench_set(node_set in_sync, node_set joining, uint64_t join_e
                                 .target_primary = primary};
 }
 
+static enum level level_of(const struct strong_bench *bench)
+{
+    return bench->is_sharded ? LEVEL_SHARDS : bench->together ? LEVEL_TRANSACTIONS : LEVEL_FIRST;
+}
+
 static void make_map(struct strong_bench *bench, node_set live, const struct replica_set *set,
                      bool whole)
 {
@@ -131,6 +170,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
     map->epoch = epoch;
     map->lease_ms = LEASE_MS;
     map->voters = 1;
+    map->level = level_of(bench);
     map->next_keyspace_id = BENCH_KEYSPACE + 1;
     map->node_count = (uint8_t)bench->node_count;
     for (unsigned i = 0; i < bench->node_count; i++) {
@@ -140,7 +180,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
                               .state = node_set_has(live, (node_id)(i + 1)) ? NODE_UP : NODE_DOWN,
                               .store_id = BENCH_STORE_ID(i + 1),
                               .incarnation = bench->nodes[i + 1]->incarnation,
-                              .level = bench->together ? LEVEL_TRANSACTIONS : LEVEL_FIRST};
+                              .level = level_of(bench)};
         snprintf(node->peer_address, sizeof node->peer_address, "127.0.0.1:%u", 5101 + i);
         snprintf(node->http_address, sizeof node->http_address, "127.0.0.1:%u", 5001 + i);
     }
@@ -156,8 +196,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
                                            .min_in_sync = bench->min_in_sync};
     map_keyspace_intern(keyspace, slots);
     if (bench->together) {
-        map->level = LEVEL_TRANSACTIONS;
-        keyspace->keyspace.primaries = PRIMARIES_ONE;
+        keyspace->keyspace.primaries = bench->is_parting ? PRIMARIES_SPREAD : PRIMARIES_ONE;
         keyspace->keyspace.together = true;
     }
     free(slots);
@@ -178,6 +217,8 @@ void bench_absorb(struct strong_bench *bench, node_id id)
 {
     struct bench_node *node = bench->nodes[id];
     struct effects *effects = &node->effects;
+    if (!bench->defers_turn && strong_has_turn_work(&node->strong))
+        strong_end_loop_turn(&node->strong, effects);
     for (size_t i = 0; i < effects->send_count; i++) {
         struct bench_message *sent = memory_zeroed(1, sizeof *sent);
         struct message message;

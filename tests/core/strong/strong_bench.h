@@ -58,8 +58,12 @@ struct strong_bench {
     node_set cut[BENCH_NODES_MAX + 1]; // bench_run loses what this sender has for them
     struct cluster_map map;            // the newest one
     uint64_t now_us;
-    uint8_t min_in_sync; // of maps that are made from now on
-    bool together;       // these are of a keyspace with one primary, and know groups
+    uint8_t min_in_sync;  // of maps that are made from now on
+    bool together;        // these are of a keyspace with one primary, and know groups
+    bool is_sharded;      // these have LEVEL_SHARDS
+    bool is_parting;      // their keyspace is still together, but configured with spread primaries
+    bool defers_turn;     // the nodes' event loop turns do not end, so batches stay open
+    uint64_t last_number; // of the requests of shard_bench.h
     struct bench_answer *answers;
     uint64_t answer_count;
 };

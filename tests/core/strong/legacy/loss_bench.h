@@ -1,6 +1,6 @@
 // Stores that lose their end, and who is chosen then: what the tests of prefixes share.
-#ifndef BRUSIO_TESTS_CORE_STRONG_LOSS_BENCH_H
-#define BRUSIO_TESTS_CORE_STRONG_LOSS_BENCH_H
+#ifndef BRUSIO_TESTS_CORE_STRONG_LEGACY_LOSS_BENCH_H
+#define BRUSIO_TESTS_CORE_STRONG_LEGACY_LOSS_BENCH_H
 
 #include "strong_bench.h"
 

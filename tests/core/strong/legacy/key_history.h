@@ -16,8 +16,8 @@
 // It does not search for another order than that of stamps: a correct history in another one would
 // be called wrong. Where a version may have been ordered unseen, between two writes that went out
 // as one record, promise 6 is not asked for.
-#ifndef BRUSIO_TESTS_CORE_STRONG_KEY_HISTORY_H
-#define BRUSIO_TESTS_CORE_STRONG_KEY_HISTORY_H
+#ifndef BRUSIO_TESTS_CORE_STRONG_LEGACY_KEY_HISTORY_H
+#define BRUSIO_TESTS_CORE_STRONG_LEGACY_KEY_HISTORY_H
 
 #include "model/request.h"
 

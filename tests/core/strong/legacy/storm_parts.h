@@ -1,6 +1,6 @@
 // What the files of the storm share and nobody else needs.
-#ifndef BRUSIO_TESTS_CORE_STRONG_STORM_PARTS_H
-#define BRUSIO_TESTS_CORE_STRONG_STORM_PARTS_H
+#ifndef BRUSIO_TESTS_CORE_STRONG_LEGACY_STORM_PARTS_H
+#define BRUSIO_TESTS_CORE_STRONG_LEGACY_STORM_PARTS_H
 
 #include "strong_storm.h"
 

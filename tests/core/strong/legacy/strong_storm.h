@@ -21,8 +21,8 @@
 // no rule: it is what an unlucky cluster could meet.
 //
 // It does not model how maps are agreed on, nor the time that leases take.
-#ifndef BRUSIO_TESTS_CORE_STRONG_STRONG_STORM_H
-#define BRUSIO_TESTS_CORE_STRONG_STRONG_STORM_H
+#ifndef BRUSIO_TESTS_CORE_STRONG_LEGACY_STRONG_STORM_H
+#define BRUSIO_TESTS_CORE_STRONG_LEGACY_STRONG_STORM_H
 
 #include "base/random.h"
 #include "key_history.h"

@@ -1,6 +1,6 @@
 // The ground that the tests of joining share: A and C hold a slot, J joins it, A is the authority.
-#ifndef BRUSIO_TESTS_CORE_STRONG_JOIN_BENCH_H
-#define BRUSIO_TESTS_CORE_STRONG_JOIN_BENCH_H
+#ifndef BRUSIO_TESTS_CORE_STRONG_LEGACY_JOIN_BENCH_H
+#define BRUSIO_TESTS_CORE_STRONG_LEGACY_JOIN_BENCH_H
 
 #include "strong_bench.h"
 

@@ -1,0 +1,235 @@
+// New epochs: takeovers, receipts, restarts and the upgrade from the per-key protocol.
+
+#include "broken_rule.h"
+#include "shard_bench.h"
+#include "testing.h"
+
+#include <stdlib.h>
+
+#define WITHOUT_P (node_bit(B) | node_bit(Q))
+
+static bool wants_shrink(const struct strong_bench *bench, node_id id)
+{
+    return bench->nodes[id]->strong.wants.shrink_count > 0;
+}
+
+// P dies, and B takes over with a map that has already dropped P.
+static void fail_over(struct strong_bench *bench)
+{
+    bench_lose_all(bench);
+    group_next_map(bench, WITHOUT_P | node_bit(J), WITHOUT_P, B);
+    bench_run(bench);
+}
+
+static bool replicas_diverge(void)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)bench_put(bench, P, ONE, "old");
+    bench_deliver(bench, P, B);
+    (void)group_put_both(bench, "new");
+    bench_deliver(bench, P, Q);
+    fail_over(bench);
+    bool diverge = !shard_reads(bench, B, ONE, "new") || !shard_reads(bench, B, TWO, "new") ||
+                   !shard_reads(bench, Q, ONE, "new");
+    bench_free(bench);
+    return diverge;
+}
+
+TEST_WITH(test_failover__a_new_primary_completes_the_longest_tail, NULL, broken_rule_mend)
+{
+    assert_false(replicas_diverge());
+    broken_rule_goes_wrong(RULE_TAKEOVER, replicas_diverge);
+    broken_rule_goes_wrong(RULE_GREATEST_RECORD, replicas_diverge);
+}
+
+// Only P has the transaction. A write beside it would join half of it when P returns.
+static bool orders_beside_a_down_replica(void)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)group_put_both(bench, "1");
+    bench_lose_all(bench);
+    group_next_map(bench, WITHOUT_P, ALL, B);
+    bench_run(bench);
+    assert_true(shard_reads(bench, Q, ONE, NULL));
+    assert_false(wants_shrink(bench, B));
+    (void)bench_put(bench, B, ONE, "2");
+    bench_run(bench);
+    bool orders = bench_holds(bench, B, ONE, "2") || !wants_shrink(bench, B);
+    bench_free(bench);
+    return orders;
+}
+
+TEST_WITH(test_failover__nothing_is_ordered_while_a_replica_is_down, NULL, broken_rule_mend)
+{
+    assert_false(orders_beside_a_down_replica());
+    broken_rule_goes_wrong(RULE_WHOLE_LIST, orders_beside_a_down_replica);
+}
+
+static bool pops_twice(void)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop = shard_pop(bench, ONE, 0);
+    (void)bench_put(bench, P, ONE, "first");
+    (void)bench_request(bench, P, &pop);
+    (void)bench_put(bench, P, ONE, "second");
+    bench_deliver(bench, P, Q);
+    fail_over(bench);
+    uint64_t retry = bench_request(bench, B, &pop);
+    bench_run(bench);
+    bool is_wrong = !bench_gave(bench, retry, "first") || !shard_reads(bench, Q, ONE, "second");
+    bench_free(bench);
+    return is_wrong;
+}
+
+TEST_WITH(test_failover__a_retry_gets_the_first_attempts_reply, NULL, broken_rule_mend)
+{
+    assert_false(pops_twice());
+    broken_rule_goes_wrong(RULE_DONE_ONCE, pops_twice);
+}
+
+TEST(test_failover__a_receipt_survives_a_restart_of_all_replicas)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop = shard_pop(bench, ONE, 0);
+    (void)bench_put(bench, P, ONE, "job");
+    (void)bench_request(bench, P, &pop);
+    bench_run(bench);
+    for (node_id id = P; id <= Q; id++)
+        bench_restart(bench, id);
+    group_next_map(bench, EVERYONE, ALL, Q);
+    bench_run(bench);
+    assert_true(bench_gave(bench, bench_request(bench, Q, &pop), "job"));
+    bench_free(bench);
+}
+
+// B finds no receipt, but P has the first attempt and is still in the in-sync set.
+TEST(test_failover__a_retry_waits_for_a_down_replica_that_may_have_the_first_attempt)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop = shard_pop(bench, ONE, 0);
+    (void)bench_put(bench, P, ONE, "job");
+    (void)bench_request(bench, P, &pop);
+    bench_lose_all(bench);
+    group_next_map(bench, WITHOUT_P | node_bit(J), ALL, B);
+    bench_run(bench);
+    uint64_t retry = bench_request(bench, B, &pop);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, retry), ERR_COUNT);
+    group_next_map(bench, EVERYONE, ALL, B);
+    bench_run(bench);
+    assert_true(bench_gave(bench, retry, "job"));
+    bench_free(bench);
+}
+
+TEST(test_failover__a_finished_request_leaves_nothing_and_never_runs_again)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request put =
+        shard_numbered(bench, (struct request){.kind = REQUEST_PUT, .key = slice_of_text(ONE)});
+    (void)bench_request(bench, P, &put);
+    (void)bench_delete(bench, P, ONE);
+    bench_run(bench);
+    assert_int_equal(bench_kept(bench, P), 1);
+    struct bench_node *node = bench->nodes[P];
+    strong_on_open_requests(&node->strong, &node->effects, put.gateway,
+                            &(struct message_requests_open){.highest = put.number});
+    assert_int_equal(bench_error(bench, bench_request(bench, P, &put)), ERR_UNKNOWN);
+    bench_run(bench);
+    assert_int_equal(bench_kept(bench, P), 0);
+    bench_free(bench);
+}
+
+// P rejoins as a learner. The receipt of a write that was lost must not answer a retry later.
+TEST(test_failover__a_replica_that_is_dropped_forgets_its_tail_and_receipts_durably)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request put =
+        shard_numbered(bench, (struct request){.kind = REQUEST_PUT, .key = slice_of_text(ONE)});
+    uint64_t lost = bench_request(bench, P, &put);
+    bench_durable(bench, P);
+    fail_over(bench);
+    group_next_map(bench, EVERYONE, WITHOUT_P, B);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, lost), ERR_UNDECIDED);
+    assert_int_equal(memory_disk_count(&bench->nodes[P]->memory, STORE_MARKS), 0);
+    assert_int_equal(bench->nodes[P]->strong.receipts.table.count, 0);
+    bench_free(bench);
+}
+
+static bool restart_exposes_an_uncommitted_delete(void)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)bench_put(bench, P, ONE, "1");
+    bench_run(bench);
+    (void)bench_delete(bench, P, ONE);
+    bench_durable(bench, P);
+    bench_restart(bench, P);
+    group_next_map(bench, EVERYONE, ALL, P);
+    bench_run(bench);
+    bool diverge = !shard_reads(bench, P, ONE, NULL) || !shard_reads(bench, Q, ONE, NULL);
+    bench_free(bench);
+    return diverge;
+}
+
+TEST_WITH(test_failover__a_write_intent_keeps_a_tombstone_across_a_restart, NULL, broken_rule_mend)
+{
+    assert_false(restart_exposes_an_uncommitted_delete());
+    broken_rule_goes_wrong(RULE_KEEP_MARKS, restart_exposes_an_uncommitted_delete);
+}
+
+// --- the upgrade
+
+static struct strong_bench *legacy_bench_in_mid_transaction(uint64_t *transaction)
+{
+    struct strong_bench *bench = group_bench_new();
+    (void)bench_put(bench, P, "gone", "1");
+    bench_run(bench);
+    *transaction = group_put_both(bench, "1");
+    (void)bench_delete(bench, P, "gone");
+    bench_deliver(bench, P, Q);
+    bench_durable(bench, Q);
+    bench_lose_all(bench);
+    bench->is_sharded = true;
+    return bench;
+}
+
+static void expect_upgraded(struct strong_bench *bench)
+{
+    bench_run(bench);
+    for (node_id id = P; id <= Q; id++) {
+        assert_true(shard_reads(bench, id, ONE, "1") && shard_reads(bench, id, TWO, "1"));
+        assert_true(shard_reads(bench, id, "gone", NULL));
+        assert_int_equal(bench_kept(bench, id), 2);
+    }
+    bench_free(bench);
+}
+
+TEST(test_failover__an_upgrade_completes_and_answers_the_writes_in_flight)
+{
+    uint64_t transaction;
+    struct strong_bench *bench = legacy_bench_in_mid_transaction(&transaction);
+    group_next_map(bench, ALL, ALL, B);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, transaction), ERR_OK);
+    expect_upgraded(bench);
+}
+
+// Q restarts with a map at LEVEL_SHARDS and with the write intents of the per-key protocol.
+TEST(test_failover__old_write_intents_open_without_the_old_protocol)
+{
+    uint64_t transaction;
+    struct strong_bench *bench = legacy_bench_in_mid_transaction(&transaction);
+    struct bench_node *node = bench->nodes[Q];
+    bench_restart(bench, P);
+    bench_restart(bench, Q);
+    struct strong before = node->strong;
+    strong_release(&node->strong);
+    node->agreement.map.level = LEVEL_SHARDS;
+    assert_int_equal(strong_init(&node->strong, &node->agreement, &node->reader, 1, 1), ERR_OK);
+    assert_true(node->strong.is_sharded);
+    node->strong.executor = before.executor;
+    node->strong.answer = before.answer;
+    node->strong.answer_context = before.answer_context;
+    group_next_map(bench, ALL, ALL, P);
+    expect_upgraded(bench);
+}
