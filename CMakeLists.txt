@@ -72,6 +72,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
 pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
+pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.1 lua5.1-cjson lua5.1-bitop)
 find_library(UNISTRING unistring REQUIRED)
 
 # Creates an include directory that contains only `folder`, and returns its path in `view`. A target can therefore
@@ -151,6 +152,8 @@ brusio_folder(adapter_net src/adapter/net adapter_os)
 target_link_libraries(adapter_net PRIVATE PkgConfig::UV PkgConfig::GNUTLS)
 brusio_folder(adapter_guest src/adapter/guest adapter_net)
 target_link_libraries(adapter_guest PRIVATE PkgConfig::UV PkgConfig::GNUTLS)
+brusio_folder(adapter_lua src/adapter/lua port)
+target_link_libraries(adapter_lua PRIVATE PkgConfig::LUA m)
 
 brusio_folder(store_common src/store/common adapter_os)
 brusio_folder(store_wal src/store/wal store_common)
@@ -189,7 +192,7 @@ brusio_folder(cli_commands src/cli/commands cli_backup PkgConfig::EDIT)
 brusio_folder(cli_cluster src/cli/cluster cli_commands)
 brusio_folder(app_annotations_cli src/app/annotations/cli cli_commands app_annotations_files app_annotations_amule)
 
-brusio_folder(sim_ports sim/ports host m)
+brusio_folder(sim_ports sim/ports host adapter_lua m)
 brusio_folder(sim_check sim/check sim_ports)
 target_link_libraries(sim_check PRIVATE PkgConfig::JANSSON)
 brusio_folder(sim_cluster sim/cluster sim_check)
@@ -199,7 +202,7 @@ brusio_folder(sim_gossip sim/gossip sim_runs)
 
 brusio_folder(prog_offline src/prog/offline core_map store_engine)
 brusio_program(brusiod src/prog/brusiod
-  app_annotations_http front_resp adapter_guest adapter_tls prog_offline PkgConfig::UV)
+  app_annotations_http front_resp adapter_lua adapter_guest adapter_tls prog_offline PkgConfig::UV)
 brusio_program(brusio src/prog/brusio app_annotations_cli cli_cluster adapter_guest prog_offline)
 brusio_program(brusio-sim sim/main sim_gossip)
 

@@ -1,0 +1,71 @@
+// Enforces a script's budget of time and memory.
+//
+// Work is counted in three places: a hook that the interpreter calls every few instructions, the
+// allocator, and library functions whose work is not bounded by the size of their input.
+//
+// Invariants
+//  1. Once a script is stopped, every allocation fails and the hook fires on every instruction.
+//     pcall therefore cannot keep the script alive.
+//  2. A script is always stopped with a memory error. Lua calls no xpcall handler for such an
+//     error. A handler that was called from the hook would run without the hook, and could loop.
+//  3. An interpreter whose script was stopped is closed and never used again.
+#ifndef BRUSIO_ADAPTER_LUA_METER_H
+#define BRUSIO_ADAPTER_LUA_METER_H
+
+#include "port/clock.h"
+#include "port/script.h"
+
+#include <lua.h>
+
+// Copying this many bytes costs one step.
+#define METER_BYTES_PER_STEP 16
+
+struct meter {
+    struct clock clock;
+    struct script_budget *budget; // NULL while no script runs
+    lua_State *thread;            // the coroutine that is running
+    enum script_outcome verdict;  // SCRIPT_DONE until the script is stopped
+    size_t heap_bytes;
+    size_t large_bytes; // the part of the heap that is in large blocks
+    int period;         // instructions between two calls of the hook
+    int calls;          // meter_count_call calls since the last check
+    uint64_t steps;     // steps since the last check
+    uint64_t checked_us;
+    bool is_shielded;
+    struct slice shielded_input;
+};
+
+// Creates an interpreter whose memory `meter` tracks. The address of `meter` must not change. If
+// `clock.ops` is NULL, only steps are counted.
+lua_State *meter_open(struct meter *meter, struct clock clock);
+
+static inline struct meter *meter_of(lua_State *lua)
+{
+    void *meter = NULL;
+    (void)lua_getallocf(lua, &meter);
+    return meter;
+}
+
+// `budget` is borrowed until meter_finish, which returns the verdict.
+void meter_start(struct meter *meter, lua_State *lua, struct script_budget *budget);
+enum script_outcome meter_finish(struct meter *meter);
+
+// Tells the meter which coroutine runs from now on.
+void meter_switch(struct meter *meter, lua_State *thread);
+
+// The following functions raise a Lua error if the script must stop.
+
+// Counts `steps` and reads the clock.
+void meter_check(lua_State *lua, uint64_t steps);
+// Counts `steps`, and reads the clock only now and then.
+void meter_charge(lua_State *lua, uint64_t steps);
+// Counts a call from C that may take as long as an instruction, such as a string comparison.
+void meter_count_call(lua_State *lua);
+void meter_stop(lua_State *lua, enum script_outcome verdict);
+
+// Like lua_pcall, for a C function that leaks memory if an allocation fails. Allocations succeed
+// during the call. If the script is stopped meanwhile, the Lua string `input` is overwritten with
+// zeros, so that a function that parses it fails in an orderly way (invariant 3 makes that safe).
+int meter_call_shielded(lua_State *lua, int argument_count, struct slice input);
+
+#endif

@@ -1,0 +1,260 @@
+#include "adapter/lua/runtime.h"
+
+#include "adapter/lua/libraries.h"
+#include "adapter/lua/replies.h"
+#include "adapter/lua/sandbox.h"
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/table.h"
+
+#include <stdlib.h>
+
+enum {
+    CACHE_BYTES_MAX = 8 << 20, // the live memory that an interpreter may keep between scripts
+    SCRATCH_BYTES_KEPT = 256 << 10,
+    WORDS_MAX = 1 << 20,
+    SOURCE_PIECE_BYTES = 1024,
+    COMPILE_STEPS_PER_BYTE = 8
+};
+
+// These values stay at the bottom of the interpreter's stack.
+enum { STACK_GLOBALS = 1, STACK_CHUNK_NAME, STACK_RUN, STACK_HANDLER };
+
+static const char chunk_name[] = "@user_script";
+
+struct compiled {
+    struct table_node node;
+    struct sha1_hex digest;
+    int reference; // of the function, in Lua's registry
+    unsigned flags;
+};
+
+struct runtime {
+    struct interpreter interpreter; // must be first, for runtime_of
+    struct table scripts;
+    // The state of the current run.
+    const struct compiled *script;
+    struct buf *reply;
+    bool has_failed;
+    int error_line; // 0 if it is unknown
+};
+
+static struct runtime *runtime_of(lua_State *lua)
+{
+    return (struct runtime *)interpreter_of(lua);
+}
+
+// --- running
+
+// The message handler. Records the script's line, and converts the error to {err = text}.
+static int handle_error(lua_State *lua)
+{
+    lua_Debug frame;
+    for (int level = 1; lua_getstack(lua, level, &frame); level++) {
+        if (lua_getinfo(lua, "l", &frame) && frame.currentline > 0) {
+            runtime_of(lua)->error_line = frame.currentline;
+            break;
+        }
+    }
+    if (lua_istable(lua, 1))
+        return 1;
+    const char *text = lua_tostring(lua, 1);
+    if (lua_isboolean(lua, 1))
+        text = lua_toboolean(lua, 1) ? "true" : "false";
+    const char *message = lua_pushfstring(lua, "ERR %s", text ? text : luaL_typename(lua, 1));
+    replies_push_field(lua, "err", slice_of_text(message));
+    return 1;
+}
+
+// Writes the error on top of the stack as the reply.
+static void write_error(struct runtime *runtime, lua_State *lua)
+{
+    if (lua_istable(lua, -1)) {
+        lua_pushliteral(lua, "err");
+        lua_rawget(lua, -2);
+    }
+    const char *message = lua_tostring(lua, -1);
+    buf_append_u8(runtime->reply, '-');
+    replies_append_line(runtime->reply, message != NULL ? message : "ERR unknown error");
+    if (runtime->error_line > 0)
+        buf_append_format(runtime->reply, " script: %s, on %s:%d.", runtime->script->digest.text,
+                          chunk_name, runtime->error_line);
+    buf_append_slice(runtime->reply, slice_of_text("\r\n"));
+}
+
+static void set_global_array(lua_State *lua, const char *name, const struct slice *items,
+                             size_t count)
+{
+    lua_createtable(lua, (int)count, 0);
+    for (size_t i = 0; i < count; i++) {
+        stack_push_slice(lua, items[i]);
+        lua_rawseti(lua, -2, (int)i + 1);
+    }
+    lua_setfield(lua, lua_upvalueindex(1), name);
+}
+
+// Runs in protected mode, because the budget can run out at any point. The upvalue is the table of
+// globals, and the argument is the message handler.
+static int run_protected(lua_State *lua)
+{
+    struct runtime *runtime = runtime_of(lua);
+    const struct script_call *call = runtime->interpreter.call;
+    set_global_array(lua, "KEYS", call->keys, call->key_count);
+    set_global_array(lua, "ARGV", call->arguments, call->argument_count);
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, runtime->script->reference);
+    runtime->has_failed = lua_pcall(lua, 0, 1, 1) != 0;
+    meter_charge(lua, 1);
+    if (runtime->has_failed)
+        write_error(runtime, lua);
+    else
+        replies_write(lua, runtime->reply);
+    return 0;
+}
+
+static bool has_digest(const struct table_node *node, const void *digest)
+{
+    return memcmp(((const struct compiled *)node)->digest.text, digest, SHA1_HEX_BYTES) == 0;
+}
+
+static const struct compiled *find(const struct runtime *runtime, const struct sha1_hex *digest)
+{
+    uint64_t hash = hash64(sha1_hex_slice(digest), 0);
+    return (const struct compiled *)table_find(&runtime->scripts, hash, has_digest, digest->text);
+}
+
+bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, unsigned *flags)
+{
+    const struct compiled *script = find(runtime, digest);
+    if (script != NULL)
+        *flags = script->flags;
+    return script != NULL;
+}
+
+enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *digest,
+                                const struct script_call *call, struct script_budget *budget,
+                                struct buf *reply)
+{
+    struct interpreter *interpreter = &runtime->interpreter;
+    lua_State *lua = interpreter->lua;
+    runtime->script = find(runtime, digest);
+    CHECK(runtime->script != NULL);
+    runtime->reply = reply;
+    runtime->error_line = 0;
+    interpreter->call = call;
+    interpreter->wants_resp3 = false;
+    standard_library_seed(interpreter, (uint32_t)call->seed);
+
+    lua_pushvalue(lua, STACK_RUN);
+    lua_pushvalue(lua, STACK_HANDLER);
+    meter_start(&interpreter->meter, lua, budget);
+    int status = lua_pcall(lua, 1, 0, 0);
+    enum script_outcome verdict = meter_finish(&interpreter->meter);
+    lua_settop(lua, STACK_HANDLER);
+    if (verdict != SCRIPT_DONE)
+        return verdict;
+    if (status != 0 || reply->overflown)
+        return SCRIPT_OUT_OF_MEMORY;
+    return runtime->has_failed ? SCRIPT_FAILED : SCRIPT_DONE;
+}
+
+// --- compiling
+
+struct source_reader {
+    struct cursor in;
+    bool has_started;
+};
+
+// Hands the source over in pieces, because some inputs take quadratic time to compile.
+static const char *read_source(lua_State *lua, void *context, size_t *length)
+{
+    struct source_reader *reader = context;
+    if (!reader->has_started) {
+        // Lua treats its input as bytecode, which it does not verify, if it starts with ESC.
+        reader->has_started = true;
+        *length = 1;
+        return " ";
+    }
+    size_t left = cursor_left(&reader->in);
+    *length = left < SOURCE_PIECE_BYTES ? left : SOURCE_PIECE_BYTES;
+    meter_check(lua, *length * COMPILE_STEPS_PER_BYTE);
+    return (const char *)cursor_bytes(&reader->in, *length).bytes;
+}
+
+enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex *digest,
+                                 struct slice source, unsigned flags, struct script_budget *budget,
+                                 struct buf *reply)
+{
+    lua_State *lua = runtime->interpreter.lua;
+    struct source_reader reader = {.in = cursor_of(source)};
+    meter_start(&runtime->interpreter.meter, lua, budget);
+    int status = lua_load(lua, read_source, &reader, chunk_name);
+    enum script_outcome verdict = meter_finish(&runtime->interpreter.meter);
+    if (verdict != SCRIPT_DONE)
+        return verdict;
+    if (status != 0) {
+        buf_append_slice(reply, slice_of_text("-ERR Error compiling script (new function): "));
+        replies_append_line(reply, lua_tostring(lua, -1));
+        buf_append_slice(reply, slice_of_text("\r\n"));
+        lua_pop(lua, 1);
+        return SCRIPT_FAILED;
+    }
+    struct compiled *script = memory_new(sizeof *script);
+    *script = (struct compiled){
+        .digest = *digest, .reference = luaL_ref(lua, LUA_REGISTRYINDEX), .flags = flags};
+    table_add(&runtime->scripts, &script->node, hash64(sha1_hex_slice(digest), 0));
+    return SCRIPT_DONE;
+}
+
+// --- lifetime
+
+struct runtime *runtime_new(struct clock clock)
+{
+    struct runtime *runtime = memory_zeroed(1, sizeof *runtime);
+    struct interpreter *interpreter = &runtime->interpreter;
+    table_init(&runtime->scripts);
+    buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
+    buf_init(&interpreter->words, WORDS_MAX * sizeof(struct slice));
+    lua_State *lua = interpreter->lua = meter_open(&interpreter->meter, clock);
+    sandbox_open(lua);
+    // Lua 5.1's parser does not protect the chunk's name from the collector (CVE-2025-49844).
+    lua_pushstring(lua, chunk_name);
+    lua_pushvalue(lua, STACK_GLOBALS);
+    lua_pushcclosure(lua, run_protected, 1);
+    lua_pushcfunction(lua, handle_error);
+    CHECK(lua_gettop(lua) == STACK_HANDLER);
+    return runtime;
+}
+
+void runtime_free(struct runtime *runtime)
+{
+    struct table_node *next = NULL;
+    for (struct table_node *node = table_first(&runtime->scripts); node != NULL; node = next) {
+        next = table_next(&runtime->scripts, node);
+        free(node);
+    }
+    table_release(&runtime->scripts);
+    lua_close(runtime->interpreter.lua);
+    buf_release(&runtime->interpreter.encoded);
+    buf_release(&runtime->interpreter.words);
+    free(runtime);
+}
+
+bool runtime_recycle(struct runtime *runtime)
+{
+    struct interpreter *interpreter = &runtime->interpreter;
+    if (interpreter->meter.verdict != SCRIPT_DONE || interpreter->is_reconfigured)
+        return false;
+    if (interpreter->encoded.capacity > SCRATCH_BYTES_KEPT) {
+        buf_release(&interpreter->encoded);
+        buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
+    }
+    // Lua's incremental collector keeps the heap below about twice the live memory.
+    if (interpreter->meter.heap_bytes <= 2 * (size_t)CACHE_BYTES_MAX)
+        return true;
+    lua_pushnil(interpreter->lua);
+    lua_setfield(interpreter->lua, STACK_GLOBALS, "KEYS");
+    lua_pushnil(interpreter->lua);
+    lua_setfield(interpreter->lua, STACK_GLOBALS, "ARGV");
+    (void)lua_gc(interpreter->lua, LUA_GCCOLLECT, 0);
+    return interpreter->meter.heap_bytes <= CACHE_BYTES_MAX;
+}

@@ -1,0 +1,27 @@
+// Compiles and runs scripts in one sandboxed interpreter, and caches the compiled functions.
+#ifndef BRUSIO_ADAPTER_LUA_RUNTIME_H
+#define BRUSIO_ADAPTER_LUA_RUNTIME_H
+
+#include "port/clock.h"
+#include "port/script.h"
+
+struct runtime;
+
+// The result must be released with runtime_free.
+struct runtime *runtime_new(struct clock clock);
+void runtime_free(struct runtime *runtime);
+
+// These functions implement those of struct script_engine_ops for one owner.
+bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, unsigned *flags);
+enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex *digest,
+                                 struct slice source, unsigned flags, struct script_budget *budget,
+                                 struct buf *reply);
+enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *digest,
+                                const struct script_call *call, struct script_budget *budget,
+                                struct buf *reply);
+
+// Releases the memory that the last script no longer needs. Returns false if the runtime must be
+// freed instead: a script was stopped or has changed a setting, or the cache has grown too large.
+bool runtime_recycle(struct runtime *runtime);
+
+#endif

@@ -1,0 +1,102 @@
+#include "adapter/lua/script_lua.h"
+
+#include "adapter/lua/runtime.h"
+#include "base/check.h"
+
+#include <stdlib.h>
+
+enum { OWNERS_MAX = 32 };
+
+struct place {
+    uint64_t owner;
+    uint64_t last_use;       // 0 if the place is free
+    struct runtime *runtime; // NULL if the place is free
+};
+
+struct engine {
+    struct clock clock;
+    uint64_t uses;
+    struct place places[OWNERS_MAX];
+};
+
+static struct place *find_place(struct engine *engine, uint64_t owner)
+{
+    for (size_t i = 0; i < OWNERS_MAX; i++) {
+        struct place *place = &engine->places[i];
+        if (place->runtime != NULL && place->owner == owner) {
+            place->last_use = ++engine->uses;
+            return place;
+        }
+    }
+    return NULL;
+}
+
+static void clear_place(struct place *place)
+{
+    if (place->runtime != NULL)
+        runtime_free(place->runtime);
+    *place = (struct place){0};
+}
+
+// Takes a free place, or the one that was least recently used.
+static struct place *add_place(struct engine *engine, uint64_t owner)
+{
+    struct place *place = &engine->places[0];
+    for (size_t i = 1; i < OWNERS_MAX; i++)
+        if (engine->places[i].last_use < place->last_use)
+            place = &engine->places[i];
+    clear_place(place);
+    *place = (struct place){owner, ++engine->uses, runtime_new(engine->clock)};
+    return place;
+}
+
+static bool find(void *self, const struct script_id *id, unsigned *flags)
+{
+    const struct place *place = find_place(self, id->owner);
+    return place != NULL && runtime_find(place->runtime, &id->digest, flags);
+}
+
+static enum script_outcome load(void *self, const struct script_id *id, struct slice source,
+                                unsigned flags, struct script_budget *budget, struct buf *reply)
+{
+    struct place *place = find_place(self, id->owner);
+    // Recycling comes first here, so that it cannot evict the new script.
+    if (place != NULL && !runtime_recycle(place->runtime))
+        clear_place(place);
+    if (place == NULL || place->runtime == NULL)
+        place = add_place(self, id->owner);
+    enum script_outcome outcome =
+        runtime_load(place->runtime, &id->digest, source, flags, budget, reply);
+    if (outcome != SCRIPT_DONE && !runtime_recycle(place->runtime))
+        clear_place(place);
+    return outcome;
+}
+
+static enum script_outcome run(void *self, const struct script_id *id,
+                               const struct script_call *call, struct script_budget *budget,
+                               struct buf *reply)
+{
+    struct place *place = find_place(self, id->owner);
+    CHECK(place != NULL);
+    enum script_outcome outcome = runtime_run(place->runtime, &id->digest, call, budget, reply);
+    if (!runtime_recycle(place->runtime))
+        clear_place(place);
+    return outcome;
+}
+
+struct script_engine script_lua_open(struct clock clock)
+{
+    static const struct script_engine_ops ops = {.find = find, .load = load, .run = run};
+    struct engine *engine = memory_zeroed(1, sizeof *engine);
+    engine->clock = clock;
+    return (struct script_engine){.ops = &ops, .self = engine};
+}
+
+void script_lua_close(struct script_engine *script_engine)
+{
+    struct engine *engine = script_engine->self;
+    for (size_t i = 0; engine != NULL && i < OWNERS_MAX; i++)
+        clear_place(&engine->places[i]);
+    free(engine);
+    *script_engine = (struct script_engine){0};
+}
