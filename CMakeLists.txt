@@ -116,7 +116,7 @@ function(brusio_folder target folder)
 endfunction()
 
 brusio_folder(base src/base)
-target_link_libraries(base PRIVATE PkgConfig::NETTLE PkgConfig::SODIUM ${UNISTRING})
+target_link_libraries(base PRIVATE PkgConfig::NETTLE PkgConfig::SODIUM ${UNISTRING} m)
 brusio_folder(model src/model base)
 brusio_folder(wire src/wire model)
 brusio_folder(port src/port base)

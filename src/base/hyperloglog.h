@@ -1,0 +1,40 @@
+// HyperLogLog counters in the string format of Redis, so that values can move between the two.
+//
+// A counter has 16,384 registers of 6 bits (Flajolet et al., 2007). Its string starts with a header
+// of 16 bytes: "HYLL", the encoding, three unused bytes, and a cached estimate in little-endian
+// order, whose highest bit marks it as stale. The registers follow in one of two encodings:
+//
+//   dense   all registers, packed from the lowest bit of each byte upwards
+//   sparse  runs of equal registers: 00xxxxxx is x + 1 zeros, 01xxxxxx yyyyyyyy is xy + 1 zeros,
+//           and 1vvvvvxx is x + 1 registers with the value v + 1
+#ifndef BRUSIO_BASE_HYPERLOGLOG_H
+#define BRUSIO_BASE_HYPERLOGLOG_H
+
+#include "base/slice.h"
+
+#define HYPERLOGLOG_REGISTERS 16384u
+#define HYPERLOGLOG_BYTES_MAX (16 + HYPERLOGLOG_REGISTERS * 6 / 8)
+
+// A decoded counter. A zeroed struct is empty.
+struct hyperloglog {
+    uint8_t registers[HYPERLOGLOG_REGISTERS];
+    bool is_dense; // as in Redis, a counter never returns to the sparse encoding
+};
+
+// Returns whether a string has the header of a counter, and the right length if it is dense.
+bool hyperloglog_is_valid(struct slice encoded);
+
+// Adds all elements of a valid string to `counter`. Returns false if the string is corrupt.
+bool hyperloglog_merge(struct hyperloglog *counter, struct slice encoded);
+
+// Returns whether the counter has changed.
+bool hyperloglog_add(struct hyperloglog *counter, struct slice element);
+
+// Estimates the number of distinct elements, with a standard error of 0.81%.
+uint64_t hyperloglog_estimate(const struct hyperloglog *counter);
+
+// The result points into `memory`. Its cached estimate is marked as stale.
+struct slice hyperloglog_encode(const struct hyperloglog *counter,
+                                uint8_t memory[HYPERLOGLOG_BYTES_MAX]);
+
+#endif

@@ -1,0 +1,454 @@
+// Commands that treat a string as an array of bits.
+#include "base/check.h"
+#include "base/integer.h"
+#include "core/command/bits.h"
+#include "core/command/command.h"
+
+#include <stdlib.h>
+
+// Redis accepts offsets below this limit. Writing beyond VALUE_BYTES_MAX fails the transaction.
+#define OFFSET_END (INT64_C(1) << 32)
+
+// A private copy of a string that a command changes.
+struct bitmap {
+    uint8_t *bytes;
+    size_t length;
+};
+
+// Copies the key's value and pads it to at least `length` bytes. The caller frees `out->bytes`.
+static bool bitmap_copy(struct call *call, const struct key *key, uint64_t length,
+                        struct bitmap *out)
+{
+    if (length > VALUE_BYTES_MAX) {
+        txn_fail(call->txn, ERR_TOO_LARGE);
+        return false;
+    }
+    out->length = length > key->value.length ? length : key->value.length;
+    out->bytes = memory_new(out->length);
+    uint8_t *end = out->bytes;
+    slice_copy_to(&end, key->value);
+    memset(end, 0, out->length - key->value.length);
+    return true;
+}
+
+static void bitmap_store(struct call *call, struct key *key, const struct bitmap *bitmap)
+{
+    key_put(call->txn, key, VALUE_STRING, slice_of(bitmap->bytes, bitmap->length), key->expiry_ms);
+}
+
+// Parses a bit offset. If `width` is not 0, "#n" stands for n times `width`.
+static bool read_offset(struct call *call, size_t i, unsigned width, uint64_t *out)
+{
+    struct slice text = call_argument(call, i);
+    bool is_index = width > 0 && slice_begins(text, slice_of_text("#"));
+    int64_t unit = is_index ? width : 1;
+    int64_t number = 0;
+    if (is_index)
+        text = slice_of(text.bytes + 1, text.length - 1);
+    if (!integer_read(text, &number) || number < 0 || number > (OFFSET_END - 1) / unit)
+        return call_error(call, "bit offset is not an integer or out of range");
+    *out = (uint64_t)(number * unit);
+    return true;
+}
+
+static void getbit(struct call *call)
+{
+    uint64_t offset = 0;
+    struct key key;
+    if (read_offset(call, 2, 0, &offset) && call_open(call, 1, VALUE_STRING, &key))
+        writer_integer(call->out, (int64_t)bits_get(key.value, offset, 1));
+}
+
+static void setbit(struct call *call)
+{
+    uint64_t offset = 0;
+    int64_t bit = 0;
+    struct key key;
+    struct bitmap bitmap;
+    if (!read_offset(call, 2, 0, &offset) ||
+        !call_integer_in(call, 3, 0, 1, "bit is not an integer or out of range", &bit) ||
+        !call_open(call, 1, VALUE_STRING, &key))
+        return;
+    int64_t former = (int64_t)bits_get(key.value, offset, 1);
+    bool changes = former != bit || offset / 8 >= key.value.length;
+    if (changes && bitmap_copy(call, &key, offset / 8 + 1, &bitmap)) {
+        bits_set(bitmap.bytes, offset, 1, (uint64_t)bit);
+        bitmap_store(call, &key, &bitmap);
+        key_notify(call->txn, &key, EVENT_SETBIT);
+        free(bitmap.bytes);
+    }
+    writer_integer(call->out, former);
+}
+
+// --- ranges
+
+// The inclusive range of BITCOUNT or BITPOS. A negative position counts from the end.
+struct range {
+    int64_t first;
+    int64_t last;
+    bool is_in_bits;
+};
+
+// Reads BYTE or BIT, if argument `i` exists.
+static bool read_unit(struct call *call, size_t i, struct range *range)
+{
+    range->is_in_bits = call_is(call, i, "bit");
+    return i >= call_count(call) || range->is_in_bits || call_is(call, i, "byte") ||
+           call_syntax_error(call);
+}
+
+static int64_t from_start(int64_t position, int64_t size)
+{
+    return position >= 0 ? position : position + size > 0 ? position + size : 0;
+}
+
+// Converts a range to bit offsets within the string. Returns false if it is empty.
+static bool resolve(struct range range, struct slice string, uint64_t *start, uint64_t *end)
+{
+    int64_t unit = range.is_in_bits ? 1 : 8;
+    int64_t size = (int64_t)string.length * 8 / unit;
+    int64_t first = from_start(range.first, size);
+    int64_t last = from_start(range.last, size);
+    last = last < size ? last : size - 1;
+    if (first > last)
+        return false;
+    *start = (uint64_t)(first * unit);
+    *end = (uint64_t)((last + 1) * unit);
+    return true;
+}
+
+// Like Redis 7.2, the next two commands check their ranges only if the key exists.
+static void bitcount(struct call *call)
+{
+    struct range range = {.last = -1};
+    struct key key;
+    uint64_t start = 0;
+    uint64_t end = 0;
+    if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    if (key.exists && (call_count(call) == 3 || call_count(call) > 5)) {
+        call_syntax_error(call);
+        return;
+    }
+    if (key.exists && call_count(call) > 2 &&
+        (!call_integer(call, 2, &range.first) || !call_integer(call, 3, &range.last)))
+        return;
+    bool is_empty = !key.exists || (range.first < 0 && range.first > range.last);
+    if (!is_empty && !read_unit(call, 4, &range))
+        return;
+    is_empty = is_empty || !resolve(range, key.value, &start, &end);
+    writer_integer(call->out, is_empty ? 0 : (int64_t)bits_count(key.value, start, end));
+}
+
+static bool read_bitpos_range(struct call *call, struct range *range)
+{
+    size_t count = call_count(call);
+    return (count <= 6 || call_syntax_error(call)) &&
+           (count < 4 || call_integer(call, 3, &range->first)) && read_unit(call, 5, range) &&
+           (count < 5 || call_integer(call, 4, &range->last));
+}
+
+static void bitpos(struct call *call)
+{
+    struct range range = {.last = -1};
+    struct key key;
+    int64_t bit = 0;
+    uint64_t start = 0;
+    uint64_t end = 0;
+    if (!call_integer(call, 2, &bit) ||
+        !call_integer_in(call, 2, 0, 1, "The bit argument must be 1 or 0.", &bit) ||
+        !call_open(call, 1, VALUE_STRING, &key) || (key.exists && !read_bitpos_range(call, &range)))
+        return;
+    if (!resolve(range, key.value, &start, &end)) {
+        writer_integer(call->out, !key.exists && bit == 0 ? 0 : -1);
+        return;
+    }
+    // Without an explicit end, the zeros that pad the string count too.
+    bool includes_padding = bit == 0 && call_count(call) < 5;
+    uint64_t found = bits_find(key.value, start, end, bit == 1);
+    writer_integer(call->out, found < end || includes_padding ? (int64_t)found : -1);
+}
+
+// --- BITOP
+
+enum bit_operation { BIT_AND, BIT_OR, BIT_XOR, BIT_NOT, BIT_OPERATION_COUNT };
+
+static uint64_t apply(enum bit_operation operation, uint64_t left, uint64_t right)
+{
+    return operation == BIT_AND   ? left & right
+           : operation == BIT_OR  ? left | right
+           : operation == BIT_XOR ? left ^ right
+                                  : ~right;
+}
+
+// Combines `source` into `result`. The shorter of the two counts as padded with zeros.
+static void combine(struct buf *result, enum bit_operation operation, struct slice source)
+{
+    if (source.length > result->length) {
+        size_t added = source.length - result->length;
+        memset(buf_extend(result, added), 0, added);
+    }
+    size_t i = 0;
+    for (uint64_t left, right; source.length - i >= sizeof left; i += sizeof left) {
+        memcpy(&left, result->bytes + i, sizeof left);
+        memcpy(&right, source.bytes + i, sizeof right);
+        left = apply(operation, left, right);
+        memcpy(result->bytes + i, &left, sizeof left);
+    }
+    for (; i < source.length; i++)
+        result->bytes[i] = (uint8_t)apply(operation, result->bytes[i], source.bytes[i]);
+    if (operation == BIT_AND && i < result->length)
+        memset(result->bytes + i, 0, result->length - i);
+}
+
+static bool combine_sources(struct call *call, enum bit_operation operation, struct buf *result)
+{
+    struct key source;
+    size_t read_bytes = 0;
+    for (size_t i = 3; i < call_count(call); i++) {
+        if (!call_open(call, i, VALUE_STRING, &source))
+            return false;
+        combine(result, i == 3 && operation == BIT_AND ? BIT_OR : operation, source.value);
+        // The transaction counts a key only once, however often it is named.
+        read_bytes += operation == BIT_AND ? result->length : source.value.length;
+        if (read_bytes > TXN_READ_BYTES_MAX)
+            txn_fail(call->txn, ERR_TOO_LARGE);
+    }
+    return true;
+}
+
+static void store_result(struct call *call, struct slice result)
+{
+    struct key destination;
+    (void)key_stat(call->txn, call_argument(call, 2), &destination);
+    if (result.length > 0) {
+        key_put(call->txn, &destination, VALUE_STRING, result, 0);
+        key_notify(call->txn, &destination, EVENT_SET);
+    } else if (key_remove(call->txn, &destination)) {
+        key_notify(call->txn, &destination, EVENT_DEL);
+    }
+    writer_integer(call->out, (int64_t)result.length);
+}
+
+static void bitop(struct call *call)
+{
+    static const char *const names[] = {"and", "or", "xor", "not"};
+    enum bit_operation operation = BIT_AND;
+    while (operation < BIT_OPERATION_COUNT && !call_is(call, 1, names[operation]))
+        operation++;
+    struct buf result;
+    buf_init(&result, VALUE_BYTES_MAX);
+    if (operation == BIT_OPERATION_COUNT)
+        call_syntax_error(call);
+    else if (operation == BIT_NOT && call_count(call) != 4)
+        call_error(call, "BITOP NOT must be called with a single source key.");
+    else if (combine_sources(call, operation, &result))
+        store_result(call, buf_slice(&result));
+    buf_release(&result);
+}
+
+// --- BITFIELD
+
+__extension__ typedef __int128 wide_integer;
+
+enum field_action { FIELD_GET, FIELD_SET, FIELD_INCRBY };
+enum overflow { OVERFLOW_WRAP, OVERFLOW_SATURATE, OVERFLOW_FAIL };
+
+struct field {
+    enum field_action action;
+    enum overflow overflow;
+    bool is_signed;
+    unsigned width;
+    uint64_t offset;
+    int64_t operand;
+};
+
+struct fields {
+    struct field *items;
+    size_t count;
+    uint64_t written_length; // the length that the string needs for all writes; 0 without writes
+};
+
+static bool read_type(struct call *call, size_t i, struct field *field)
+{
+    struct slice text = call_argument(call, i);
+    int64_t width = 0;
+    field->is_signed = slice_begins(text, slice_of_text("i"));
+    if ((!field->is_signed && !slice_begins(text, slice_of_text("u"))) ||
+        !integer_read(slice_of(text.bytes + 1, text.length - 1), &width) || width < 1 ||
+        width > (field->is_signed ? 64 : 63))
+        return call_error(call, "Invalid bitfield type. Use something like i16 u8. Note that u64 "
+                                "is not supported but i64 is.");
+    field->width = (unsigned)width;
+    return true;
+}
+
+static bool read_overflow(struct call *call, size_t i, enum overflow *out)
+{
+    *out = call_is(call, i, "sat")    ? OVERFLOW_SATURATE
+           : call_is(call, i, "fail") ? OVERFLOW_FAIL
+                                      : OVERFLOW_WRAP;
+    return *out != OVERFLOW_WRAP || call_is(call, i, "wrap") ||
+           call_error(call, "Invalid OVERFLOW type specified");
+}
+
+static bool read_fields(struct call *call, struct fields *fields)
+{
+    struct field field = {0};
+    for (size_t i = 2; i < call_count(call);) {
+        size_t left = call_count(call) - i - 1;
+        if (call_is(call, i, "overflow") && left >= 1) {
+            if (!read_overflow(call, i + 1, &field.overflow))
+                return false;
+            i += 2;
+            continue;
+        }
+        bool writes = (call_is(call, i, "set") || call_is(call, i, "incrby")) && left >= 3;
+        if (!writes && (!call_is(call, i, "get") || left < 2))
+            return call_syntax_error(call);
+        field.action = !writes ? FIELD_GET : call_is(call, i, "set") ? FIELD_SET : FIELD_INCRBY;
+        if (!read_type(call, i + 1, &field) ||
+            !read_offset(call, i + 2, field.width, &field.offset) ||
+            (writes && !call_integer(call, i + 3, &field.operand)))
+            return false;
+        uint64_t length = (field.offset + field.width + 7) / 8;
+        if (writes && length > fields->written_length)
+            fields->written_length = length;
+        fields->items[fields->count++] = field;
+        i += writes ? 4 : 3;
+    }
+    return true;
+}
+
+static int64_t field_get(const struct field *field, struct slice string)
+{
+    uint64_t sign = field->is_signed ? UINT64_C(1) << (field->width - 1) : 0;
+    return (int64_t)((bits_get(string, field->offset, field->width) ^ sign) - sign);
+}
+
+// Applies SET or INCRBY and writes its reply. Returns false if it overflows with OVERFLOW FAIL.
+static bool field_write(const struct field *field, struct bitmap *bitmap, struct writer *out)
+{
+    struct slice string = slice_of(bitmap->bytes, bitmap->length);
+    wide_integer most = ((wide_integer)1 << (field->width - field->is_signed)) - 1;
+    wide_integer least = field->is_signed ? -most - 1 : 0;
+    int64_t former = field_get(field, string);
+    wide_integer value = field->operand;
+    if (field->action == FIELD_INCRBY)
+        value += former;
+    else if (!field->is_signed)
+        value = (uint64_t)field->operand; // as in Redis, a negative value counts as too large
+    bool overflows = value < least || value > most;
+    if (overflows && field->overflow == OVERFLOW_FAIL) {
+        writer_null(out);
+        return false;
+    }
+    if (overflows && field->overflow == OVERFLOW_SATURATE)
+        value = value < least ? least : most;
+    bits_set(bitmap->bytes, field->offset, field->width, (uint64_t)value);
+    writer_integer(out, field->action == FIELD_SET ? former : field_get(field, string));
+    return true;
+}
+
+static void write_fields(struct call *call, struct key *key, const struct fields *fields)
+{
+    struct bitmap bitmap;
+    if (!bitmap_copy(call, key, fields->written_length, &bitmap))
+        return;
+    struct slice string = slice_of(bitmap.bytes, bitmap.length);
+    bool has_grown = bitmap.length > key->value.length;
+    bool has_changed = false;
+    for (size_t i = 0; i < fields->count; i++) {
+        const struct field *field = &fields->items[i];
+        int64_t former = field_get(field, string);
+        if (field->action == FIELD_GET)
+            writer_integer(call->out, former);
+        else if (field_write(field, &bitmap, call->out))
+            has_changed |= has_grown || field_get(field, string) != former;
+    }
+    if (has_grown || has_changed)
+        bitmap_store(call, key, &bitmap);
+    if (has_changed)
+        key_notify(call->txn, key, EVENT_SETBIT);
+    free(bitmap.bytes);
+}
+
+static void run_fields(struct call *call, const struct fields *fields)
+{
+    struct key key;
+    if (fields->written_length > 0 && (call->command->flags & WRITES) == 0) {
+        call_error(call, "BITFIELD_RO only supports the GET subcommand");
+        return;
+    }
+    if (!call_open(call, 1, VALUE_STRING, &key))
+        return;
+    writer_array(call->out, fields->count);
+    if (fields->written_length > 0) {
+        write_fields(call, &key, fields);
+        return;
+    }
+    for (size_t i = 0; i < fields->count; i++)
+        writer_integer(call->out, field_get(&fields->items[i], key.value));
+}
+
+static void bitfield(struct call *call)
+{
+    struct fields fields = {.items = memory_new(call_count(call) / 3 * sizeof *fields.items)};
+    if (read_fields(call, &fields))
+        run_fields(call, &fields);
+    free(fields.items);
+}
+
+const struct command bitmap_commands[] = {
+    {"bitcount",
+     bitcount,
+     -2,
+     READS,
+     {1, 1, 1},
+     .syntax = "key [start end [BYTE|BIT]]",
+     .summary = "Count the set bits of a string"},
+    {"bitfield",
+     bitfield,
+     -2,
+     WRITES | GROWS,
+     {1, 1, 1},
+     .syntax = "key [GET type offset|SET type offset value|INCRBY type offset increment|OVERFLOW "
+               "WRAP|SAT|FAIL ...]",
+     .summary = "Read and write integers of any width in a string"},
+    {"bitfield_ro",
+     bitfield,
+     -2,
+     READS,
+     {1, 1, 1},
+     .syntax = "key [GET type offset ...]",
+     .summary = "Read integers of any width in a string"},
+    {"bitop",
+     bitop,
+     -4,
+     WRITES | GROWS,
+     {2, -1, 1},
+     .syntax = "AND|OR|XOR|NOT destination key [key ...]",
+     .summary = "Combine strings bit by bit and store the result"},
+    {"bitpos",
+     bitpos,
+     -3,
+     READS,
+     {1, 1, 1},
+     .syntax = "key bit [start [end [BYTE|BIT]]]",
+     .summary = "Find the first set or clear bit of a string"},
+    {"getbit",
+     getbit,
+     3,
+     READS,
+     {1, 1, 1},
+     .syntax = "key offset",
+     .summary = "Return one bit of a string"},
+    {"setbit",
+     setbit,
+     4,
+     WRITES | GROWS,
+     {1, 1, 1},
+     .syntax = "key offset bit",
+     .summary = "Set or clear one bit of a string"},
+    {NULL},
+};

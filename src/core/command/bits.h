@@ -1,0 +1,19 @@
+// Reads and writes the bits of a string. Bit 0 is the highest bit of the first byte, and the string
+// counts as padded with zeros.
+#ifndef BRUSIO_CORE_COMMAND_BITS_H
+#define BRUSIO_CORE_COMMAND_BITS_H
+
+#include "base/slice.h"
+
+// Returns `width` bits, at most 64, that start at `offset`.
+uint64_t bits_get(struct slice string, uint64_t offset, unsigned width);
+// Stores the lowest `width` bits of `value`. The string must be long enough.
+void bits_set(uint8_t *string, uint64_t offset, unsigned width, uint64_t value);
+
+// The next two functions look at the bits from `start` up to `end`, which is excluded. These bits
+// must lie within the string.
+uint64_t bits_count(struct slice string, uint64_t start, uint64_t end);
+// Returns the offset of the first bit that equals `wanted`, or `end` if there is none.
+uint64_t bits_find(struct slice string, uint64_t start, uint64_t end, bool wanted);
+
+#endif
