@@ -2,6 +2,9 @@
 
 #include "base/text.h"
 
+// This flag shares a byte with the role.
+#define SCRIPTS_BIT 0x80u
+
 static const char *const names[ROLE_COUNT] = {[ROLE_NONE] = "none",
                                               [ROLE_READ] = "read",
                                               [ROLE_WRITE] = "write",
@@ -62,7 +65,7 @@ bool permit_has_keyspace(const struct permit *permit, uint32_t id)
 void permit_encode(struct buf *out, const struct permit *permit)
 {
     buf_append_counted(out, slice_of_text(permit->name));
-    buf_append_u8(out, (uint8_t)permit->role);
+    buf_append_u8(out, (uint8_t)(permit->role | (permit->has_scripts ? SCRIPTS_BIT : 0)));
     buf_append(out, permit->sum.bytes, SHA256_BYTES);
     buf_append_varint(out, permit->made_ms);
     buf_append_u8(out, permit->keyspace_count);
@@ -79,6 +82,8 @@ void permit_decode(struct cursor *in, struct permit *out)
     if (!in->failed)
         memcpy(out->name, name.bytes, name.length);
     uint8_t role = cursor_u8(in);
+    out->has_scripts = (role & SCRIPTS_BIT) != 0;
+    role &= (uint8_t)~SCRIPTS_BIT;
     out->role = role < ROLE_COUNT ? (enum role)role : ROLE_NONE;
     struct slice sum = cursor_bytes(in, SHA256_BYTES);
     if (!in->failed)

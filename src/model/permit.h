@@ -7,6 +7,7 @@
 #define BRUSIO_MODEL_PERMIT_H
 
 #include "base/buf.h"
+#include "base/level.h"
 #include "base/sha256.h"
 #include "model/record.h"
 
@@ -21,6 +22,7 @@ enum role { ROLE_NONE, ROLE_READ, ROLE_WRITE, ROLE_DRILL, ROLE_ADMIN, ROLE_COUNT
 struct permit {
     char name[PERMIT_NAME_BYTES_MAX + 1];
     enum role role;
+    bool has_scripts;  // see permit_allows_scripts
     struct sha256 sum; // hash of the API token
     uint64_t made_ms;  // creation time, UTC
     // Ids of the keyspaces that the token can access. An empty list means all keyspaces.
@@ -49,6 +51,18 @@ bool permit_is_valid(const struct permit *permit);
 static inline bool permit_is_limited(const struct permit *permit)
 {
     return permit->keyspace_count > 0 || permit->prefix_bytes > 0;
+}
+
+// Returns whether the token may run Lua scripts. A script has the token's role and scope.
+static inline bool permit_allows_scripts(const struct permit *permit)
+{
+    return permit->has_scripts || permit->role == ROLE_ADMIN;
+}
+
+// Returns the lowest cluster version that can store the token.
+static inline enum level permit_level(const struct permit *permit)
+{
+    return permit->has_scripts ? LEVEL_SHARDS : LEVEL_PERMITS;
 }
 
 static inline struct slice permit_prefix(const struct permit *permit)

@@ -187,7 +187,7 @@ enum level request_level(const struct request *request)
     if (request->kind == REQUEST_CHANGE && request->change.sets_primaries)
         return LEVEL_GROUPS;
     if (request->kind == REQUEST_CHANGE && is_of_permit(&request->change))
-        return LEVEL_PERMITS;
+        return permit_level(&request->change.permit);
     if (request->kind == REQUEST_CHANGE && request->change.kind == CHANGE_KEYSPACE_DELETE)
         return LEVEL_DELETIONS;
     if (request->kind == REQUEST_CHANGE && request->change.kind == CHANGE_COUNTERS)

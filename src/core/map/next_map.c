@@ -380,7 +380,7 @@ static enum err check_permit(const struct cluster_map *map, const struct permit 
 {
     if (!permit_is_valid(permit))
         return ERR_INVALID;
-    if (!cluster_map_speaks(map, LEVEL_PERMITS))
+    if (!cluster_map_speaks(map, permit_level(permit)))
         return ERR_NOT_YET;
     if (has_permit(map, permit))
         return ERR_OK;

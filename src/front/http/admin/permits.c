@@ -49,6 +49,8 @@ static void put_permit(json_t *object, const struct cluster_map *map, const stru
     members_put(object, "name", json_string(permit->name));
     members_put(object, "role", json_string(role_name(permit->role)));
     members_put(object, "made", members_new_time(permit->made_ms));
+    if (permit->has_scripts)
+        members_put(object, "scripts", json_true());
     permits_put_scope(object, map, permit);
 }
 
@@ -197,7 +199,8 @@ static enum err take_imported(const json_t *fields, struct permit *permit, struc
 static enum err take_permit(const struct cluster_map *map, const json_t *fields,
                             struct permit *permit, struct errmsg *problem)
 {
-    static const char *const known[] = {"name", "role", "keyspaces", "prefix", "sha256", "made"};
+    static const char *const known[] = {"name",    "role",   "keyspaces", "prefix",
+                                        "scripts", "sha256", "made"};
     struct slice name;
     struct slice role;
     enum err error = members_only(fields, known, sizeof known / sizeof *known, problem);
@@ -216,6 +219,8 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
         error = take_keyspaces(map, fields, permit, problem);
     if (error == ERR_OK)
         error = take_prefix(fields, permit, problem);
+    if (error == ERR_OK && members_have(fields, "scripts"))
+        error = members_boolean(fields, "scripts", &permit->has_scripts, problem);
     if (error == ERR_OK)
         error = take_imported(fields, permit, problem);
     if (error != ERR_OK)
