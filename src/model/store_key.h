@@ -28,6 +28,7 @@ enum system_tag {
     SYSTEM_DONE = 1,    // the result of a write that had an idempotency key
     SYSTEM_GARBAGE = 2, // pages of a collection that are to be deleted
     SYSTEM_STAGING = 3, // a collection that is being restored
+    SYSTEM_SCRIPT = 4,  // the body of a Lua script
     SYSTEM_SPANS = 0x80,
     SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a collection whose pages are not in its key's slot
     SYSTEM_FLUSH = SYSTEM_SPANS | 1       // the last FLUSHDB, until its keys have been removed

@@ -73,6 +73,8 @@ struct script_engine_ops {
     enum script_outcome (*run)(void *engine, const struct script_id *id,
                                const struct script_call *call, struct script_budget *budget,
                                struct buf *reply);
+    // Empties the cache.
+    void (*clear)(void *engine);
 };
 
 struct script_engine {

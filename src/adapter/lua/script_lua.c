@@ -84,19 +84,26 @@ static enum script_outcome run(void *self, const struct script_id *id,
     return outcome;
 }
 
+static void clear(void *self)
+{
+    struct engine *engine = self;
+    for (size_t i = 0; i < OWNERS_MAX; i++)
+        clear_place(&engine->places[i]);
+}
+
 struct script_engine script_lua_open(struct clock clock)
 {
-    static const struct script_engine_ops ops = {.find = find, .load = load, .run = run};
+    static const struct script_engine_ops ops = {
+        .find = find, .load = load, .run = run, .clear = clear};
     struct engine *engine = memory_zeroed(1, sizeof *engine);
     engine->clock = clock;
     return (struct script_engine){.ops = &ops, .self = engine};
 }
 
-void script_lua_close(struct script_engine *script_engine)
+void script_lua_close(struct script_engine *engine)
 {
-    struct engine *engine = script_engine->self;
-    for (size_t i = 0; engine != NULL && i < OWNERS_MAX; i++)
-        clear_place(&engine->places[i]);
-    free(engine);
-    *script_engine = (struct script_engine){0};
+    if (engine->self != NULL)
+        clear(engine->self);
+    free(engine->self);
+    *engine = (struct script_engine){0};
 }

@@ -36,6 +36,7 @@ struct call_effects {
     bool is_blocked;      // set by call_block
     uint64_t timeout_ms;  // of the blocked command; 0 means no timeout
     struct buf retry;     // the encoded command of call_block_as; empty if there is none
+    uint64_t script_us;   // the time that the transaction's scripts have taken
     struct slice missing; // the attachment that the gateway must send; empty if there is none
 };
 

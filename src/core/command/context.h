@@ -4,9 +4,11 @@
 #define BRUSIO_CORE_COMMAND_CONTEXT_H
 
 #include "core/command/command.h"
+#include "core/command/scripts.h"
 
 struct command_context {
     struct command_table table;
+    struct scripts scripts;
 };
 
 #endif

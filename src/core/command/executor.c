@@ -58,3 +58,9 @@ void executor_close(struct executor *executor)
     free(executor->context);
     executor->context = NULL;
 }
+
+struct scripts *executor_scripts(const struct executor *executor)
+{
+    struct command_context *context = executor->context;
+    return &context->scripts;
+}

@@ -66,6 +66,7 @@ static enum err run_transaction(struct runner *runner)
     struct buf *out = &runner->out.bytes;
     size_t start = result_begin(out);
     buf_clear(&runner->effects.messages);
+    runner->effects.script_us = 0;
     struct result result = {.kind = run_commands(runner)};
     result.messages = buf_slice(&runner->effects.messages);
     result.timeout_ms = runner->effects.timeout_ms;

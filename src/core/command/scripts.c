@@ -1,0 +1,171 @@
+#include "core/command/scripts.h"
+
+#include "base/hash.h"
+
+enum {
+    BUDGET_US_PER_LEASE_MS = 200,
+    SHARE_US_PER_MS = 750,
+    // Scripts wait while their debt exceeds this part of the budget.
+    DEBT_DIVISOR = 16,
+    QUOTED_BYTES_MAX = 64
+};
+
+// --- time
+
+static uint64_t limit_us(const struct scripts *scripts)
+{
+    return (uint64_t)scripts->lease_ms * BUDGET_US_PER_LEASE_MS;
+}
+
+static void repay_debt(struct scripts *scripts, uint64_t now_ms)
+{
+    uint64_t elapsed_ms = now_ms > scripts->repaid_ms ? now_ms - scripts->repaid_ms : 0;
+    uint64_t share_us = elapsed_ms * SHARE_US_PER_MS;
+    scripts->debt_us = scripts->debt_us > share_us ? scripts->debt_us - share_us : 0;
+    scripts->repaid_ms = now_ms;
+}
+
+static struct script_budget open_budget(const struct scripts *scripts, const struct call *call)
+{
+    uint64_t used_us = call->effects->script_us;
+    return (struct script_budget){.limit_us = limit_us(scripts),
+                                  .used_us = used_us,
+                                  .used_steps = used_us * SCRIPT_STEPS_PER_US};
+}
+
+// Books the time that the engine has used. Returns whether it succeeded.
+static bool close_budget(struct scripts *scripts, struct call *call,
+                         const struct script_budget *budget, enum script_outcome outcome)
+{
+    uint64_t counted_us = (budget->used_steps + SCRIPT_STEPS_PER_US - 1) / SCRIPT_STEPS_PER_US;
+    uint64_t used_us = counted_us > budget->used_us ? counted_us : budget->used_us;
+    // A library function may be charged in advance for far more work than the budget allows.
+    used_us = used_us <= budget->limit_us ? used_us : budget->limit_us + 1;
+    scripts->debt_us += used_us - call->effects->script_us;
+    call->effects->script_us = used_us;
+    if (outcome > SCRIPT_FAILED || used_us > budget->limit_us)
+        txn_fail(call->txn, ERR_SCRIPT_LIMIT); // after SCRIPT_CANCELED the earlier error remains
+    return outcome == SCRIPT_DONE && call->txn->error == ERR_OK;
+}
+
+bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,
+                   struct script_id *id)
+{
+    if (scripts->engine.ops == NULL)
+        return call_error(call, "this node cannot run scripts");
+    repay_debt(scripts, call->txn->setting.now_ms);
+    if (call->effects->script_us == 0 && scripts->debt_us > limit_us(scripts) / DEBT_DIVISOR)
+        txn_fail(call->txn, ERR_BUSY);
+    *id = (struct script_id){.owner = hash64(call->caller->name, 0), .digest = *digest};
+    return call->txn->error == ERR_OK;
+}
+
+// --- the shebang line
+
+// Removes the text up to the next separator from `rest` and returns it.
+static struct slice take_word(struct slice *rest, const char *separators)
+{
+    size_t length = 0;
+    while (length < rest->length &&
+           (rest->bytes[length] == '\0' || strchr(separators, rest->bytes[length]) == NULL))
+        length++;
+    struct slice word = slice_of(rest->bytes, length);
+    length += length < rest->length;
+    *rest = slice_of(rest->bytes + length, rest->length - length);
+    return word;
+}
+
+static bool refuse_word(struct call *call, const char *problem, struct slice word)
+{
+    int length = word.length < QUOTED_BYTES_MAX ? (int)word.length : QUOTED_BYTES_MAX;
+    writer_error(call->out, "ERR %s: %.*s", problem, length, (const char *)word.bytes);
+    return false;
+}
+
+static bool read_flags(struct call *call, struct slice list, unsigned *flags)
+{
+    // The flags with the value 0 concern Redis Cluster and stale replicas.
+    static const struct {
+        const char *name;
+        unsigned flag;
+    } known[] = {{"no-writes", SCRIPT_NO_WRITES},
+                 {"allow-oom", SCRIPT_ALLOW_OOM},
+                 {"allow-stale", 0},
+                 {"no-cluster", 0},
+                 {"allow-cross-slot-keys", 0}};
+    const size_t count = sizeof known / sizeof *known;
+    while (list.length > 0) {
+        struct slice name = take_word(&list, ",");
+        size_t i = 0;
+        while (i < count && !slice_equal(name, slice_of_text(known[i].name)))
+            i++;
+        if (i == count)
+            return refuse_word(call, "Unexpected flag in script shebang", name);
+        *flags |= known[i].flag;
+    }
+    return true;
+}
+
+// Removes the shebang from `body`, if it has one. The line break stays, to keep the line numbers.
+static bool read_shebang(struct call *call, struct slice *body, unsigned *flags)
+{
+    static const char spaces[] = " \t\r";
+    const struct slice option = slice_of_text("flags=");
+    *flags = 0;
+    if (!slice_begins(*body, slice_of_text("#!")))
+        return true;
+    const uint8_t *end = memchr(body->bytes, '\n', body->length);
+    if (end == NULL)
+        return call_error(call, "Invalid script shebang");
+    struct slice line = slice_of(body->bytes, (size_t)(end - body->bytes));
+    *body = slice_of(end, body->length - line.length);
+    *flags = SCRIPT_HAS_SHEBANG;
+    struct slice word = take_word(&line, spaces);
+    if (!slice_equal(word, slice_of_text("#!lua")))
+        return refuse_word(call, "Unexpected engine in script shebang", word);
+    while (line.length > 0) {
+        word = take_word(&line, spaces);
+        if (word.length == 0)
+            continue;
+        if (!slice_begins(word, option))
+            return refuse_word(call, "Unknown lua shebang option", word);
+        struct slice list = slice_of(word.bytes + option.length, word.length - option.length);
+        if (!read_flags(call, list, flags))
+            return false;
+    }
+    return true;
+}
+
+// --- the engine
+
+void scripts_forget(struct scripts *scripts)
+{
+    if (scripts->engine.ops != NULL)
+        scripts->engine.ops->clear(scripts->engine.self);
+}
+
+bool scripts_find(const struct scripts *scripts, const struct script_id *id, unsigned *flags)
+{
+    return scripts->engine.ops->find(scripts->engine.self, id, flags);
+}
+
+bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,
+                     struct slice body, unsigned *flags)
+{
+    if (!read_shebang(call, &body, flags))
+        return false;
+    struct script_budget budget = open_budget(scripts, call);
+    const struct script_engine *engine = &scripts->engine;
+    return close_budget(
+        scripts, call, &budget,
+        engine->ops->load(engine->self, id, body, *flags, &budget, &call->out->bytes));
+}
+
+void scripts_run(struct scripts *scripts, struct call *call, const struct script_id *id,
+                 const struct script_call *script)
+{
+    struct script_budget budget = open_budget(scripts, call);
+    const struct script_engine *engine = &scripts->engine;
+    (void)close_budget(scripts, call, &budget,
+                       engine->ops->run(engine->self, id, script, &budget, &call->out->bytes));
+}

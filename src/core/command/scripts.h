@@ -1,0 +1,51 @@
+// Compiles and runs scripts with the process's script engine, and rations their time.
+//
+// Scripts run on the event loop, which must also renew the node's lease. Two limits protect it:
+//  1. The scripts of one transaction may take a fifth of the lease. A transaction that exceeds this
+//     budget fails with ERR_SCRIPT_LIMIT and has no effect.
+//  2. All scripts together may take three quarters of the node's time. Beyond that share, a
+//     transaction fails with ERR_BUSY before its first script starts, and runs again later.
+#ifndef BRUSIO_CORE_COMMAND_SCRIPTS_H
+#define BRUSIO_CORE_COMMAND_SCRIPTS_H
+
+#include "core/command/call.h"
+#include "port/script.h"
+
+// After SCRIPT FLUSH, the gateway publishes a message on this channel. Every node that receives it
+// calls scripts_forget.
+#define SCRIPTS_FLUSH_CHANNEL "__brusio__:script-flush"
+
+// The flags of a script's first line, such as "#!lua flags=no-writes".
+enum script_flag {
+    SCRIPT_HAS_SHEBANG = 1 << 0,
+    SCRIPT_NO_WRITES = 1 << 1,
+    SCRIPT_ALLOW_OOM = 1 << 2
+};
+
+// A zeroed struct has no engine, and refuses all scripts.
+struct scripts {
+    struct script_engine engine; // borrowed
+    uint32_t lease_ms;
+    uint64_t debt_us;   // the time that scripts have taken beyond their share
+    uint64_t repaid_ms; // UTC; when the debt was last reduced
+};
+
+// Empties the engine's cache.
+void scripts_forget(struct scripts *scripts);
+
+// The next functions write the error reply or fail the transaction before they return false.
+
+// Checks that a script may start now, and names it on behalf of the caller.
+bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,
+                   struct script_id *id);
+
+// Returns whether the script is compiled, and its flags. Writes no reply.
+bool scripts_find(const struct scripts *scripts, const struct script_id *id, unsigned *flags);
+// Compiles a script that scripts_find did not find.
+bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,
+                     struct slice body, unsigned *flags);
+// Runs a compiled script and writes its reply.
+void scripts_run(struct scripts *scripts, struct call *call, const struct script_id *id,
+                 const struct script_call *script);
+
+#endif
