@@ -35,7 +35,8 @@ static void add_keyspaces(struct grid *grid, const json_t *token)
 
 static void print_list(const struct session *session, const json_t *tokens)
 {
-    static const char *const titles[] = {"NAME", "ROLE", "KEYSPACES", "PREFIX", "CREATED"};
+    static const char *const titles[] = {"NAME",   "ROLE",    "KEYSPACES",
+                                         "PREFIX", "CREATED", "SCRIPTS"};
     struct grid grid;
     if (json_array_size(tokens) == 0) {
         printf("there are no named tokens; use 'brusio tokens create' to create one\n");
@@ -50,6 +51,9 @@ static void print_list(const struct session *session, const json_t *tokens)
         add_keyspaces(&grid, token);
         grid_add_bytes(&grid, slice_of_text(prefix[0] != '\0' ? prefix : "-"));
         grid_add_bytes(&grid, slice_of_text(text_of(token, "made")));
+        bool has_scripts = json_is_true(json_object_get(token, "scripts")) ||
+                           strcmp(text_of(token, "role"), "admin") == 0;
+        grid_add_bytes(&grid, slice_of_text(has_scripts ? "yes" : "no"));
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
@@ -95,6 +99,8 @@ static json_t *request_body(const struct session *session)
         json_object_set_new(body, "keyspaces", split(options->text[OPTION_KEYSPACE]));
     if (body != NULL && options_have(options, OPTION_PREFIX))
         json_object_set_new(body, "prefix", json_string(options->text[OPTION_PREFIX]));
+    if (body != NULL && options_have(options, OPTION_SCRIPTS))
+        json_object_set_new(body, "scripts", json_true());
     return body;
 }
 

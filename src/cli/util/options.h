@@ -73,6 +73,7 @@ enum option_id {
     OPTION_SINCE,
     OPTION_TTL,
     OPTION_ROLE,
+    OPTION_SCRIPTS,
     OPTION_REPLACE,
     OPTION_DRY_RUN,
     OPTION_NAME,

@@ -94,6 +94,7 @@ interface NamedToken {
     made: string;
     keyspaces?: string[];
     prefix?: string;
+    scripts?: boolean;
 }
 
 interface Placement {

@@ -14,10 +14,10 @@ const ROLES = {
 };
 
 /** @param {{token: NamedToken, onRevoked: () => void}} props */
-function TokenRow({ token: { name, role, made, keyspaces, prefix }, onRevoked }) {
+function TokenRow({ token: { name, role, made, keyspaces, prefix, scripts }, onRevoked }) {
     const scope = `${keyspaces?.join(", ") ?? "all keyspaces"}${prefix ? `, keys that start with “${prefix}”` : ""}`;
     return html`<li class="row"><strong>${name}</strong><span class="state quiet">${role}</span>
-        <span class="quiet">${scope} · created <${RelativeTime} time=${made} /></span>
+        <span class="quiet">${scope}${scripts ? " · runs scripts" : ""} · created <${RelativeTime} time=${made} /></span>
         <${ConfirmButton} name=${`Revoke token ${name}`} title=${`Revoke the token ${name}?`} verb="Revoke" action=${() => request("DELETE", `${PATH}/${name}`).then(onRevoked)}>
             <p>Programs and browsers that use this token will lose access at once. This cannot be undone.</p>
         <//></li>`;
@@ -33,6 +33,7 @@ function NewToken({ keyspaces, onCreated }) {
             role: data.get("role"),
             keyspaces: data.has("keyspaces") ? data.getAll("keyspaces") : undefined,
             prefix: fieldOf(data, "prefix") || undefined,
+            scripts: data.has("scripts") || undefined,
         };
         setCreated(await (await request("POST", PATH, { json })).json());
         onCreated();
@@ -45,6 +46,7 @@ function NewToken({ keyspaces, onCreated }) {
                 <label>Only keys with this prefix <input name="prefix" autocomplete="off" /></label>
             </div>
             <${CheckBoxes} legend="Only these keyspaces" name="keyspaces" values=${keyspaces} />
+            <p><label><input type="checkbox" name="scripts" /> Allow Lua scripts from Redis clients</label></p>
             <p><button class="primary">Create token</button></p>
         <//>
         ${created && html`<div role="status"><${CopyField} label=${`Token ${created.name}`} value=${created.token} /><p>Copy the token now. It is not shown again.</p></div>`}
