@@ -1,5 +1,6 @@
 #include "sim/cluster/sim_node.h"
 
+#include "adapter/lua/script_lua.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "sim/cluster/cluster_sim.h"
@@ -214,6 +215,7 @@ static void drop_process(struct sim_node *node)
     while (!list_empty(&node->kept))
         kept_free(node, LIST_ITEM(node->kept.next, struct kept, link));
     host_free(node->host);
+    script_lua_close(&node->script_engine);
     node->host = NULL;
     node->state = SIM_NODE_DEAD;
     node->epoch_seen = 0;
@@ -318,12 +320,14 @@ static enum err open_host(struct sim_node *node)
     struct host_ports ports = {.data = store_sim_open(node->data, on_data_done, node),
                                .voter = store_sim_open(node->voter, on_voter_done, node),
                                .clock = clock_sim_port(node->clock)};
+    config.script_engine = node->script_engine = script_lua_open(ports.clock);
     struct errmsg detail;
     enum err error = host_new(&config, &ports, &node->host, &detail);
     if (error == ERR_OK)
         return ERR_OK;
     cluster_sim_trace(cluster, "node %u cannot start: %s", node->index + 1, detail.text);
     node->host = NULL;
+    script_lua_close(&node->script_engine);
     store_sim_crash(node->data, 0);
     store_sim_crash(node->voter, 0);
     return error;

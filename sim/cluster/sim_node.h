@@ -37,6 +37,7 @@ struct sim_node {
     struct store_sim *data;
     struct store_sim *voter;
     struct clock_sim *clock;
+    struct script_engine script_engine;
     struct host *host; // NULL while dead
     enum sim_node_state state;
     uint64_t turn;       // the event that ends its turn, TIMELINE_NO_EVENT without one

@@ -53,6 +53,20 @@ static void first_map(const struct node_config *config, const struct identity *i
                    config->lease_ms, out);
 }
 
+static void set_script_budget(struct node *node)
+{
+    uint32_t lease_ms = node->agreement.map.lease_ms;
+    executor_scripts(&node->strong.executor)->lease_ms = lease_ms > 0 ? lease_ms : LEASE_MS_DEFAULT;
+}
+
+static void receive_post(struct node *node, struct slice channel, struct slice text)
+{
+    if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL)))
+        scripts_forget(executor_scripts(&node->strong.executor));
+    else
+        posts_add(&node->posts, &(struct post){.channel = channel, .text = text});
+}
+
 // Every core hears of a newer map, once.
 static void hear_of_map(struct node *node, struct effects *effects)
 {
@@ -70,6 +84,7 @@ static void hear_of_map(struct node *node, struct effects *effects)
     redis_addresses_on_map(&node->redis_addresses, effects);
     node->agreement.abstains = node->strong.draining && membership_has_left(&node->membership);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
+    set_script_budget(node);
     strong_on_map(&node->strong, effects);
     router_on_map(&node->router, effects);
     peering_on_map(&node->peering, effects);
@@ -158,6 +173,8 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     node->strong.executor = executor_open();
     if (config->sync_range_items != 0)
         node->strong.sync_range_items = config->sync_range_items;
+    executor_scripts(&node->strong.executor)->engine = config->script_engine;
+    set_script_budget(node);
     node->strong.answer = router_answer;
     node->strong.answer_context = &node->router;
     node->rng = rng;
@@ -237,8 +254,7 @@ static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
                                 (struct gateway){peer, message->from_incarnation},
                                 &message->requests_open);
     else if (message->kind == MESSAGE_POST)
-        posts_add(&node->posts,
-                  &(struct post){.channel = message->post.channel, .text = message->post.text});
+        receive_post(node, message->post.channel, message->post.text);
     else if (message->kind == MESSAGE_ENTRANCE)
         redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
     else
@@ -495,7 +511,7 @@ static void post(struct node *node, struct effects *effects, const struct node_e
     struct message message = {.kind = MESSAGE_POST,
                               .post = {.channel = request->key, .text = request->value}};
     if (reply.error == ERR_OK) {
-        posts_add(&node->posts, &(struct post){.channel = request->key, .text = request->value});
+        receive_post(node, request->key, request->value);
         agreement_send_all(&node->agreement, effects, cluster_map_live(&node->agreement.map),
                            &message);
     }

@@ -18,6 +18,7 @@
 #include "core/node/posts.h"
 #include "core/strong/strong.h"
 #include "port/net_survey.h"
+#include "port/script.h"
 
 #define JOIN_ADDRESSES_MAX (NET_SEEDS_MAX - 1) // one is left for where the node was before
 
@@ -48,6 +49,8 @@ struct node_config {
     uint32_t level_max;
     uint32_t sync_range_items;
     uint64_t seed; // random; of everything that this run draws
+    // Runs Lua scripts; borrowed. If it is zeroed, the node refuses scripts.
+    struct script_engine script_engine;
     // Fresh from the operating system: what a new node signs with from now on.
     struct signing_secret fresh_secret;
     // Takes part in optimistic keyspaces only, and is in no map: `join_address` is of any peer.

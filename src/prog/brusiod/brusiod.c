@@ -5,6 +5,7 @@
 // loop sleeps) answers go out over HTTP, the stores' open batches are handed to their threads, and
 // each peer gets what is queued for it in one write.
 
+#include "adapter/lua/script_lua.h"
 #include "adapter/net/beacon.h"
 #include "adapter/tls/certificate.h"
 #include "adapter/tls/client_tls.h"
@@ -70,6 +71,7 @@ struct daemon {
     struct beacon *beacon; // NULL without --beacon
     struct http_server *http;
     struct resp_server *redis; // NULL without --redis and --redis-cluster
+    struct script_engine script_engine;
     struct host *host;
     struct rebuild rebuild;
     struct daemon_advice advice;
@@ -522,6 +524,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),
                                .clock = clock_os_port(daemon->clock)};
+    config.script_engine = daemon->script_engine = script_lua_open(ports.clock);
     guest_service_configure_node(daemon->guests, &config);
     return host_new(&config, &ports, &daemon->host, detail);
 }
@@ -696,6 +699,7 @@ static void close_stores(struct daemon *daemon)
 {
     guest_service_free(daemon->guests);
     host_free(daemon->host);
+    script_lua_close(&daemon->script_engine);
     store_logged_close(daemon->data);
     store_lmdb_close(daemon->voter);
     certificate_release();
