@@ -112,7 +112,8 @@ SCRIPT_TEST(test_script_commands__read_only_scripts_cannot_write)
 
 SCRIPT_TEST(test_script_commands__a_script_has_the_permissions_of_its_token)
 {
-    fixture.header.caller = (struct caller){slice_of_text("ci"), ROLE_WRITE, slice_of_text("ci:")};
+    fixture.header.caller = (struct caller){
+        .name = slice_of_text("ci"), .role = ROLE_WRITE, .prefix = slice_of_text("ci:")};
     EXPECT_SCRIPT("eval", "return redis.call(\"pfadd\", \"ci:k\")", "0", ":1");
     EXPECT_SCRIPT("eval", "return redis.call(\"pfcount\", \"k\")", "0", "-NOPERM...");
     EXPECT_SCRIPT("eval", "return redis.acl_check_cmd(\"pfadd\", \"k\")", "0", "nil");
