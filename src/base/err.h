@@ -37,7 +37,6 @@
     X(NOT_INTEGER, "not_integer", "value is not an integer or out of range")                       \
     X(TYPE, "type", "the key holds a value of another type")                                       \
     X(FORBIDDEN, "forbidden", "the token has no permission for this keyspace or key")              \
-    X(SCRIPT_LIMIT, "script_limit", "a script exceeded its time or memory limit")                  \
     IF_MADE_UP(X(MADE_UP, "made_up", "a test error that no release knows"))
 
 enum err {

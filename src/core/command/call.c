@@ -5,7 +5,6 @@
 #include "core/command/command.h"
 #include "core/command/program.h"
 #include "model/decimal.h"
-#include "port/script.h"
 
 #include <inttypes.h>
 
@@ -136,12 +135,6 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
                      "or %u records",
                      LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20, TXN_WRITTEN_BYTES_MAX >> 20,
                      TXN_READ_BYTES_MAX >> 20, TXN_READS_MAX);
-        break;
-    case ERR_SCRIPT_LIMIT:
-        writer_error(out,
-                     "ERR the script was stopped and had no effect: the scripts of one transaction "
-                     "may run for a fifth of the cluster's lease and use %u MiB of memory",
-                     SCRIPT_MEMORY_BYTES_MAX >> 20);
         break;
     case ERR_FORBIDDEN:
         writer_error(out,

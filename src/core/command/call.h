@@ -37,6 +37,7 @@ struct call_effects {
     uint64_t timeout_ms;  // of the blocked command; 0 means no timeout
     struct buf retry;     // the encoded command of call_block_as; empty if there is none
     uint64_t script_us;   // the time that the transaction's scripts have taken
+    bool is_stopped;      // a script has exceeded its budget
     struct slice missing; // the attachment that the gateway must send; empty if there is none
 };
 

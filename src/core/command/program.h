@@ -61,6 +61,7 @@ enum result_kind {
     RESULT_FAILED,   // the body is one byte, an enum err; nothing was done
     RESULT_BLOCKED,  // the command found nothing; the body is its reply for a timeout
     RESULT_MISSING,  // the body is the name of an attachment; nothing was done
+    RESULT_STOPPED,  // a script exceeded its budget; the body is the error reply; nothing was done
     RESULT_KIND_COUNT
 };
 

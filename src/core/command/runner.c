@@ -90,12 +90,17 @@ static void append_failure(struct runner *runner, enum err error)
     struct buf *out = &runner->out.bytes;
     struct slice missing = runner->effects.missing;
     size_t start = result_begin(out);
-    if (missing.length > 0)
+    struct result result = {.kind = RESULT_FAILED};
+    if (missing.length > 0) {
+        result.kind = RESULT_MISSING;
         buf_append_slice(out, missing);
-    else
+    } else if (runner->effects.is_stopped) {
+        result.kind = RESULT_STOPPED;
+        scripts_write_stopped(&runner->call.context->scripts, &runner->out);
+    } else {
         buf_append_u8(out, (uint8_t)error);
-    result_end(out, start,
-               &(struct result){.kind = missing.length > 0 ? RESULT_MISSING : RESULT_FAILED});
+    }
+    result_end(out, start, &result);
 }
 
 static enum err run_transactions(struct runner *runner)

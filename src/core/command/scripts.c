@@ -43,9 +43,20 @@ static bool close_budget(struct scripts *scripts, struct call *call,
     used_us = used_us <= budget->limit_us ? used_us : budget->limit_us + 1;
     scripts->debt_us += used_us - call->effects->script_us;
     call->effects->script_us = used_us;
-    if (outcome > SCRIPT_FAILED || used_us > budget->limit_us)
-        txn_fail(call->txn, ERR_SCRIPT_LIMIT); // after SCRIPT_CANCELED the earlier error remains
+    // After SCRIPT_CANCELED the transaction already has an error of its own.
+    if (call->txn->error == ERR_OK && (outcome > SCRIPT_FAILED || used_us > budget->limit_us)) {
+        call->effects->is_stopped = true;
+        txn_fail(call->txn, ERR_TOO_LARGE);
+    }
     return outcome == SCRIPT_DONE && call->txn->error == ERR_OK;
+}
+
+void scripts_write_stopped(const struct scripts *scripts, struct writer *out)
+{
+    writer_error(out,
+                 "ERR the script was stopped and had no effect: the scripts of one transaction may "
+                 "run for %u ms (a fifth of the lease) and use %u MiB of memory",
+                 (unsigned)(limit_us(scripts) / 1000), SCRIPT_MEMORY_BYTES_MAX >> 20);
 }
 
 bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,

@@ -2,7 +2,7 @@
 //
 // Scripts run on the event loop, which must also renew the node's lease. Two limits protect it:
 //  1. The scripts of one transaction may take a fifth of the lease. A transaction that exceeds this
-//     budget fails with ERR_SCRIPT_LIMIT and has no effect.
+//     budget is aborted and has no effect.
 //  2. All scripts together may take three quarters of the node's time. Beyond that share, a
 //     transaction fails with ERR_BUSY before its first script starts, and runs again later.
 #ifndef BRUSIO_CORE_COMMAND_SCRIPTS_H
@@ -32,6 +32,9 @@ struct scripts {
 
 // Empties the engine's cache.
 void scripts_forget(struct scripts *scripts);
+
+// Writes the error reply for a transaction whose scripts have exceeded their budget.
+void scripts_write_stopped(const struct scripts *scripts, struct writer *out);
 
 // The next functions write the error reply or fail the transaction before they return false.
 

@@ -24,7 +24,7 @@ enum batch_kind {
     BATCH_REMOTE    // one transaction, which runs on a remote view (remote.h)
 };
 
-// Receives the result of a MULTI: RESULT_REPLIES, RESULT_CONFLICT or RESULT_FAILED.
+// Receives the result of a MULTI: RESULT_REPLIES, RESULT_CONFLICT, RESULT_FAILED or RESULT_STOPPED.
 typedef void batch_finish(struct client *client, const struct result *result);
 
 struct batch {

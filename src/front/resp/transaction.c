@@ -147,6 +147,8 @@ static void finish_check(struct client *client, const struct result *result)
         return;
     if (result->kind == RESULT_FAILED)
         client_fail(client, result->body.bytes[0]);
+    else if (result->kind == RESULT_STOPPED)
+        buf_append_slice(&client->out.bytes, result->body);
     else
         writer_null_array(&client->out); // a watched key has changed
     transaction_end(client);

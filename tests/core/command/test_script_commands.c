@@ -81,8 +81,7 @@ SCRIPT_TEST(test_script_commands__the_scripts_of_a_multi_share_one_budget)
         fixture_append(&program, "eval 'for i = 1, 200000 do end' 0");
     struct cursor in = cursor_of(fixture_submit(buf_slice(&program)).value);
     assert_true(result_next(&in, &result));
-    assert_int_equal(result.kind, RESULT_FAILED);
-    assert_int_equal(result.body.bytes[0], ERR_SCRIPT_LIMIT);
+    assert_int_equal(result.kind, RESULT_STOPPED);
     buf_release(&program);
 }
 
