@@ -97,6 +97,7 @@ int sim_guests(int count, char **arguments)
     if (reading != SIM_READ)
         return sim_command_status(reading);
     uint64_t jobs = numbers[OPTION_JOBS];
+    CHECK(jobs > 0);
     uint64_t total = seeds.last - seeds.first + 1;
     for (uint64_t i = 0; i < total + jobs; i++) {
         if (i >= jobs)

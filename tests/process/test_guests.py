@@ -1,7 +1,9 @@
 """Guest peers on real processes: joining, working offline, moderation, and the TLS of the guest port."""
 
+import contextlib
 import glob
 import os
+import socket
 import ssl
 import unittest
 from typing import Any
@@ -11,6 +13,7 @@ import guests
 import people
 import test_discovery
 
+ANONYMOUS_MAX = 128
 REFUSED = {"link": people.LINK, "text": "refused"}
 
 
@@ -170,6 +173,18 @@ class OneMember(GuestTest):
             self.assertIsNone(connection.ask(bytes(2000)))
         with self.assertRaises(OSError):
             guests.Connection(port, None, ssl.TLSVersion.TLSv1_2)
+
+    def test_silent_connections_displace_only_each_other(self) -> None:
+        link = guests.invite(self.cluster, "crowded")
+        address = ("127.0.0.1", guests.port_of(link))
+        anna = self.new_guest().join(link)
+        with contextlib.ExitStack() as stack:
+            connection = stack.enter_context(guests.Connection(address[1], anna.certificate_file()))
+            connection.channels()
+            silent = [stack.enter_context(socket.create_connection(address, 5)) for _ in range(ANONYMOUS_MAX + 1)]
+            self.assertEqual(silent[0].recv(1), b"")
+            self.assertEqual(list(connection.channels()), ["crowded"])
+            self.new_guest().join(guests.invite(self.cluster, "crowded"))
 
     def test_a_revoked_device_loses_its_open_connection_and_gets_nothing_on_a_new_one(self) -> None:
         link = guests.invite(self.cluster, "revoked")

@@ -118,7 +118,8 @@ static void await(struct connection *connection, int events)
     uv_poll_start(&connection->poll, events, on_ready);
 }
 
-static void deliver(struct connection *connection)
+// Returns false if the connection has been closed.
+static bool deliver(struct connection *connection)
 {
     const struct guest_net_events *events = &connection->tcp->events;
     struct slice message;
@@ -128,8 +129,10 @@ static void deliver(struct connection *connection)
         if (error == ERR_OK)
             events->message(events->context, connection->id, &connection->stream.peer, message);
     }
-    if (error == ERR_TOO_LARGE)
-        fail(connection, "the other end sent a message that is too large");
+    if (error != ERR_TOO_LARGE)
+        return connection->stage == STAGE_OPEN;
+    fail(connection, "the other end sent a message that is too large");
+    return false;
 }
 
 static void transfer(struct connection *connection)
@@ -138,8 +141,7 @@ static void transfer(struct connection *connection)
     for (unsigned i = 0; i < RECORDS_PER_TURN && error == ERR_OK && !connection->is_abandoned;
          i++) {
         error = guest_stream_read(&connection->stream);
-        deliver(connection);
-        if (connection->stage != STAGE_OPEN)
+        if (!deliver(connection))
             return;
     }
     if (error == ERR_OK || error == ERR_RETRY)
@@ -476,6 +478,8 @@ void guest_tcp_close(struct guest_tcp *tcp)
     uv_close((uv_handle_t *)&tcp->timer, on_handle_closed);
     if (tcp->listener >= 0)
         uv_close((uv_handle_t *)&tcp->listener_poll, on_handle_closed);
-    while (!list_empty(&tcp->connections))
-        discard(LIST_ITEM(tcp->connections.next, struct connection, link));
+    for (struct list *at = tcp->connections.next, *next; at != &tcp->connections; at = next) {
+        next = at->next;
+        discard(LIST_ITEM(at, struct connection, link));
+    }
 }
