@@ -143,6 +143,26 @@ static enum err command_line_fill(struct command_line *line, const struct cluste
     return e;
 }
 
+static enum err make_data_directory(const struct cluster *cluster, const char *data,
+                                    struct errmsg *detail)
+{
+    char from[FILE_PATH_BYTES_MAX];
+    char to[FILE_PATH_BYTES_MAX];
+    struct buf key;
+    if (mkdir(data, 0700) != 0)
+        return errmsg_set(detail, ERR_IO, "cannot create %s: %s", data, strerror(errno));
+    buf_init(&key, SECRET_BYTES_MAX);
+    enum err e = file_path(from, detail, "%s/" CLUSTER_AUTHOR_KEY, cluster->directory);
+    if (e == ERR_OK)
+        e = file_path(to, detail, "%s/" CLUSTER_AUTHOR_KEY, data);
+    if (e == ERR_OK)
+        e = file_read(&key, from, detail);
+    if (e == ERR_OK)
+        e = file_write(to, buf_slice(&key), 0600, detail);
+    buf_release(&key);
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role role,
                        struct errmsg *detail)
 {
@@ -155,12 +175,10 @@ enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role rol
     enum err e = cluster_ports_give_redis(&cluster->file, at, detail);
     if (e == ERR_OK)
         e = command_line_fill(line, cluster, at, detail);
+    if (e == ERR_OK && role != CLUSTER_RETURNS)
+        e = make_data_directory(cluster, line->data, detail);
     if (e != ERR_OK)
         goto done;
-    if (role != CLUSTER_RETURNS && mkdir(line->data, 0700) != 0) {
-        e = errmsg_set(detail, ERR_IO, "cannot create %s: %s", line->data, strerror(errno));
-        goto done;
-    }
     char *const common[] = {cluster->daemon,
                             "--data",
                             line->data,

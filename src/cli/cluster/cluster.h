@@ -17,6 +17,11 @@
 
 enum { CLUSTER_STOP_MS = 10000 };
 
+// The file with the owner's author key. Each new node gets a copy, so that the owner is one author
+// on all nodes. Clusters from earlier releases lack it, and each of their nodes generates its own
+// key.
+#define CLUSTER_AUTHOR_KEY "author.key"
+
 struct cluster {
     char directory[FILE_PATH_BYTES_MAX]; // absolute
     char daemon[FILE_PATH_BYTES_MAX];    // the path of brusiod
@@ -37,8 +42,8 @@ void cluster_unlock(struct cluster *cluster);
 WARN_UNUSED enum err cluster_load(struct cluster *cluster, struct errmsg *detail);
 WARN_UNUSED enum err cluster_save(const struct cluster *cluster, struct errmsg *detail);
 
-// Starts the process of node `at` (from 0) and records it. A node that does not return makes an
-// empty data directory.
+// Starts the process of node `at` (from 0) and records it. A node that does not return gets a
+// new data directory, which holds only the owner's author key.
 WARN_UNUSED enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role role,
                                    struct errmsg *detail);
 

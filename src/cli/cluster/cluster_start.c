@@ -1,6 +1,8 @@
 #include "cli/cluster/cluster_start.h"
 
 #include "base/check.h"
+#include "base/signing.h"
+#include "base/text.h"
 #include "cli/cluster/cluster_await.h"
 #include "cli/cluster/cluster_ports.h"
 #include "cli/util/interrupt.h"
@@ -121,6 +123,20 @@ static enum err choose_token(char token[SECRET_BYTES_MAX], const struct options 
     return e;
 }
 
+static enum err write_author_key(const struct cluster *cluster, struct errmsg *detail)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    char digits[2 * SIGNING_SECRET_BYTES + 1];
+    struct signing_secret key;
+    enum err e = file_path(path, detail, "%s/" CLUSTER_AUTHOR_KEY, cluster->directory);
+    if (e == ERR_OK)
+        e = file_random_hex(digits, sizeof key.bytes, detail);
+    if (e != ERR_OK)
+        return e;
+    CHECK(text_read_hex(slice_of_text(digits), key.bytes, sizeof key.bytes));
+    return file_write(path, slice_of(key.bytes, sizeof key.bytes), 0600, detail);
+}
+
 static enum err write_secrets(const struct cluster *cluster, const struct options *options,
                               struct errmsg *detail)
 {
@@ -131,7 +147,9 @@ static enum err write_secrets(const struct cluster *cluster, const struct option
         e = write_secret(cluster, "token", token, detail);
     if (e == ERR_OK)
         e = file_random_hex(key, SECRET_BYTES, detail);
-    return e == ERR_OK ? write_secret(cluster, "key", key, detail) : e;
+    if (e == ERR_OK)
+        e = write_secret(cluster, "key", key, detail);
+    return e == ERR_OK ? write_author_key(cluster, detail) : e;
 }
 
 static void progress(const struct session *session, const struct cluster_file_node *node,
@@ -219,7 +237,7 @@ static enum err make_nodes(struct cluster *cluster, const struct session *sessio
 // Undoes a start that failed: its processes, their data and the secrets go, the logs stay.
 static void undo(struct cluster *cluster)
 {
-    static const char *const names[] = {"cluster.json", "token", "key"};
+    static const char *const names[] = {"cluster.json", "token", "key", CLUSTER_AUTHOR_KEY};
     bool all[CLUSTER_NODES_MAX];
     char path[FILE_PATH_BYTES_MAX];
     struct errmsg why = {0};
