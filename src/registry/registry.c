@@ -10,7 +10,7 @@
 
 enum {
     RETRY_US = 20 * 1000,
-    JOB_US = 20 * 1000 * 1000,    // a job is retried until this long after its submission
+    JOB_US = 20 * 1000 * 1000,    // a job starts no attempt this long after its submission
     PUBLISH_US = 2 * 1000 * 1000, // after this long, publishing is left to the repair
     STEPS_PER_RUN = 128,
 };
@@ -277,12 +277,10 @@ static void retry_or_fail(struct registry *registry, struct job *job, enum err e
         is_unknown || error == ERR_MISMATCH || error == ERR_RETRY || error == ERR_BUSY;
     job->may_have_committed |= is_unknown;
     registry->phase = PHASE_START;
-    if (is_transient && now_us(registry) < job->deadline_us)
+    if (is_transient)
         registry->resume_us = now_us(registry) + RETRY_US;
-    else if (job->may_have_committed)
-        finish(registry, ERR_UNKNOWN, NULL);
     else
-        finish(registry, is_transient ? ERR_BUSY : error, NULL);
+        finish(registry, job->may_have_committed ? ERR_UNKNOWN : error, NULL);
 }
 
 static void start(struct registry *registry, const struct job *job)
@@ -292,7 +290,9 @@ static void start(struct registry *registry, const struct job *job)
     registry->phase = PHASE_DRAFT;
     registry->listed_count = 0;
     registry->next_slot = SLOTS;
-    if (host_map(registry->host) == NULL) {
+    if (now_us(registry) >= job->deadline_us) {
+        finish(registry, job->may_have_committed ? ERR_UNKNOWN : ERR_BUSY, NULL);
+    } else if (host_map(registry->host) == NULL) {
         finish(registry, ERR_UNAVAILABLE, NULL);
     } else if (host_status(registry->host).roams) {
         finish(registry, ERR_ROAMING, NULL);

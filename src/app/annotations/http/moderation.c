@@ -51,6 +51,7 @@ bool moderation_hides_read(const struct host *host, struct slice channel,
 
 struct work {
     struct moderation moderation;
+    struct annotation_id original; // of a restored note that is being hidden; otherwise none
     uint32_t family;
     struct slice action; // the rest of the path after the channel; borrowed
     uint16_t slot;       // with `after`, the listing's cursor in the control channel
@@ -211,18 +212,17 @@ static bool skip(struct slice *text, const char *prefix)
     return true;
 }
 
-// A restored note is hidden under its original id, which stays the same in every later restore.
-static struct control_record hide_record(const struct exchange *exchange,
-                                         const struct annotation_id *id)
+// A restored note is hidden under its original id too, which stays the same in every later restore.
+static void take_original(struct exchange *exchange, const struct annotation_id *id)
 {
+    struct work *work = exchange->work;
     struct annotation_proof original;
     struct buf value;
     read_note(exchange, id, &value);
-    bool is_restored =
-        annotation_proof_read(annotation_value_proof(buf_slice(&value)), &original) == ERR_OK &&
-        annotation_proof_is_good(annotation_value_proof(buf_slice(&value)));
+    struct slice proof = annotation_value_proof(buf_slice(&value));
+    if (annotation_proof_read(proof, &original) == ERR_OK && annotation_proof_is_good(proof))
+        work->original = original.id;
     buf_release(&value);
-    return control_record_of(CONTROL_HIDE, key_of(is_restored ? &original.id : id));
 }
 
 static bool take_subject(struct exchange *exchange, struct control_record *out)
@@ -230,8 +230,10 @@ static bool take_subject(struct exchange *exchange, struct control_record *out)
     struct slice text = ((const struct work *)exchange->work)->action;
     struct annotation_id id;
     if (skip(&text, "/hidden/")) {
-        if (annotation_take_id(exchange, text, &id))
-            *out = hide_record(exchange, &id);
+        if (!annotation_take_id(exchange, text, &id))
+            return false;
+        *out = control_record_of(CONTROL_HIDE, key_of(&id));
+        take_original(exchange, &id);
     } else if (!skip(&text, "/bans/")) {
         refuse_path(exchange);
     } else if (annotation_author_parse(text, id.author) == ERR_OK) {
@@ -257,11 +259,23 @@ static void answer_changed(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
+// A registry_change whose argument is the work.
+static enum err moderate(struct draft *draft, void *argument, struct errmsg *detail)
+{
+    struct work *work = argument;
+    struct moderation original = work->moderation;
+    enum err error = change_moderate(draft, &work->moderation, detail);
+    if (error != ERR_OK || annotation_id_is_none(&work->original))
+        return error;
+    memcpy(original.record.subject, &work->original, sizeof work->original);
+    return change_moderate(draft, &original, detail);
+}
+
 void handle_moderation_change(struct exchange *exchange)
 {
     struct work *work = take_channel(exchange);
     if (work == NULL || !take_subject(exchange, &work->moderation.record))
         return;
     work->moderation.record.active = exchange->method == METHOD_PUT;
-    registry_call_change(exchange, change_moderate, &work->moderation, answer_changed);
+    registry_call_change(exchange, moderate, work, answer_changed);
 }

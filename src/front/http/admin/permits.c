@@ -152,7 +152,7 @@ static enum err take_keyspaces(const struct cluster_map *map, const json_t *fiel
         struct slice name = slice_of_json(item);
         const struct map_keyspace *strong = cluster_map_keyspace_named(map, name);
         const struct optimistic_keyspace *optimistic = cluster_map_optimistic_named(map, name);
-        if (strong == NULL && optimistic == NULL)
+        if ((strong == NULL && optimistic == NULL) || keyspace_name_is_reserved(name))
             return errmsg_set(problem, ERR_NOT_FOUND,
                               "keyspace \"%.*s\" does not exist; see /v1/keyspaces",
                               name.length < 64 ? (int)name.length : 64,

@@ -246,11 +246,10 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
     struct store_lack lack = host_lack(exchange->front->host);
     const struct gossip *gossip = host_gossip(exchange->front->host);
     if (lack.of == STORE_LACK_NOTHING && gossip != NULL && replica_channels_are_full(gossip)) {
-        exchange_fail(
-            exchange, outcome->status, name_of(ERR_FULL),
-            "cannot create the channel: the limit is %u channels per node; delete one "
-            "with `brusio annotate delete-channel`, or unsubscribe a roaming peer from one",
-            GOSSIP_CHANNELS_MAX);
+        exchange_fail(exchange, outcome->status, name_of(ERR_FULL),
+                      "cannot create the channel: the limit is %u channels per node; delete one "
+                      "with `brusio channels delete`, or unsubscribe a roaming peer from one",
+                      GOSSIP_CHANNELS_MAX);
         return;
     }
     if (lack.of != STORE_LACK_NOTHING)
@@ -267,7 +266,7 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
     else if (error == ERR_FORBIDDEN && exchange->access.is_personal)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "your role in this channel does not allow the request: /v1/channels lists "
-                      "your channels and roles");
+                      "your channels");
     else if (error == ERR_FORBIDDEN && exchange->front->is_guest)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "this node is a guest: it can only read the channels that it was invited "
