@@ -1,6 +1,7 @@
 """Helpers for the tests of people, invitations and moderation."""
 
 import json
+import socket
 import urllib.parse
 from typing import Any
 
@@ -29,7 +30,8 @@ def notes(client: cluster.Client, channel: str) -> dict[str, Any]:
 
 
 def await_texts(client: cluster.Client, channel: str, *texts: str) -> None:
-    cluster.wait_for(f"port {client.port} shows {texts} in {channel}", lambda: set(notes(client, channel)) == set(texts))
+    cluster.wait_for(f"port {client.port} shows {texts} in {channel}",
+                     lambda: set(notes(client, channel)) == set(texts))
 
 
 def channels(client: cluster.Client) -> dict[str, Any]:
@@ -39,6 +41,22 @@ def channels(client: cluster.Client) -> dict[str, Any]:
 
 def secret_of(link: str) -> str:
     return urllib.parse.parse_qs(urllib.parse.urlsplit(link).fragment)["invite"][0]
+
+
+def follow(client: cluster.Client, path: str) -> socket.socket:
+    connection = socket.create_connection(("127.0.0.1", client.port), timeout=cluster.ANSWER_SECONDS)
+    connection.sendall(f"GET {path} HTTP/1.1\r\nHost: t\r\nAuthorization: Bearer {client.token}\r\n\r\n".encode())
+    return connection
+
+
+def read_until(connection: socket.socket, text: str) -> str:
+    seen = ""
+    while text not in seen:
+        piece = connection.recv(65536)
+        if not piece:
+            raise AssertionError(f"the stream ends without {text!r}: {seen[-500:]!r}")
+        seen += piece.decode()
+    return seen
 
 
 class PeopleTest(cluster.ClusterTest):

@@ -60,9 +60,11 @@ class Moderation(people.PeopleTest):
         for client in writer, self.cluster.client(2), self.cluster.client(ROAMING):
             self.expect_absent(client, spam)
         hidden = ask(moderator, "GET", "/v1/moderation/hiding")["hidden"]
-        self.assertEqual([(item["id"], item["text"], item["author_name"]) for item in hidden], [(spam["id"], "spam", "Will")])
-        self.assertIn(spam["id"], json.dumps(ask(moderator, "GET", "/v1/annotations/export?channel=hiding&hidden=true")))
-        ask(writer, "GET", "/v1/annotations/export?channel=hiding&hidden=true", status=403)
+        self.assertEqual([(item["id"], item["text"], item["author_name"]) for item in hidden],
+                         [(spam["id"], "spam", "Will")])
+        export = "/v1/annotations/export?channel=hiding&hidden=true"
+        self.assertIn(spam["id"], json.dumps(ask(moderator, "GET", export)))
+        ask(writer, "GET", export, status=403)
         ask(self.at_node(moderator, 2, "hiding"), "DELETE", path)
         self.await_everywhere("hiding", "fine", "spam")
 

@@ -19,7 +19,8 @@ class People(people.PeopleTest):
 
     def invite(self, channel: str, **more: Any) -> str:
         """Returns the secret of a new invitation."""
-        return people.secret_of(ask(self.owner, "POST", "/v1/invitations", {"channels": [channel], **more}, 201)["link"])
+        created = ask(self.owner, "POST", "/v1/invitations", {"channels": [channel], **more}, 201)
+        return people.secret_of(created["link"])
 
     def accept(self, secret: str, status: int = 201, client: cluster.Client | None = None, **more: str) -> Any:
         return ask(client or self.visitor, "POST", "/v1/invitation/accept", {"secret": secret, **more}, status)
@@ -87,7 +88,8 @@ class People(people.PeopleTest):
         more = json.dumps({"secret": self.invite("second")}).encode()
         self.expect(self.visitor.ask("POST", "/v1/invitation/accept", more, Cookie=cookie, X_Brusio_Page="1"), 200)
         listed = self.visitor.ask("GET", "/v1/channels", Cookie=cookie).json()["channels"]
-        self.assertEqual({channel["name"]: channel["role"] for channel in listed}, {"welcome": "read", "second": "write"})
+        self.assertEqual({channel["name"]: channel["role"] for channel in listed},
+                         {"welcome": "read", "second": "write"})
         ask(self.owner, "DELETE", "/v1/people/" + session["person"]["id"])
         self.expect(self.visitor.ask("GET", "/v1/channels", Cookie=cookie), 401)
 
@@ -101,7 +103,8 @@ class People(people.PeopleTest):
                 client.post("/v1/invitation/accept", {"secret": secret}).status))
         threads.join()
         self.assertEqual(sorted(statuses), [201] + [404] * 11)
-        self.assertEqual([person["name"] for person in ask(self.owner, "GET", "/v1/people")["people"]].count("Racer"), 1)
+        names = [person["name"] for person in ask(self.owner, "GET", "/v1/people")["people"]]
+        self.assertEqual(names.count("Racer"), 1)
 
     def test_expired_and_cancelled_invitations_are_refused(self) -> None:
         expiring = self.invite("late", expires_s=1)
@@ -124,8 +127,17 @@ class People(people.PeopleTest):
         cluster.wait_for("the registry has a new primary",
                          lambda: nodes.client(2).post("/v1/people", {"name": "Bob"}).status == 201)
         nodes.kill(2)
-        cluster.wait_for("node 3 has no quorum", lambda: ada.ask("PUT", "/v1/authors/name", b'{"name": "A"}').status == 503)
+        cluster.wait_for("node 3 has no quorum",
+                         lambda: ada.ask("PUT", "/v1/authors/name", b'{"name": "A"}').status == 503)
         ask(ada, "PATCH", "/v1/annotations/" + note["id"], {"text": "alone"})
+
+    def test_the_name_of_the_owner_is_published_in_a_shared_channel(self) -> None:
+        _, person = self.add_person("Ada", "signed")
+        with people.follow(person, "/v1/events") as stream:
+            people.read_until(stream, "id: ")
+            ask(self.owner, "PUT", "/v1/authors/name", {"name": "The Owner"})
+            people.write(self.owner, "signed", "hello")
+            people.read_until(stream, "The Owner")
 
     def test_redis_clients_cannot_reach_the_registry(self) -> None:
         port = ports.free(1)[0]
@@ -140,4 +152,14 @@ class People(people.PeopleTest):
         self.assertIn("WRONGPASS", converse("AUTH " + ada.token))
         replies = converse("AUTH " + nodes.client(1).token, "SELECT 1", "SELECT 2", "SELECT 3", "FLUSHALL")
         self.assertEqual(replies.count("-ERR"), 3, replies)
+        copied = converse("AUTH " + nodes.client(1).token, "SET root x", "COPY root root DB 2 REPLACE", "MOVE root 2",
+                          "SWAPDB 0 2", "INFO keyspace")
+        self.assertEqual(copied.count("-ERR"), 3, copied)
+        self.assertNotIn("db2", copied)
+        with socket.create_connection(("127.0.0.1", port), timeout=cluster.ANSWER_SECONDS) as subscriber:
+            subscriber.sendall(f"AUTH {nodes.client(1).token}\r\nPSUBSCRIBE __key*\r\n".encode())
+            people.read_until(subscriber, "psubscribe")
+            self.add_person("Bob", "films", nodes=nodes)
+            nodes.client(1).put("marker", b"x")
+            self.assertNotIn("revision", people.read_until(subscriber, "marker"))
         people.write(ada, "films", "the token has survived FLUSHALL")

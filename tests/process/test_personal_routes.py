@@ -2,12 +2,11 @@
 
 import json
 import re
-import socket
 from typing import Any
 
 import cluster
 import people
-from people import ask
+from people import ask, follow, read_until
 
 HIDDEN_CHANNEL = "boardroom"
 HIDDEN_TEXT = "the merger is on Friday"
@@ -28,6 +27,7 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
     ("post", "/v1/annotations/{annotation}/restore"): ("?channel=CHANNEL", {"version": "VERSION"}),
     ("delete", "/v1/annotations/{annotation}"): ("?channel=CHANNEL", None),
     ("get", "/v1/annotation-files"): ("?channel=CHANNEL&format=csv", None),
+    ("post", "/v1/annotation-files"): ("?channel=CHANNEL", [{"href": people.LINK, "description": "a bookmark"}]),
     ("get", "/v1/moderation/{channel}"): ("", None),
     ("put", "/v1/moderation/{channel}/bans/{author}"): ("", None),
     ("delete", "/v1/moderation/{channel}/bans/{author}"): ("", None),
@@ -37,7 +37,6 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
 # These name no channel. Their responses must not mention any other channel.
 FILTERED: dict[tuple[str, str], tuple[str, Any]] = {
     ("get", "/v1/channels"): ("", None),
-    ("post", "/v1/annotation-files"): ("?channel=films", [{"href": people.LINK, "description": "a bookmark"}]),
     ("get", "/v1/atom"): ("?channel=films", None),
     ("get", "/v1/authors/name"): ("", None),
     ("put", "/v1/authors/name"): ("", {"name": "Mo"}),
@@ -47,22 +46,6 @@ FILTERED: dict[tuple[str, str], tuple[str, Any]] = {
     ("delete", "/v1/authors/{author}/mute"): ("", None),
 }
 STREAMS = {("get", "/v1/events"), ("get", "/v1/annotations/feed")}
-
-
-def follow(client: cluster.Client, path: str) -> socket.socket:
-    connection = socket.create_connection(("127.0.0.1", client.port), timeout=cluster.ANSWER_SECONDS)
-    connection.sendall(f"GET {path} HTTP/1.1\r\nHost: t\r\nAuthorization: Bearer {client.token}\r\n\r\n".encode())
-    return connection
-
-
-def read_until(connection: socket.socket, text: str) -> str:
-    seen = ""
-    while text not in seen:
-        piece = connection.recv(65536)
-        if not piece:
-            raise AssertionError(f"the stream ends without {text!r}: {seen[-500:]!r}")
-        seen += piece.decode()
-    return seen
 
 
 class PersonalRoutes(people.PeopleTest):
@@ -85,8 +68,8 @@ class PersonalRoutes(people.PeopleTest):
         """Sends the person's request about `note` and its channel."""
         method, path = operation
         query, fields = request
-        values = {"{id}": note["id"], "{annotation}": note["id"], "{channel}": note["channel"], "{author}": "7" * 32, "CHANNEL": note["channel"],
-                  "VERSION": note["version"]}
+        values = {"{id}": note["id"], "{annotation}": note["id"], "{channel}": note["channel"], "{author}": "7" * 32,
+                  "CHANNEL": note["channel"], "VERSION": note["version"]}
         if fields == "EXPORT":
             fields = ask(self.owner, "GET", "/v1/annotations/export?channel=" + note["channel"])
         target, body = path + query, json.dumps(fields)
@@ -172,6 +155,7 @@ class PersonalRoutes(people.PeopleTest):
                         body = b"{}" if method in ("post", "put", "patch") else None
                         self.assertIn(self.owner.ask(method.upper(), target, body).status, (400, 404))
         ask(self.owner, "POST", "/v1/keyspaces", {"name": "_registry"}, 400)
+        ask(self.owner, "POST", "/v1/tokens", {"name": "t", "role": "read", "keyspaces": ["_registry"]}, 404)
         ask(self.owner, "POST", "/v1/snapshots", {"keyspaces": ["_registry"]}, 404)
         snapshot = json.dumps(ask(self.owner, "POST", "/v1/snapshots", {}, 201))
         listings = [self.owner.ask("GET", path).body.decode() for path in (

@@ -32,7 +32,8 @@ enum backup_block {
 };
 
 #define BACKUP_BLOCK_BYTES ((size_t)1 << 20)
-#define BACKUP_BLOCK_BYTES_MAX (BACKUP_BLOCK_BYTES + (10u << 20))
+// The 'C' block is the largest. It holds the registry, with about 200 bytes per person.
+#define BACKUP_BLOCK_BYTES_MAX ((size_t)64 << 20)
 
 struct backup_file {
     FILE *stream;    // not owned: the caller closes the stream

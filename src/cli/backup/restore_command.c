@@ -48,6 +48,12 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
         error = restore_keyspaces(restore, detail);
     if (error == ERR_OK)
         error = cluster_settings_restore(restore, outcome->tokens, &is_new_cluster, detail);
+    const json_t *state = restore_is_whole(restore) && session->signed_family != NULL
+                              ? json_object_get(restore->backup.cluster, "application")
+                              : NULL;
+    if (error == ERR_OK && state != NULL)
+        error = session->signed_family->restore_authors(&session->client, state, is_new_cluster,
+                                                        restore->omissions, detail);
     if (error != ERR_OK)
         return error;
     struct errmsg why = {""};
@@ -56,8 +62,7 @@ static enum err run_steps(struct restore *restore, struct outcome *outcome, stru
         return errmsg_set(detail, error,
                           "%.350s; %" PRIu64 " keys were written; restore again with --replace",
                           why.text, restore->keys);
-    const json_t *state = json_object_get(restore->backup.cluster, "application");
-    if (state != NULL && restore_is_whole(restore) && session->signed_family != NULL)
+    if (state != NULL)
         session->signed_family->restore_state(&session->client, state, is_new_cluster,
                                               restore->omissions);
     outcome->converged = await_members(restore);

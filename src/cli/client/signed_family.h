@@ -35,6 +35,10 @@ struct signed_family {
     // Sets `*state` to the application's data other than signed items, or to NULL if there is none.
     // The caller owns `*state`.
     enum err (*save_state)(struct client *client, json_t **state, struct errmsg *detail);
+    // Restores the part of `state` that holds the authors' keys, but only if `is_new_cluster`. It
+    // runs before any signed item is written.
+    enum err (*restore_authors)(struct client *client, const json_t *state, bool is_new_cluster,
+                                json_t *omissions, struct errmsg *detail);
     // Applies the saved `state`, but only if `is_new_cluster`. Then lists in `omissions`
     // (omissions.h) every part of the cluster's state that differs from the saved one.
     void (*restore_state)(struct client *client, const json_t *state, bool is_new_cluster,

@@ -185,7 +185,8 @@ static const struct command files[] = {
                "while writes continue. The backup of strong keyspaces is a consistent\n"
                "snapshot. Optimistic keyspaces are saved from the local copy of the node that\n"
                "handles the request.\n"
-               "A backup of all keyspaces also contains the token hashes and the lease length.\n"
+               "A backup of all keyspaces also contains the token hashes, the lease length,\n"
+               "and the people with their private keys.\n"
                "An existing FILE is replaced only once the backup is complete. Only the owner\n"
                "of the file can read it.",
      .examples = "brusio backup monday.backup",
@@ -201,7 +202,7 @@ static const struct command files[] = {
                "overwrites keyspaces that have keys. With --keyspace, restores only that\n"
                "keyspace. If the backup holds a single keyspace, --keyspace can give it a new\n"
                "name. A damaged or truncated file is rejected before anything is written.\n"
-               "Named tokens and the lease length are restored only into a new cluster.\n"
+               "Tokens, people, bans and the lease length are restored only into a new cluster.\n"
                "Anything that is not restored is listed on standard error.",
      .examples = "brusio restore monday.backup\n"
                  "brusio restore monday.backup --keyspace orders --replace",
@@ -650,6 +651,7 @@ static const struct commands *const groups[] = {
     &(const struct commands)COMMANDS_OF("Access tokens", tokens),
     &(const struct commands)COMMANDS_OF("Optimistic replication", optimistic),
     &annotate_commands,
+    &sharing_commands,
     &(const struct commands)COMMANDS_OF("Guest peer", guests),
     &(const struct commands)COMMANDS_OF("Local cluster", local_cluster),
     &(const struct commands)COMMANDS_OF("Other commands", others),

@@ -5,6 +5,7 @@
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/annotation_proof.h"
 #include "app/annotations/author_name.h"
+#include "app/annotations/cli/annotate_backup_people.h"
 #include "app/annotations/cli/annotate_backup_state.h"
 #include "app/annotations/cli/channel_transfer.h"
 #include "base/base64.h"
@@ -51,7 +52,7 @@ static enum err read_channel(struct client *client, const char *channel, signed_
                              void *context, struct errmsg *detail)
 {
     struct visitor visitor = {.visit = visit, .context = context};
-    return channel_for_each(client, channel, visit_item, &visitor, detail);
+    return channel_for_each_stored(client, channel, visit_item, &visitor, detail);
 }
 
 static enum err write_channel(struct client *client, const char *channel, const json_t *items,
@@ -65,9 +66,17 @@ static enum err write_channel(struct client *client, const char *channel, const 
     return e;
 }
 
+static enum err save_state(struct client *client, json_t **state, struct errmsg *detail)
+{
+    enum err error = annotate_backup_save_state(client, state, detail);
+    return error == ERR_OK && *state != NULL ? annotate_backup_save_people(client, *state, detail)
+                                             : error;
+}
+
 const struct signed_family annotate_backup = {.name = "annotations",
                                               .state_channel = AUTHOR_NAMES_CHANNEL,
                                               .read = read_channel,
                                               .write = write_channel,
-                                              .save_state = annotate_backup_save_state,
+                                              .save_state = save_state,
+                                              .restore_authors = annotate_backup_restore_people,
                                               .restore_state = annotate_backup_restore_state};

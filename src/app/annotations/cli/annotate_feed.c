@@ -45,12 +45,14 @@ enum exit_code annotate_feed_command(struct session *session)
 {
     struct errmsg detail = {0};
     struct buf path;
-    enum err e = ERR_TOO_LARGE;
+    char author[NAMING_ID_BYTES];
+    enum err e = annotate_resolve_author(session, author, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
     annotations_path_begin(&path, "/v1/annotations/feed");
     annotate_add_filters(session, &path);
     const char *text = annotations_path_end(&path, &detail);
-    if (text != NULL)
-        e = following_run(session, text, on_event, session, &detail);
+    e = text != NULL ? following_run(session, text, on_event, session, &detail) : ERR_TOO_LARGE;
     buf_release(&path);
     return e == ERR_OK ? session_finish(session) : session_fail(session, e, &detail);
 }

@@ -23,6 +23,18 @@ void annotate_add_filters(const struct session *session, struct buf *path)
     annotations_path_argument(path, "muted", options_have(options, OPTION_MUTED) ? "show" : NULL);
 }
 
+enum err annotate_resolve_author(struct session *session, char id[NAMING_ID_BYTES],
+                                 struct errmsg *detail)
+{
+    const char **text = session->options.text;
+    if (text[OPTION_AUTHOR] == NULL)
+        return ERR_OK;
+    enum err error =
+        naming_find_author(&session->client, text[OPTION_CHANNEL], text[OPTION_AUTHOR], id, detail);
+    text[OPTION_AUTHOR] = id;
+    return error;
+}
+
 // --- ls
 
 // How far the list has come.
@@ -174,9 +186,13 @@ enum exit_code annotate_ls_command(struct session *session)
     struct listing listing = {.left = options_have(&session->options, OPTION_LIMIT)
                                           ? session->options.number[OPTION_LIMIT]
                                           : LIMIT_DEFAULT};
+    char author[NAMING_ID_BYTES];
+    enum err e = annotate_resolve_author(session, author, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
     if (session->output.json)
         printf("{\"status\": \"success\", \"annotations\": [");
-    enum err e = list(session, &listing, &detail);
+    e = list(session, &listing, &detail);
     if (session->output.json)
         printf("], \"complete\": %s}\n", e == ERR_OK ? "true" : "false");
     else if (e == ERR_OK && listing.shown == 0 && session->output.terminal)
@@ -271,7 +287,8 @@ enum exit_code annotate_muted_command(struct session *session)
 // --- small changes
 
 static enum exit_code change(struct session *session, enum method method, const char *start,
-                             const char *suffix, const json_t *body, const char *done)
+                             const char *operand, const char *suffix, const json_t *body,
+                             const char *done)
 {
     struct errmsg detail = {0};
     struct buf path;
@@ -279,7 +296,7 @@ static enum exit_code change(struct session *session, enum method method, const 
     enum err e = ERR_TOO_LARGE;
     annotations_path_begin(&path, start);
     if (suffix != NULL) {
-        annotations_path_segment(&path, session->words[0]);
+        annotations_path_segment(&path, operand);
         buf_append_slice(&path, slice_of_text(suffix));
     }
     const char *text = annotations_path_end(&path, &detail);
@@ -304,22 +321,33 @@ enum exit_code annotate_subscribe_command(struct session *session)
     json_t *body = json_object();
     CHECK(body != NULL);
     output_json_bytes(body, "name", slice_of_text(session->words[0]));
-    enum exit_code code = change(session, METHOD_POST, "/v1/channels", NULL, body, "subscribed to");
+    enum exit_code code =
+        change(session, METHOD_POST, "/v1/channels", NULL, NULL, body, "subscribed to");
     json_decref(body);
     return code;
 }
 
 enum exit_code annotate_unsubscribe_command(struct session *session)
 {
-    return change(session, METHOD_DELETE, "/v1/channels/", "", NULL, "unsubscribed from");
+    return change(session, METHOD_DELETE, "/v1/channels/", session->words[0], "", NULL,
+                  "unsubscribed from");
+}
+
+static enum exit_code change_mute(struct session *session, enum method method, const char *done)
+{
+    struct errmsg detail = {0};
+    char author[NAMING_ID_BYTES];
+    enum err e = naming_find_author(&session->client, NULL, session->words[0], author, &detail);
+    return e == ERR_OK ? change(session, method, "/v1/authors/", author, "/mute", NULL, done)
+                       : session_fail(session, e, &detail);
 }
 
 enum exit_code annotate_mute_command(struct session *session)
 {
-    return change(session, METHOD_PUT, "/v1/authors/", "/mute", NULL, "muted");
+    return change_mute(session, METHOD_PUT, "muted");
 }
 
 enum exit_code annotate_unmute_command(struct session *session)
 {
-    return change(session, METHOD_DELETE, "/v1/authors/", "/mute", NULL, "unmuted");
+    return change_mute(session, METHOD_DELETE, "unmuted");
 }

@@ -8,7 +8,7 @@ static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
               "magnet link or ed2k link"),
     SPEC_TEXT("author", "AUTHOR",
               "select only annotations by the author with\n"
-              "this id (32 hexadecimal digits)"),
+              "this name or id"),
     SPEC_TEXT("search", "TEXT", "select only annotations that contain TEXT"),
     SPEC_FLAG("muted", "include muted authors"),
     SPEC_CHOICE("sort", "time|created|rating",
@@ -35,6 +35,10 @@ static const struct option_spec options[OPTION_ANNOTATE_END - OPTION_COUNT] = {
     SPEC_TEXT("amule-dir", "DIR", "aMule's directory (default ~/.aMule)"),
     SPEC_TEXT("amule-password-file", "FILE", "read aMule's password from FILE"),
     SPEC_FLAG("watch", "keep syncing until Ctrl-C"),
+    SPEC_FLAG("read-only", "allow reading but not writing"),
+    SPEC_FLAG("moderator", "also allow hiding annotations and banning\nauthors"),
+    SPEC_SECONDS("expires", 1, 366 * 24 * 3600, "how long the link is valid (default 7d)"),
+    SPEC_TEXT("person", "PERSON", "invite an existing person, by name or id"),
 };
 _Static_assert(OPTION_ANNOTATE_END <= OPTIONS_MAX, "each option has a bit");
 
@@ -50,8 +54,8 @@ static const struct command commands[] = {
     {.name = "annotate add",
      .operands = "LINK [TEXT|-]",
      .summary = "annotate a link",
-     .detail = "Writes an annotation to --channel, signed with the author key of the node that\n"
-               "handles the request.\n"
+     .detail = "Writes an annotation to --channel, signed with your author key if you use a\n"
+               "personal token, and otherwise with that of the node that handles the request.\n"
                "LINK is a URL, a magnet link or an ed2k file link. '-' reads the text from\n"
                "standard input. At least one of TEXT, --rating and --tags is required.",
      .examples = "brusio annotate add https://example.com 'Worth reading' --channel books",
@@ -155,7 +159,8 @@ static const struct command commands[] = {
     {.name = "annotate mute",
      .operands = "AUTHOR",
      .summary = "hide an author's annotations",
-     .detail = "The annotations are hidden only in this node's listings and feeds.",
+     .detail = "The annotations are hidden only in this node's listings and feeds. AUTHOR is a\n"
+               "name or an id as listings print it.",
      .examples = "brusio annotate mute \"$AUTHOR\"",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,

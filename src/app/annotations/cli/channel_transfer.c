@@ -32,12 +32,14 @@ static enum err visit_page(const json_t *document, channel_visit *visit, void *c
     return e;
 }
 
-enum err channel_for_each(struct client *client, const char *channel, channel_visit *visit,
-                          void *context, struct errmsg *detail)
+// `*has_begun` is set once a page has arrived.
+static enum err download(struct client *client, const char *start, const char *channel,
+                         channel_visit *visit, void *context, bool *has_begun,
+                         struct errmsg *detail)
 {
     struct buf path;
     json_t *document = NULL;
-    annotations_path_begin(&path, "/v1/annotations/export");
+    annotations_path_begin(&path, start);
     annotations_path_argument(&path, "channel", channel);
     const char *next = annotations_path_end(&path, detail);
     enum err e = next != NULL ? ERR_OK : ERR_TOO_LARGE;
@@ -46,6 +48,7 @@ enum err channel_for_each(struct client *client, const char *channel, channel_vi
         e = client_ask_json(client, METHOD_GET, next, NULL, &page, detail);
         json_decref(document);
         document = page;
+        *has_begun |= e == ERR_OK;
         if (e == ERR_OK)
             e = visit_page(document, visit, context, detail);
         next = json_string_value(json_object_get(document, "next"));
@@ -53,6 +56,24 @@ enum err channel_for_each(struct client *client, const char *channel, channel_vi
     json_decref(document);
     buf_release(&path);
     return e;
+}
+
+enum err channel_for_each(struct client *client, const char *channel, channel_visit *visit,
+                          void *context, struct errmsg *detail)
+{
+    bool has_begun = false;
+    return download(client, "/v1/annotations/export", channel, visit, context, &has_begun, detail);
+}
+
+enum err channel_for_each_stored(struct client *client, const char *channel, channel_visit *visit,
+                                 void *context, struct errmsg *detail)
+{
+    bool has_begun = false;
+    enum err e = download(client, "/v1/annotations/export?hidden=true", channel, visit, context,
+                          &has_begun, detail);
+    // A release without moderation rejects the argument as invalid.
+    bool is_refused = !has_begun && (e == ERR_INVALID || e == ERR_FORBIDDEN);
+    return is_refused ? channel_for_each(client, channel, visit, context, detail) : e;
 }
 
 // --- upload

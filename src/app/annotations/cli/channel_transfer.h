@@ -14,6 +14,12 @@ typedef enum err channel_visit(void *context, json_t *item, struct errmsg *detai
 WARN_UNUSED enum err channel_for_each(struct client *client, const char *channel,
                                       channel_visit *visit, void *context, struct errmsg *detail);
 
+// Like channel_for_each, but includes the annotations that moderators have hidden, if the token may
+// read them.
+WARN_UNUSED enum err channel_for_each_stored(struct client *client, const char *channel,
+                                             channel_visit *visit, void *context,
+                                             struct errmsg *detail);
+
 // The counters in the server's reply to an import.
 enum channel_sum {
     CHANNEL_ITEMS,

@@ -1,0 +1,76 @@
+#include "app/annotations/cli/annotate_backup_people.h"
+
+#include "app/annotations/cli/annotations.h"
+#include "cli/client/cursor.h"
+#include "cli/util/omissions.h"
+#include "json/members.h"
+
+#define REGISTRY_PATH "/v1/registry"
+
+enum { PAGES_MAX = 1000000 };
+
+static enum err fetch_batches(struct client *client, json_t *batches, struct errmsg *detail)
+{
+    char cursor[CURSOR_BYTES_MAX] = "";
+    bool more = true;
+    enum err error = ERR_OK;
+    for (size_t i = 0; i < PAGES_MAX && more && error == ERR_OK; i++) {
+        struct buf path;
+        json_t *page = NULL;
+        annotations_path_begin(&path, REGISTRY_PATH);
+        annotations_path_argument(&path, "cursor", cursor[0] != '\0' ? cursor : NULL);
+        const char *text = annotations_path_end(&path, detail);
+        error = text != NULL ? client_ask_json(client, METHOD_GET, text, NULL, &page, detail)
+                             : ERR_TOO_LARGE;
+        if (members_slice(page, "batch").length > 0)
+            json_array_append(batches, json_object_get(page, "batch"));
+        if (error == ERR_OK)
+            error = cursor_move(cursor, page, &more, detail);
+        json_decref(page);
+        buf_release(&path);
+    }
+    return error;
+}
+
+enum err annotate_backup_save_people(struct client *client, json_t *state, struct errmsg *detail)
+{
+    json_t *batches = json_array();
+    enum err error = fetch_batches(client, batches, detail);
+    if (json_array_size(batches) > 0)
+        json_object_set(state, "registry", batches);
+    json_decref(batches);
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // an older release has no registry
+}
+
+static bool is_unchanged(struct client *client, const json_t *saved)
+{
+    struct errmsg ignored;
+    json_t *current = json_array();
+    bool is_equal =
+        fetch_batches(client, current, &ignored) == ERR_OK && json_equal(current, saved);
+    json_decref(current);
+    return is_equal;
+}
+
+enum err annotate_backup_restore_people(struct client *client, const json_t *state,
+                                        bool is_new_cluster, json_t *omissions,
+                                        struct errmsg *detail)
+{
+    const json_t *batches = json_object_get(state, "registry");
+    struct errmsg why = {"the cluster is not new"};
+    enum err error = is_new_cluster ? ERR_OK : ERR_EXISTS;
+    if (batches == NULL || (!is_new_cluster && is_unchanged(client, batches)))
+        return ERR_OK;
+    for (size_t i = 0; i < json_array_size(batches) && error == ERR_OK; i++) {
+        json_t *body = json_pack("{sO}", "batch", json_array_get(batches, i));
+        error = client_ask_json(client, METHOD_POST, REGISTRY_PATH, body, NULL, &why);
+        json_decref(body);
+    }
+    if (error == ERR_EXISTS)
+        omissions_add(omissions, "people, bans and the hiding of annotations: %s", why.text);
+    else if (error != ERR_OK)
+        return errmsg_set(detail, error,
+                          "cannot restore the people: %.350s; restore again into a new cluster",
+                          why.text);
+    return ERR_OK;
+}

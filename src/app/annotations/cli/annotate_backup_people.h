@@ -1,0 +1,18 @@
+// Saves and restores the registry: people with their keys, tokens and devices, bans and hidden
+// annotations. A backup stores it as "registry" in the application's state, an array of the opaque
+// batches that GET /v1/registry returns.
+#ifndef BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_PEOPLE_H
+#define BRUSIO_APP_ANNOTATIONS_CLI_ANNOTATE_BACKUP_PEOPLE_H
+
+#include "cli/client/client.h"
+
+// Adds the registry to `state`, unless the cluster has none.
+WARN_UNUSED enum err annotate_backup_save_people(struct client *client, json_t *state,
+                                                 struct errmsg *detail);
+
+// Implements signed_family.restore_authors.
+WARN_UNUSED enum err annotate_backup_restore_people(struct client *client, const json_t *state,
+                                                    bool is_new_cluster, json_t *omissions,
+                                                    struct errmsg *detail);
+
+#endif

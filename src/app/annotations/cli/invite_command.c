@@ -1,0 +1,147 @@
+// brusio invite, and brusio invitations list and revoke.
+#include "app/annotations/cli/annotate_commands.h"
+#include "app/annotations/cli/naming.h"
+#include "app/annotations/cli/sharing.h"
+#include "json/members.h"
+
+enum { CHANNELS_TEXT_BYTES_MAX = 2048 };
+
+// Initializes `out` with the invitation's channel names, separated by commas.
+static void join_channels(const json_t *invitation, struct buf *out)
+{
+    const json_t *channels = json_object_get(invitation, "channels");
+    buf_init(out, CHANNELS_TEXT_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(channels); i++) {
+        buf_append_slice(out, slice_of_text(i > 0 ? "," : ""));
+        buf_append_slice(out, slice_of_json(json_array_get(channels, i)));
+    }
+}
+
+// --- invite
+
+static void print_loopback_hint(const struct session *session)
+{
+    fprintf(stderr,
+            "\nThe link contains a loopback address, which works only on this machine. To invite\n"
+            "someone elsewhere, restart the node as follows and create a new invitation. HOST is\n"
+            "an address of this machine that they can reach.\n");
+    if (session_directory(session) != NULL)
+        fprintf(stderr,
+                "  for 'brusio join':  BRUSIOD_GUEST_LISTEN=HOST:0 brusio cluster restart\n"
+                "  for a browser:      run brusiod --http HOST:5000 instead of a local cluster\n");
+    else
+        fprintf(stderr,
+                "  for 'brusio join':  brusiod --guest-listen HOST:5200\n"
+                "  for a browser:      brusiod --http HOST:5000, or set --advertise-http\n");
+}
+
+// Prints only the link to standard output, so that a script can capture it.
+static void print_link(const struct session *session, const json_t *answer)
+{
+    const json_t *invitation = json_object_get(answer, "invitation");
+    struct buf channels;
+    join_channels(invitation, &channels);
+    fprintf(stderr, "This link can be used once, until ");
+    output_printable(stderr, members_slice(invitation, "expires"));
+    if (channels.length > 0) {
+        fprintf(stderr, ". It grants the role %s in ", sharing_role(session));
+        output_printable(stderr, buf_slice(&channels));
+    }
+    fprintf(stderr, ".\nSend it privately. It opens in a browser, or with: brusio join 'LINK'\n");
+    output_printable(stdout, members_slice(answer, "link"));
+    putchar('\n');
+    fflush(stdout);
+    if (json_is_true(json_object_get(answer, "loopback")))
+        print_loopback_hint(session);
+    buf_release(&channels);
+}
+
+enum exit_code invite_command(struct session *session)
+{
+    const struct options *options = &session->options;
+    struct errmsg detail = {0};
+    char person[NAMING_ID_BYTES] = "";
+    json_t *answer = NULL;
+    if (!options_have(options, OPTION_CHANNEL) && !options_have(options, OPTION_PERSON))
+        return session_usage(session, "missing channel: use --channel NAME");
+    if (sharing_role(session) == NULL)
+        return session_usage(session, SHARING_ROLE_CONFLICT);
+    if (options_have(options, OPTION_PERSON) && options_have(options, OPTION_NAME))
+        return session_usage(session, "--name is only for a new person: omit it or --person");
+    enum err error =
+        options_have(options, OPTION_PERSON)
+            ? naming_find_person(&session->client, options->text[OPTION_PERSON], person, &detail)
+            : ERR_OK;
+    if (error != ERR_OK)
+        return session_fail(session, error, &detail);
+    json_t *body =
+        json_pack("{so,ss}", "channels", sharing_channels(session), "role", sharing_role(session));
+    if (person[0] != '\0')
+        members_put(body, "person", sharing_string(person));
+    if (options_have(options, OPTION_NAME))
+        members_put(body, "name", sharing_string(options->text[OPTION_NAME]));
+    if (options_have(options, OPTION_EXPIRES))
+        members_put_number(body, "expires_s", options->number[OPTION_EXPIRES]);
+    error = sharing_ask(session, METHOD_POST, body, &answer, &detail, "/v1/invitations");
+    return sharing_finish(session, error, &detail, answer, print_link);
+}
+
+// --- invitations
+
+static void print_invitations(const struct session *session, const json_t *answer)
+{
+    static const char *const titles[] = {"ID", "NAME", "CHANNELS", "ROLE", "EXPIRES"};
+    const json_t *invitations = json_object_get(answer, "invitations");
+    struct grid grid;
+    if (json_array_size(invitations) == 0) {
+        printf("there are no open invitations; use 'brusio invite' to create one\n");
+        return;
+    }
+    grid_init(&grid, sizeof titles / sizeof *titles, titles);
+    for (size_t i = 0; i < json_array_size(invitations) && i < GRID_CELLS_MAX / GRID_COLUMNS_MAX;
+         i++) {
+        const json_t *invitation = json_array_get(invitations, i);
+        struct buf channels;
+        join_channels(invitation, &channels);
+        sharing_add_text(&grid, members_slice(invitation, "id"));
+        sharing_add_text(&grid, members_slice(invitation, "name"));
+        sharing_add_text(&grid, buf_slice(&channels));
+        sharing_add_text(&grid, members_slice(invitation, "role"));
+        sharing_add_time(&grid, invitation, "expires");
+        buf_release(&channels);
+    }
+    grid_print(&grid, &session->output);
+    grid_release(&grid);
+}
+
+enum exit_code invitations_list_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    json_t *answer = NULL;
+    enum err error = sharing_ask(session, METHOD_GET, NULL, &answer, &detail, "/v1/invitations");
+    return sharing_finish(session, error, &detail, answer, print_invitations);
+}
+
+static void print_revoked(const struct session *session, const json_t *answer)
+{
+    (void)session;
+    printf("revoked the invitation ");
+    output_printable(stdout, members_slice(answer, "id"));
+    putchar('\n');
+}
+
+enum exit_code invitations_revoke_command(struct session *session)
+{
+    struct errmsg detail = {0};
+    char id[NAMING_ID_BYTES] = "";
+    json_t *listed = NULL;
+    enum err error = sharing_ask(session, METHOD_GET, NULL, &listed, &detail, "/v1/invitations");
+    if (error == ERR_OK)
+        error = naming_match(json_object_get(listed, "invitations"), session->words[0],
+                             "open invitation", id, &detail);
+    json_decref(listed);
+    if (error == ERR_OK)
+        error = sharing_ask(session, METHOD_DELETE, NULL, NULL, &detail, "/v1/invitations/%s", id);
+    return sharing_finish(session, error, &detail,
+                          json_pack("{ss,ss}", "status", "success", "id", id), print_revoked);
+}
