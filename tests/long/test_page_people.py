@@ -2,6 +2,8 @@
 
 import unittest
 
+import cluster
+import guests
 import pages
 
 
@@ -9,6 +11,14 @@ class People(unittest.TestCase):
     def test_a_guest_who_uses_the_inviters_page(self) -> None:
         with pages.Served(members=1, peers=0) as served:
             served.run("people.mjs")
+
+    def test_guests_with_their_own_nodes(self) -> None:
+        pages.browser()
+        members, ada, bob = cluster.Cluster(3), guests.Guest(), guests.Guest()
+        for nodes in members, ada, bob:
+            self.addCleanup(nodes.end)
+        members.start()
+        pages.run_script("guests.mjs", members, BRUSIO_GUEST_ADA=ada.directory, BRUSIO_GUEST_BOB=bob.directory)
 
 
 if __name__ == "__main__":

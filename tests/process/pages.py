@@ -26,7 +26,7 @@ class Served:
     """Members 1 to `members`, and then as many roaming peers, each with a user of its own."""
 
     def __init__(self, members: int, peers: int) -> None:
-        self.browser = browser()
+        browser()  # skips the test before any node starts
         self.fleet = fleet.Fleet()
         self.members = members
         self.peers = peers
@@ -50,13 +50,17 @@ class Served:
         self.fleet.end()
 
     def run(self, script: str) -> None:
-        """Fails with what the script printed if it does."""
-        pages = [f"http://127.0.0.1:{self.fleet.http_port(node)}" for node in self.fleet.numbers()]
-        ran = subprocess.run(["node", os.path.join(SCRIPTS, script)], capture_output=True, text=True, check=False,
-                             timeout=SCRIPT_SECONDS, env={**os.environ, "BRUSIO_PAGES": " ".join(pages),
-                                                          "BRUSIO_TOKEN": self.fleet.token,
-                                                          "BRUSIO_PROGRAM": cluster.BRUSIOD,
-                                                          "BRUSIO_FILES": self.fleet.directory,
-                                                          "BRUSIO_CHROMIUM": self.browser})
-        if ran.returncode != 0:
-            raise AssertionError(f"{script}:\n{ran.stdout}\n{ran.stderr}")
+        run_script(script, self.fleet)
+
+
+def run_script(script: str, nodes: cluster.Cluster, **environment: str) -> None:
+    """Runs a browser test against the nodes. If it fails, raises an error with the test's output."""
+    addresses = [f"http://127.0.0.1:{nodes.http_port(node)}" for node in nodes.numbers()]
+    ran = subprocess.run(["node", os.path.join(SCRIPTS, script)], capture_output=True, text=True, check=False,
+                         timeout=SCRIPT_SECONDS, env={**os.environ, "BRUSIO_PAGES": " ".join(addresses),
+                                                      "BRUSIO_TOKEN": nodes.token,
+                                                      "BRUSIO_PROGRAM": cluster.BRUSIOD,
+                                                      "BRUSIO_FILES": nodes.directory,
+                                                      "BRUSIO_CHROMIUM": browser(), **environment})
+    if ran.returncode != 0:
+        raise AssertionError(f"{script}:\n{ran.stdout}\n{ran.stderr}")

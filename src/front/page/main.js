@@ -3,7 +3,7 @@
 import { AccessContext, accessOf } from "./base/access.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
-import { OfflineBanner } from "./base/offline.js";
+import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
 import { Links } from "./links/links.js";
@@ -43,6 +43,7 @@ function SignedIn({ route, access, signOut }) {
             <button type="button" class="plain" onClick=${signOut}>Sign out</button>
         </header>
         <${OfflineBanner} />
+        ${access.isGuest && !access.isMember && html`<${DisconnectedBanner} />`}
         <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
     <//>`;
 }

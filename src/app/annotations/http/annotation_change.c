@@ -39,6 +39,15 @@ bool annotation_change_take(const struct host *host, const struct feed_change *c
     return true;
 }
 
+const char *annotation_change_of_access(const struct host *host, const struct feed_change *change)
+{
+    const struct replica *replica = replica_find(host_gossip(host), change->space);
+    if (replica == NULL || !replica->setting.space.has_owner)
+        return NULL;
+    enum control_kind kind = control_key_kind(change->key);
+    return kind == CONTROL_GRANT || kind == CONTROL_DEVICE ? replica->channel : NULL;
+}
+
 struct request annotation_change_read(const struct annotation_change *change, struct buf *key)
 {
     buf_init(key, ANNOTATION_KEY_BYTES);

@@ -22,6 +22,10 @@ struct annotation_change {
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 
+// Returns the name of the channel in which the change has altered a grant or a device, or NULL. The
+// name is valid until control returns to the event loop.
+const char *annotation_change_of_access(const struct host *host, const struct feed_change *change);
+
 // Returns a request that reads the changed annotation. The request points into `key`, which this
 // function initializes and the caller must release.
 struct request annotation_change_read(const struct annotation_change *change, struct buf *key);

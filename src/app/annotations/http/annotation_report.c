@@ -185,6 +185,10 @@ static void run(void *context)
             return;
         }
         report->told = change.number;
+        const char *channel = annotation_change_of_access(report->front->host, &change);
+        if (channel != NULL)
+            event_buffer_add(&report->front->event_buffer, "moderation",
+                             json_pack("{ss}", "channel", channel));
         if (!annotation_change_take(report->front->host, &change, &report->change))
             continue;
         if (report->change.control == CONTROL_NONE)

@@ -1,5 +1,5 @@
-// A banner that warns of stale data when the node that serves the page stops responding or its event stream fails.
-import { getJson } from "./api.js";
+// Banners that warn of stale data when the node that serves the page stops responding or its event stream fails.
+import { getJson, request } from "./api.js";
 import { html, useEffect, useRef, useState } from "./library.js";
 import { useEvent } from "./live.js";
 import { urlOf } from "./url.js";
@@ -68,4 +68,23 @@ export function OfflineBanner() {
         );
     return html`<p class="offline" role="alert">This node is not responding. The page shows data from ${since.toLocaleTimeString()}.
         ${links.length > 0 && html` Switch to another node:${links}`}</p>`;
+}
+
+/** Shown on a guest's own node while that node cannot synchronize with the cluster. */
+export function DisconnectedBanner() {
+    const [isConnected, setConnected] = useState(true);
+    useEffect(() => {
+        const probe = async () => {
+            if (document.hidden) return;
+            const metrics = await request("GET", "/metrics").then(
+                (response) => response.text(),
+                () => "",
+            );
+            setConnected(!/^brusio_guest_member_reachable 0$/m.test(metrics));
+        };
+        const timer = setInterval(probe, PROBE_INTERVAL_MS);
+        return () => clearInterval(timer);
+    }, []);
+    if (isConnected) return null;
+    return html`<p class="offline calm" role="status">This computer is not connected to the cluster, so recent annotations may be missing.</p>`;
 }

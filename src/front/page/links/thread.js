@@ -149,5 +149,6 @@ export function Thread({ link }) {
         <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
         <${MutedNotice} hidden=${value.muted} onShow=${() => setMuted("show")} />
         ${value.total === 0 && MAY_BE_SEARCH.test(link) && html`<${Matches} text=${link} />`}
-        ${canPost && html`<h2>Add an annotation</h2><${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`}`;
+        ${canPost && html`<h2>Add an annotation</h2><${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`}
+        ${!canPost && html`<p class="quiet">You do not have write access to any channel.</p>`}`;
 }
