@@ -1,6 +1,7 @@
 #include "sim/runs/end_checks.h"
 
 #include "base/check.h"
+#include "core/strong/key_counts.h"
 
 enum { LOOK_US = 20000, READ_LOOKS = 1000, CLEANING_LOOKS = 2000 };
 
@@ -206,6 +207,35 @@ size_t end_checks_optimistic_pairs(const struct cluster_sim *cluster)
     return pairs;
 }
 
+static bool count_key(void *context, struct slice name, const struct record *record)
+{
+    struct key_count *count = context;
+    (void)name;
+    count->keys++;
+    count->expiring += record->expiry_ms != 0;
+    return true;
+}
+
+// Each node's key counters must agree with its records.
+static void check_counters(struct cluster_sim *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct strong *strong = host_strong(cluster->nodes[i].host);
+        struct key_count counted;
+        struct key_count found = {0};
+        struct store_key first;
+        struct store_key end;
+        store_key_make(&first, 0, 0, slice_of(NULL, 0));
+        store_key_make(&end, 0, SLOTS, slice_of(NULL, 0));
+        if (strong->is_sharded &&
+            (!key_counts_sum(strong, 0, NULL, &counted) ||
+             tail_scan(&strong->tail, store_key_slice(&first), store_key_slice(&end), count_key,
+                       &found) != ERR_OK ||
+             counted.keys != found.keys || counted.expiring != found.expiring))
+            cluster_sim_violation(cluster, "the key counters of node %u are wrong", i + 1);
+    }
+}
+
 void end_checks(struct workload_sim *workload)
 {
     const struct cluster_sim *cluster = workload->cluster;
@@ -215,4 +245,6 @@ void end_checks(struct workload_sim *workload)
         wait_until_clean(workload);
     if (cluster->violation == NULL)
         compare_replicas(workload);
+    if (cluster->violation == NULL)
+        check_counters(workload->cluster);
 }

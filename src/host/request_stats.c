@@ -34,6 +34,7 @@ const char *request_stats_kind_name(enum request_kind kind)
         [REQUEST_GROUP] = "group",
         [REQUEST_RUN] = "run",
         [REQUEST_CANCEL] = "cancel",
+        [REQUEST_COUNT] = "count",
     };
     return names[kind];
 }

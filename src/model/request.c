@@ -154,7 +154,7 @@ enum err request_check(const struct request *request)
         return check_change(&request->change);
     if (request->kind == REQUEST_LIST)
         return check_list(request);
-    if (request->kind == REQUEST_RUN)
+    if (request_has_slot(request))
         return check_run(request);
     if (request->kind == REQUEST_IMPORT && request->value.length > BUNDLE_BYTES_MAX)
         return ERR_TOO_LARGE;
@@ -178,7 +178,7 @@ enum err request_check(const struct request *request)
 enum level request_level(const struct request *request)
 {
     IF_MADE_UP(if (request->made_up) return LEVEL_MADE_UP;)
-    if (request->kind == REQUEST_RUN || request->number != 0)
+    if (request_has_slot(request) || request->number != 0 || request->only_type != 0)
         return LEVEL_SHARDS;
     if (request->kind == REQUEST_GROUP || request->edit == EDIT_ADD_DECIMAL)
         return LEVEL_TRANSACTIONS;
@@ -324,9 +324,11 @@ void request_encode(struct buf *out, const struct request *request)
         buf_append_counted(out, request->prefix);
         encode_list_cursor(out, &request->cursor);
         buf_append_varint(out, request->limit);
+        if (request->only_type != 0)
+            buf_append_u8(out, request->only_type);
         return;
     }
-    if (request->kind == REQUEST_RUN) {
+    if (request_has_slot(request)) {
         encode_run(out, request);
         return;
     }
@@ -402,7 +404,10 @@ enum err request_decode(struct slice bytes, struct request *out)
         request.prefix = cursor_counted(&in);
         decode_list_cursor(&in, &request.cursor);
         request.limit = (uint32_t)cursor_varint_max(&in, LIST_LIMIT_MAX);
-    } else if (request.kind == REQUEST_RUN) {
+        bool has_type = cursor_left(&in) > 0;
+        request.only_type = has_type ? cursor_u8(&in) : 0;
+        in.failed |= has_type && request.only_type == 0;
+    } else if (request_has_slot(&request)) {
         decode_run(&in, &request);
     } else if (request.kind != REQUEST_CHANGE) {
         request.key = cursor_counted(&in);

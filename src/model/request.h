@@ -32,6 +32,9 @@ enum request_kind {
     REQUEST_GROUP,    // several of the first three, in `value` (model/group.h)
     REQUEST_RUN,      // Redis commands in `value`, which only core/command interprets
     REQUEST_CANCEL,   // ends the wait of this node's REQUEST_RUN that has the same `tag`
+    // The number of keys in the slots that `value` names (wire/slot_set.h), routed by `slot`. The
+    // reply's value has the keys, the expiring keys, and the slots that were not counted.
+    REQUEST_COUNT,
     REQUEST_KIND_COUNT
 };
 
@@ -180,7 +183,8 @@ struct request {
     uint8_t expiry_limits; // enum expiry_limit
     struct slice prefix;   // of a list
     struct list_cursor cursor;
-    uint32_t limit; // of a list: 1 to LIST_LIMIT_MAX
+    uint32_t limit;    // of a list: 1 to LIST_LIMIT_MAX
+    uint8_t only_type; // of a list: 1 + the record type of the keys to return, or 0 for all
     struct change change;
     // Of an optimistic keyspace. Answered where it is asked, so that none of it travels.
     struct slice channel; // within the keyspace as a family; empty: the keyspace itself
@@ -261,12 +265,18 @@ static inline bool request_is_write(const struct request *request)
            request->kind == REQUEST_GROUP || (request->kind == REQUEST_RUN && request->for_primary);
 }
 
+// Returns whether the request names a slot instead of a key.
+static inline bool request_has_slot(const struct request *request)
+{
+    return request->kind == REQUEST_RUN || request->kind == REQUEST_COUNT;
+}
+
 // Returns the slot by which a request to a strong keyspace is routed.
 static inline uint16_t request_slot(const struct request *request)
 {
-    return request->kind == REQUEST_LIST  ? request->cursor.slot
-           : request->kind == REQUEST_RUN ? request->slot
-                                          : slot_of_key(request->key);
+    return request->kind == REQUEST_LIST ? request->cursor.slot
+           : request_has_slot(request)   ? request->slot
+                                         : slot_of_key(request->key);
 }
 
 // Whether a write has to look at the value that is there.

@@ -490,7 +490,7 @@ static void request_elsewhere(struct node *node, struct effects *effects,
 {
     const struct request *request = event->request;
     bool here = request->kind <= REQUEST_CHANGE || request->kind == REQUEST_GROUP ||
-                request->kind == REQUEST_RUN;
+                request_has_slot(request);
     if (here && (!node->membership.roams || router_takes_of_peers(request)))
         router_request(&node->router, effects, event->handle, event->request);
     else
@@ -621,6 +621,7 @@ bool node_has_turn_work(const struct node *node)
 void node_end_batch(struct node *node, struct effects *effects)
 {
     disk_monitor_on_batch(&node->health_reporter.disk, effects);
+    strong_end_store_batch(&node->strong, effects);
     if (!node->membership.roams)
         watermarks_write(&node->watermarks, effects);
 }

@@ -386,7 +386,7 @@ void router_on_forward(struct router *router, struct effects *effects, uint64_t 
     look_at_time(router, effects->now_us);
     if (request_decode(message->request, &request) != ERR_OK ||
         (request.kind >= REQUEST_CHANGE && request.kind != REQUEST_GROUP &&
-         request.kind != REQUEST_RUN))
+         !request_has_slot(&request)))
         return;
     request.gateway = (struct gateway){peer, to_incarnation};
     if (request_is_write(&request) && !current) {

@@ -24,7 +24,8 @@ struct place {
 
 static const struct place places[] = {{STORE_RECORDS, ""},      {STORE_MARKS, ""},
                                       {STORE_EXPIRIES, ""},     {STORE_META, NOTE_DONE},
-                                      {STORE_META, NOTE_SWEPT}, {STORE_META, NOTE_UNSWEPT}};
+                                      {STORE_META, NOTE_SWEPT}, {STORE_META, NOTE_UNSWEPT},
+                                      {STORE_META, NOTE_COUNTS}};
 
 struct bit {
     struct buf names; // length-prefixed store keys

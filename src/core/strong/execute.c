@@ -161,7 +161,7 @@ static enum outcome try_read(const struct call *call)
 static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
-    if (request->kind == REQUEST_LIST)
+    if (request->kind == REQUEST_LIST || request->kind == REQUEST_COUNT)
         return key_listing_run(call->strong, call->effects, call->handle, request) ? ANSWERED
                                                                                    : PARKED;
     call->slot = request_slot(request);

@@ -1,6 +1,8 @@
 #include "core/strong/key_listing.h"
 
 #include "base/check.h"
+#include "core/strong/key_counts.h"
+#include "core/strong/primary.h"
 #include "core/strong/strong_parts.h"
 #include "core/txn/keys.h"
 
@@ -25,6 +27,7 @@ static bool visit(void *context, struct slice name, const struct record *record)
     struct list_entry entry = {.stamp = record->stamp};
     struct slice value;
     if (key_is_visible(record, page->flushed, 0) &&
+        (page->request->only_type == 0 || page->request->only_type == record->type + 1) &&
         store_key_unpack(name, record, &entry.key, &value) &&
         slice_begins(entry.key, page->request->prefix)) {
         entry.value_bytes = value.length;
@@ -43,8 +46,6 @@ static bool visit(void *context, struct slice name, const struct record *record)
 static unsigned first_slot_not_served(const struct strong *strong, const struct request *request)
 {
     unsigned slot = request->cursor.slot;
-    if (!strong_serves(strong, request->keyspace, request->cursor.slot))
-        return slot;
     const struct map_keyspace *keyspace =
         cluster_map_keyspace(&strong->agreement->map, request->keyspace);
     while (slot < SLOTS &&
@@ -96,12 +97,40 @@ static struct reply read_page(const struct strong *strong, struct page *page, un
     return reply;
 }
 
+// Counts the requested slots that this node serves. The reply's value is built in `out`.
+static struct reply count_keys(struct strong *strong, struct effects *effects,
+                               const struct request *request, struct buf *out)
+{
+    struct cursor in = cursor_of(request->value);
+    struct slot_set rest;
+    struct slot_set served;
+    struct key_count count;
+    slot_set_decode(&in, &rest);
+    if (cursor_finish(&in) != ERR_OK)
+        return (struct reply){.error = ERR_INVALID};
+    slot_set_clear(&served);
+    for (unsigned slot = slot_set_next(&rest, 0); slot < SLOTS;
+         slot = slot_set_next(&rest, slot + 1)) {
+        if (!node_set_has(strong_slot(strong, request->keyspace, (uint16_t)slot)->in_sync,
+                          strong->self))
+            continue;
+        slot_set_add(&served, slot);
+        slot_set_remove(&rest, slot);
+    }
+    primary_send_open_batches(strong, effects, request->keyspace);
+    if (!key_counts_sum(strong, request->keyspace, &served, &count))
+        return (struct reply){.error = ERR_NOT_YET};
+    buf_append_varint(out, count.keys);
+    buf_append_varint(out, count.expiring);
+    slot_set_encode(out, &rest);
+    return (struct reply){.value = buf_slice(out)};
+}
+
 bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
-    unsigned end_slot = first_slot_not_served(strong, request);
     size_t count = 0;
-    if (end_slot == request->cursor.slot) {
+    if (!strong_serves(strong, request->keyspace, request_slot(request))) {
         strong->answer(strong->answer_context, effects, handle,
                        &(struct reply){.error = ERR_RETRY});
         return true;
@@ -111,7 +140,9 @@ bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t ha
         return false;
     struct page page = {.request = request, .flushed = strong_flushed(strong, request->keyspace)};
     buf_init(&page.entries, PAGE_BYTES_MAX + LONG_KEY_BYTES_MAX + RECORD_OVERHEAD_MAX);
-    struct reply reply = read_page(strong, &page, end_slot);
+    struct reply reply = request->kind == REQUEST_COUNT
+                             ? count_keys(strong, effects, request, &page.entries)
+                             : read_page(strong, &page, first_slot_not_served(strong, request));
     waiting_hold(strong, effects, handle, &reply, dependencies, count);
     buf_release(&page.entries);
     free(dependencies);

@@ -1,4 +1,5 @@
-// Answers a REQUEST_LIST with one page of keys, from the consecutive slots that this node serves.
+// Answers a REQUEST_LIST with one page of keys, from the consecutive slots that this node serves,
+// and a REQUEST_COUNT from the node's counters.
 //
 // A listing reads the newest records, and its reply waits for the batches that are in flight. Each
 // key is therefore as fresh as a read of it, and a steady stream of writes cannot starve a listing.

@@ -15,7 +15,9 @@
 #include "core/map/prefixes.h"
 #include "core/strong/strong_parts.h"
 
-enum { NAME_BYTES_MAX = 16 };
+#include <stdlib.h>
+
+enum { NAME_BYTES_MAX = 16, STEP_RECORDS = 32768, STEP_BYTES = 64 << 20 };
 
 struct name {
     uint8_t bytes[NAME_BYTES_MAX];
@@ -186,24 +188,6 @@ void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace)
 
 // --- telling
 
-static bool see_record(void *context, struct slice key, const struct record *record)
-{
-    struct stamp *greatest = context;
-    (void)key;
-    if (stamp_compare(record->stamp, *greatest) > 0)
-        *greatest = record->stamp;
-    return true;
-}
-
-static void put_slot(const struct strong *strong, uint32_t keyspace, uint16_t slot, bool marked,
-                     struct buf *out)
-{
-    struct stamp greatest = swept_at(strong->data, keyspace, slot);
-    marked = marked && record_store_scan(strong->data, keyspace, slot, slice_of(NULL, 0),
-                                         see_record, &greatest) == ERR_OK;
-    prefix_put(out, marked ? &greatest : NULL);
-}
-
 static void read_mark(const struct strong *strong, uint32_t keyspace, struct slot_set *out)
 {
     struct slice bytes;
@@ -218,23 +202,106 @@ static void read_mark(const struct strong *strong, uint32_t keyspace, struct slo
         slot_set_clear(out);
 }
 
-void strong_tell_prefix(const struct strong *strong, struct effects *effects, uint64_t peer,
-                        const struct message_prefix_want *want)
+// The scan for one answer, which may take several steps.
+struct prefix_job {
+    uint64_t peer;
+    uint32_t keyspace;
+    unsigned first_slot;
+    struct store_key next;
+    bool is_damaged;
+    unsigned records; // visited in this step
+    size_t bytes;
+    bool is_interrupted;
+    struct stamp greatest[PREFIX_SLOTS];
+};
+
+static bool see_record(void *context, struct slice name, struct slice value)
+{
+    struct prefix_job *job = context;
+    struct record record;
+    job->is_damaged |= !store_key_is_valid(name) || record_decode(value, &record) != ERR_OK;
+    if (job->is_damaged)
+        return false;
+    job->is_interrupted = job->records++ == STEP_RECORDS || job->bytes >= STEP_BYTES;
+    job->bytes += value.length;
+    struct stamp *greatest = &job->greatest[store_key_slot(name) - job->first_slot];
+    if (stamp_compare(record.stamp, *greatest) > 0)
+        *greatest = record.stamp;
+    if (job->is_interrupted)
+        store_key_after(&job->next, name);
+    return !job->is_interrupted;
+}
+
+// Returns true when the records of all kinds have been seen.
+static bool scan_step(const struct strong *strong, struct prefix_job *job)
+{
+    job->records = 0;
+    job->bytes = 0;
+    job->is_interrupted = false;
+    for (unsigned kind = store_key_kind(store_key_slice(&job->next)); kind < RECORD_KIND_COUNT;) {
+        struct store_key first = job->next;
+        struct store_key end;
+        store_key_of(&end, job->keyspace, (enum store_kind)kind, job->first_slot + PREFIX_SLOTS,
+                     slice_of(NULL, 0));
+        job->is_damaged |=
+            strong->data->ops->scan(strong->data->self, STORE_RECORDS, store_key_slice(&first),
+                                    store_key_slice(&end), see_record, job) != ERR_OK;
+        if (job->is_interrupted)
+            return false;
+        if (++kind < RECORD_KIND_COUNT)
+            store_key_of(&job->next, job->keyspace, (enum store_kind)kind, job->first_slot,
+                         slice_of(NULL, 0));
+    }
+    return true;
+}
+
+static void send_prefix(const struct strong *strong, struct effects *effects,
+                        const struct prefix_job *job)
 {
     struct slot_set marked;
     struct buf greatest;
-    if (want->keyspace > UINT32_MAX || want->slot >= SLOTS || want->slot % PREFIX_SLOTS != 0)
-        return;
-    uint32_t keyspace = (uint32_t)want->keyspace;
-    read_mark(strong, keyspace, &marked);
+    read_mark(strong, job->keyspace, &marked);
     buf_init(&greatest, MESSAGE_RECORDS_BYTES_MAX);
     for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
-        uint16_t slot = (uint16_t)(want->slot + i);
-        put_slot(strong, keyspace, slot, slot_set_has(&marked, slot), &greatest);
+        uint16_t slot = (uint16_t)(job->first_slot + i);
+        struct stamp stamp = swept_at(strong->data, job->keyspace, slot);
+        if (stamp_compare(job->greatest[i], stamp) > 0)
+            stamp = job->greatest[i];
+        prefix_put(&greatest, slot_set_has(&marked, slot) && !job->is_damaged ? &stamp : NULL);
     }
-    struct message message = {
-        .kind = MESSAGE_PREFIX,
-        .prefix = {.keyspace = keyspace, .slot = want->slot, .greatest = buf_slice(&greatest)}};
-    effects_send(effects, peer, 0, &message);
+    struct message message = {.kind = MESSAGE_PREFIX,
+                              .prefix = {.keyspace = job->keyspace,
+                                         .slot = job->first_slot,
+                                         .greatest = buf_slice(&greatest)}};
+    effects_send(effects, job->peer, 0, &message);
     buf_release(&greatest);
+}
+
+void prefix_tick(struct strong *strong, struct effects *effects)
+{
+    if (strong->prefix_job == NULL)
+        return;
+    if (!scan_step(strong, strong->prefix_job)) {
+        effects_wake(effects, effects->now_us);
+        return;
+    }
+    send_prefix(strong, effects, strong->prefix_job);
+    free(strong->prefix_job);
+    strong->prefix_job = NULL;
+}
+
+void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
+                        const struct message_prefix_want *want)
+{
+    // A coordinator repeats its question until it has the answer.
+    if (want->keyspace > UINT32_MAX || want->slot >= SLOTS || want->slot % PREFIX_SLOTS != 0 ||
+        strong->prefix_job != NULL)
+        return;
+    struct prefix_job *job = memory_zeroed(1, sizeof *job);
+    job->peer = peer;
+    job->keyspace = (uint32_t)want->keyspace;
+    job->first_slot = (unsigned)want->slot;
+    store_key_make(&job->next, job->keyspace, job->first_slot, slice_of(NULL, 0));
+    strong->prefix_job = job;
+    prefix_tick(strong, effects);
 }

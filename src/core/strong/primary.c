@@ -86,15 +86,25 @@ void primary_send(struct strong *strong, struct effects *effects, struct shard *
 {
     uint64_t before = shard->applied;
     primary_seal(strong, effects, shard);
-    if (shard->applied != before)
+    if (shard->applied != before) {
         to = shard->followers;
-    if (to == shard->followers && shard->applied != before)
         shard->announced = shard->committed;
+    }
     while (to != 0) {
         node_id id = node_set_first(to);
         uint64_t sent = shard->progress[id].sent;
         to = sent < shard->applied ? send_range(strong, effects, shard, to, sent)
                                    : to & ~node_bit(id);
+    }
+}
+
+void primary_send_open_batches(struct strong *strong, struct effects *effects, uint32_t keyspace)
+{
+    struct list *active = &strong->shards.active;
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (shard->keyspace == keyspace && shard->is_primary && strong->ready)
+            primary_send(strong, effects, shard, shard->followers);
     }
 }
 

@@ -13,6 +13,8 @@
 void primary_seal(struct strong *strong, struct effects *effects, struct shard *shard);
 // Seals the open batch, and sends each of the followers `to` the batches that it has not been sent.
 void primary_send(struct strong *strong, struct effects *effects, struct shard *shard, node_set to);
+// Seals and sends the open batches of all of a keyspace's shards.
+void primary_send_open_batches(struct strong *strong, struct effects *effects, uint32_t keyspace);
 // Asks followers for their progress. A follower that lacks a batch reports the gap.
 void primary_probe(struct strong *strong, struct effects *effects, struct shard *shard,
                    node_set to);

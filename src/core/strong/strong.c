@@ -4,6 +4,7 @@
 #include "core/strong/execute.h"
 #include "core/strong/failover.h"
 #include "core/strong/housekeeping.h"
+#include "core/strong/key_counts.h"
 #include "core/strong/learner.h"
 #include "core/strong/legacy/legacy.h"
 #include "core/strong/primary.h"
@@ -11,6 +12,8 @@
 #include "core/strong/strong_parts.h"
 #include "core/strong/sync_range.h"
 #include "core/strong/sync_source.h"
+
+#include <stdlib.h>
 
 enum { SETTLE_US_MAX = 150 * 1000, SETTLE_ASK_US = 10 * 1000, SCRATCH_KEPT_BYTES = 1 << 20 };
 
@@ -29,6 +32,7 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     receipts_init(&strong->receipts);
     shards_init(&strong->shards);
     waiting_init(&strong->waiting);
+    list_init(&strong->key_counts);
     buf_init(&strong->scratch, MEMBER_MESSAGE_BYTES_MAX);
     strong->housekeeping = housekeeping_new();
     strong->learner = learner_new();
@@ -40,6 +44,8 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
         error = expiries_init(&strong->expiries, data);
     if (error == ERR_OK)
         error = sweep_load(strong);
+    if (error == ERR_OK)
+        error = key_counts_load(strong);
     // The stored cluster map can be older than the data, so new write intents are always loaded.
     return error != ERR_OK ? error
                            : intents_load(&strong->intents, &strong->tail, strong->is_sharded,
@@ -56,6 +62,8 @@ void strong_release(struct strong *strong)
     shards_discard(strong);
     learner_free(strong->learner);
     housekeeping_free(strong->housekeeping);
+    key_counts_release(strong);
+    free(strong->prefix_job);
     promotions_release(&strong->promotions);
     receipts_release(&strong->receipts);
     intents_release(&strong->intents);
@@ -181,6 +189,8 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     if (named && !strong->failed) {
         prefix_on_map(strong, effects, node->id);
         expiries_on_map(&strong->expiries, map);
+        if (strong->is_sharded)
+            key_counts_on_map(strong, effects);
     }
     if (strong->sweep_count > 0)
         strong->sweep_token = effects_token(effects, EFFECT_DATA);
@@ -345,6 +355,11 @@ void strong_end_loop_turn(struct strong *strong, struct effects *effects)
     housekeeping_schedule(strong, effects);
 }
 
+void strong_end_store_batch(struct strong *strong, struct effects *effects)
+{
+    key_counts_save(strong, effects);
+}
+
 static void tick_shards(struct strong *strong, struct effects *effects)
 {
     struct list *active = &strong->shards.active;
@@ -369,6 +384,7 @@ static void tick_sharded(struct strong *strong, struct effects *effects)
     tick_shards(strong, effects);
     receipts_tick(&strong->receipts, effects, strong->agreement);
     learner_tick(strong, effects);
+    key_counts_tick(strong, effects);
     housekeeping_tick(strong, effects);
     execute_tick(strong, effects);
     execute_waiting(strong, effects);
@@ -384,6 +400,7 @@ void strong_tick(struct strong *strong, struct effects *effects)
         tick_sharded(strong, effects);
     else
         legacy_tick(strong, effects);
+    prefix_tick(strong, effects);
     sweep_tick(strong, effects);
     clear_tick(strong, effects);
     strong_invariants(strong);

@@ -68,6 +68,8 @@ struct strong {
     struct receipts receipts;
     struct shards shards;
     struct waiting waiting;
+    struct list key_counts;        // key_counts.h
+    struct prefix_job *prefix_job; // the unfinished answer to a PREFIX_WANT, or NULL
     struct buf scratch;
     struct housekeeping *housekeeping;
     struct learner *learner;
@@ -145,7 +147,7 @@ void strong_on_map(struct strong *strong, struct effects *effects);
 
 // Tells a member what a store that lost its end has of the slots that it asks for, before any map
 // names this process. What asks for slots that there are not is ignored.
-void strong_tell_prefix(const struct strong *strong, struct effects *effects, uint64_t peer,
+void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
                         const struct message_prefix_want *want);
 
 // A message of strong keyspaces, of the current epoch, between the incarnations that the map names.
@@ -171,6 +173,9 @@ static inline bool strong_has_turn_work(const struct strong *strong)
 {
     return strong->shards.has_turn_work;
 }
+
+// Must be called before each batch of the data store ends.
+void strong_end_store_batch(struct strong *strong, struct effects *effects);
 
 // A gateway's answer to the question which of its requests are still open (receipts.h).
 void strong_on_open_requests(struct strong *strong, struct effects *effects, struct gateway gateway,

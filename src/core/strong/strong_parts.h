@@ -16,6 +16,7 @@
 #define NOTE_LISTED "prefix:"   // in which slots the node is listed
 #define NOTE_SWEPT "swept:"     // the greatest certificate that went
 #define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
+#define NOTE_COUNTS "counts:"   // the number of keys in each slot
 #define NOTE_DONE "done:"       // operations that may be repeated
 
 // The replicas of a slot in the newest map; NULL when the keyspace is not there.
@@ -117,6 +118,8 @@ void prefix_on_swept(const struct strong *strong, struct effects *effects, uint3
                      uint16_t slot, struct stamp greatest);
 // The counter of the greatest stamp that the store has noted of a slot; 0: none.
 uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slot);
+// Continues an answer of strong_tell_prefix that did not fit into one step.
+void prefix_tick(struct strong *strong, struct effects *effects);
 // Everything was swept from a slot.
 void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot);
 

@@ -1,5 +1,6 @@
 // INFO, with the field names that Redis clients and monitoring tools expect.
 #include "front/resp/client.h"
+#include "front/resp/key_count.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -119,7 +120,7 @@ static bool add_life(void *context, struct slice name, struct slice value)
 static void append_count(struct buf *out, const struct resp *resp, uint32_t database)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = resp->key_counts[database]; // a lower bound on the number of keys
+    uint64_t keys = resp->key_counts[database];
     struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
@@ -127,7 +128,10 @@ static void append_count(struct buf *out, const struct resp *resp, uint32_t data
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
         expiries_scan_from(strong->data, database, 0, slice_of(NULL, 0), add_life, &lives) ==
             ERR_OK)
-        buf_append_format(out, ",expires=%" PRIu64, lives.count);
+        buf_append_format(out, ",expires=%" PRIu64,
+                          resp->expiring_counts[database] > lives.count
+                              ? resp->expiring_counts[database]
+                              : lives.count);
     buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
 }
@@ -186,15 +190,31 @@ static void answer(struct client *client)
     buf_release(&text);
 }
 
-// Updates the cached key count of database `place` from the first page of its key listing. If that
-// page is the only one, its count is exact and replaces the cached count. Otherwise its count is a
-// lower bound, and can only raise the cached count. INFO requests such a page only for the first
-// CLIENT_ASKED_MAX databases.
+// Updates the cached key counts of database `place` from one replica's counters. If that replica
+// has only some of the slots, the counts are extrapolated to all of them.
+static void take_counters(struct resp *resp, unsigned place, const struct counted *counted)
+{
+    unsigned slots = SLOTS - slot_set_count(&counted->rest);
+    if (slots == 0)
+        return;
+    resp_count_keys(resp, place, counted->keys * SLOTS / slots);
+    resp->expiring_counts[place] = counted->expiring * SLOTS / slots;
+}
+
+// Where there are no counters, this updates the cached key count of database `place` from the first
+// page of its key listing. If that page is the only one, its count is exact and replaces the cached
+// count. Otherwise its count is a lower bound, and can only raise the cached count. INFO requests
+// such a page only for the first CLIENT_ASKED_MAX databases.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
+    struct counted counted;
     uint64_t count = 0;
+    if (key_count_decode(reply, &counted)) {
+        take_counters(client->resp, place, &counted);
+        return;
+    }
     while (reply->error == ERR_OK && list_entry_next(&in, &entry))
         count++;
     if (reply->error == ERR_OK &&
@@ -207,13 +227,20 @@ static void handle_info(struct client *client)
     const struct host *host = client->resp->host;
     struct request request = {.kind = REQUEST_LIST, .limit = KEYS_SEEN_MAX};
     struct database database;
+    struct slot_set all;
+    memset(&all, 0xff, sizeof all);
     client_then(client, answer);
     if (!is_asked(client, "keyspace") || !host_is_serving(host))
         return;
-    for (; request.keyspace < CLIENT_ASKED_MAX; request.keyspace++)
-        if (database_find(host, request.keyspace, &database) && database.is_here &&
-            access_has_all_of(&client->access, request.keyspace))
+    for (; request.keyspace < CLIENT_ASKED_MAX; request.keyspace++) {
+        if (!database_find(host, request.keyspace, &database) ||
+            !access_has_all_of(&client->access, request.keyspace))
+            continue;
+        if (key_count_is_possible(client, request.keyspace))
+            key_count_ask(client, request.keyspace, request.keyspace, &all, respond_keys);
+        else if (database.is_here)
             client_ask(client, request.keyspace, &request, respond_keys);
+    }
 }
 
 const struct command info_commands[] = {

@@ -58,6 +58,15 @@ void spares_borrow(struct spares *spares, struct buf *buf);
 // Empties a buffer and takes its memory.
 void spares_return(struct spares *spares, struct buf *buf);
 
+#define SCAN_POSITIONS 256
+
+// Where a SCAN stopped inside a large slot (walk.c).
+struct scan_position {
+    uint64_t id;
+    size_t length;
+    uint8_t name[LONG_NAME_BYTES];
+};
+
 struct resp {
     struct host *host; // executes the clients' requests; not owned
     struct clock clock;
@@ -97,6 +106,9 @@ struct resp {
     uint64_t sent_bytes;
     struct throughput throughput;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
+    uint64_t expiring_counts[DATABASES_COUNTED];
+    struct scan_position scan_positions[SCAN_POSITIONS]; // by id; new ones overwrite old ones
+    uint64_t last_position_id;
 };
 
 static inline uint64_t resp_now_us(const struct resp *resp)

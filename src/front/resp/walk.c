@@ -1,16 +1,24 @@
 // Commands that iterate over all keys: SCAN, KEYS and DBSIZE.
 //
-// A SCAN cursor is a slot number, so it is valid on every node and connection. A full scan returns
-// every key that existed throughout the scan. One reply contains all matching keys of a slot,
-// even if that exceeds COUNT.
+// The low bits of a SCAN cursor are a slot number, so the cursor is valid on every node and
+// connection. A reply normally ends at the end of a slot, even if that exceeds COUNT. In a very
+// large slot it ends earlier, and the cursor's high bits name a position that this node remembers.
+// A node that does not know the position starts the slot again, which only repeats keys. A full
+// scan therefore returns every key that existed throughout the scan.
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/integer.h"
 #include "core/command/glob.h"
+#include "front/resp/key_count.h"
 #include "front/resp/routes.h"
+#include "model/value_type.h"
 
 #include <stdlib.h>
 
 enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
+
+// A cursor stays below 2^53, because some clients hold it in a floating-point number.
+#define POSITION_IDS (UINT64_C(1) << 39)
 
 struct walk {
     bool is_scan; // SCAN: reply as soon as a page of keys ends beyond slot `from`
@@ -20,6 +28,10 @@ struct walk {
     struct list_cursor cursor;
     uint8_t cursor_bytes[LONG_NAME_BYTES];
     uint32_t limit;
+    uint8_t only_type;         // as in struct request
+    size_t listed;             // the sum of the limits of all pages so far
+    bool resumes;              // SCAN started inside slot `from`
+    struct slot_set uncounted; // DBSIZE: the slots whose counters are still missing
     uint64_t count;
     struct writer found;
     // The slot of the most recently listed key. `count_before` and `length_before` save `count` and
@@ -51,11 +63,26 @@ static void take_key(struct walk *walk, struct slice key)
         writer_bytes(&walk->found, key);
 }
 
+// Remembers the position inside a slot, and returns its id.
+static uint64_t remember_position(struct resp *resp, const struct list_cursor *cursor)
+{
+    // The first id is taken from the clock, so that other processes are unlikely to use it.
+    if (resp->last_position_id == 0)
+        resp->last_position_id = hash64(cursor->key, resp->run_us);
+    uint64_t id = ++resp->last_position_id % (POSITION_IDS - 1) + 1;
+    struct scan_position *position = &resp->scan_positions[id % SCAN_POSITIONS];
+    position->id = id;
+    position->length = cursor->key.length;
+    memcpy(position->name, cursor->key.bytes, cursor->key.length);
+    return id;
+}
+
 static void answer_scan(struct client *client)
 {
     struct walk *walk = client->work;
     char cursor[INTEGER_TEXT_BYTES_MAX];
-    bool is_within = walk->cursor.key.length > 0;
+    bool is_in_first = walk->cursor.slot == walk->from;
+    bool is_within = walk->cursor.key.length > 0 && !is_in_first;
     // The page of listed keys ended inside a slot. Drop that slot's keys from the reply, because
     // the next SCAN call starts at the beginning of the slot.
     if (is_within && walk->last_slot == walk->cursor.slot && walk->count > 0) {
@@ -63,6 +90,8 @@ static void answer_scan(struct client *client)
         walk->found.bytes.length = walk->length_before;
     }
     int64_t next = walk->cursor.slot < SLOTS ? walk->cursor.slot : 0;
+    if (is_in_first)
+        next += (int64_t)remember_position(client->resp, &walk->cursor) * SLOTS;
     writer_array(&client->out, 2);
     writer_bytes(&client->out, slice_of(cursor, integer_write(next, cursor)));
     writer_array(&client->out, walk->count);
@@ -96,6 +125,7 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     }
     struct routes routes;
     bool is_part = client->finds_nodes && routes_find(client, &routes);
+    walk->listed += walk->limit;
     while (list_entry_next(&in, &entry))
         if (!is_part || routes_scan_includes(&routes, slot_of_key(entry.key)))
             take_key(walk, entry.key);
@@ -106,7 +136,8 @@ static void respond_page(struct client *client, unsigned place, const struct rep
     if (walk->found.bytes.length > FOUND_BYTES_MAX)
         writer_error(&client->out,
                      "ERR the matching keys exceed the reply limit of 64 MiB: use SCAN");
-    else if (walk->is_scan && (is_over || reply->cursor.slot != walk->from))
+    else if (walk->is_scan && (is_over || reply->cursor.slot != walk->from || walk->resumes ||
+                               walk->listed >= LIST_LIMIT_MAX))
         answer_scan(client);
     else if (is_over)
         answer_all(client);
@@ -120,6 +151,7 @@ static void ask_page(struct client *client)
     struct request request = {.kind = REQUEST_LIST,
                               .prefix = glob_prefix(walk->pattern),
                               .cursor = walk->cursor,
+                              .only_type = walk->only_type,
                               .limit = walk->limit};
     if (request.prefix.length > KEY_BYTES_MAX)
         request.prefix.length = KEY_BYTES_MAX;
@@ -127,7 +159,7 @@ static void ask_page(struct client *client)
         client_ask(client, 0, &request, respond_page);
 }
 
-static void begin(struct client *client, const struct walk *first)
+static struct walk *begin(struct client *client, const struct walk *first)
 {
     struct walk *walk = memory_zeroed(1, sizeof *walk);
     *walk = *first;
@@ -135,17 +167,78 @@ static void begin(struct client *client, const struct walk *first)
     writer_init(&walk->found);
     client->work = walk;
     client->end_work = end_walk;
-    ask_page(client);
+    return walk;
 }
 
 static void handle_keys(struct client *client)
 {
-    begin(client, &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
+    (void)begin(client,
+                &(struct walk){.pattern = client_argument(client, 1), .limit = LIST_LIMIT_MAX});
+    ask_page(client);
+}
+
+static void ask_counters(struct client *client);
+
+static void respond_counters(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct walk *walk = client->work;
+    struct counted counted;
+    (void)place;
+    if (reply->error == ERR_NOT_YET) {
+        walk->count = 0;
+        client_then(client, ask_page);
+    } else if (!key_count_decode(reply, &counted)) {
+        client_fail(client, reply->error != ERR_OK ? reply->error : ERR_INVALID);
+    } else {
+        walk->count += counted.keys;
+        walk->uncounted = counted.rest;
+        client_then(client, ask_counters);
+    }
+}
+
+static void ask_counters(struct client *client)
+{
+    struct walk *walk = client->work;
+    uint32_t keyspace;
+    if (slot_set_count(&walk->uncounted) == 0)
+        answer_all(client);
+    else if (client_keyspace(client, &keyspace) && key_count_is_possible(client, keyspace))
+        key_count_ask(client, 0, keyspace, &walk->uncounted, respond_counters);
+    else if (host_map(client->resp->host) != NULL)
+        ask_page(client);
 }
 
 static void handle_dbsize(struct client *client)
 {
-    begin(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
+    struct walk *walk = begin(client, &(struct walk){.counts = true, .limit = LIST_LIMIT_MAX});
+    struct routes routes;
+    bool is_part = client->finds_nodes && routes_find(client, &routes);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        if (!is_part || routes_scan_includes(&routes, (uint16_t)slot))
+            slot_set_add(&walk->uncounted, slot);
+    ask_counters(client);
+}
+
+// Returns false if no key can have the type that argument `i` names. Where keys can only be
+// strings, the listing needs no filter.
+static bool take_type(const struct client *client, size_t i, struct walk *walk)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    uint8_t type = 0;
+    while (type < VALUE_TYPE_COUNT && !client_argument_is(client, i, value_type_name(type)))
+        type++;
+    bool has_types = map != NULL && !mode_is_remote(keyspace_mode(map, client->database));
+    walk->only_type = has_types ? type + 1 : 0;
+    return has_types || type == VALUE_STRING;
+}
+
+static void resume(const struct resp *resp, struct walk *walk, uint64_t id)
+{
+    const struct scan_position *position = &resp->scan_positions[id % SCAN_POSITIONS];
+    uint8_t *at = walk->cursor_bytes;
+    walk->resumes = id != 0 && position->id == id;
+    if (walk->resumes)
+        walk->cursor.key = slice_copy_to(&at, slice_of(position->name, position->length));
 }
 
 static void handle_scan(struct client *client)
@@ -153,17 +246,18 @@ static void handle_scan(struct client *client)
     struct walk walk = {.is_scan = true, .pattern = slice_of_text("*"), .limit = COUNT_STANDARD};
     int64_t number = 0;
     size_t count = client_argument_count(client);
-    bool is_string = true;
-    if (!integer_read(client_argument(client, 1), &number) || number < 0 || number >= SLOTS) {
+    bool may_match = true;
+    if (!integer_read(client_argument(client, 1), &number) || number < 0) {
         writer_error(&client->out, "ERR invalid cursor");
         return;
     }
-    walk.from = (uint16_t)number;
+    walk.from = (uint16_t)(number % SLOTS);
+    uint64_t position = (uint64_t)number / SLOTS;
     for (size_t i = 2; i < count; i += 2) {
         if (i + 1 < count && client_argument_is(client, i, "match")) {
             walk.pattern = client_argument(client, i + 1);
         } else if (i + 1 < count && client_argument_is(client, i, "type")) {
-            is_string = client_argument_is(client, i + 1, "string");
+            may_match = take_type(client, i + 1, &walk);
         } else if (i + 1 < count && client_argument_is(client, i, "count") &&
                    !integer_read(client_argument(client, i + 1), &number)) {
             client_fail(client, ERR_NOT_INTEGER);
@@ -175,9 +269,10 @@ static void handle_scan(struct client *client)
             return;
         }
     }
-    if (!is_string)
+    if (!may_match)
         walk.pattern = slice_of_text("");
-    begin(client, &walk);
+    resume(client->resp, begin(client, &walk), position);
+    ask_page(client);
 }
 
 const struct command walk_commands[] = {

@@ -3,6 +3,7 @@
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
 #include "core/map/tolerance.h"
+#include "core/strong/key_counts.h"
 #include "front/http/server/handlers.h"
 
 enum { METRICS_BYTES_MAX = 4 << 20 };
@@ -104,6 +105,20 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
     }
 }
 
+static void add_key_counts(struct buf *out, const struct strong *strong,
+                           const struct cluster_map *map)
+{
+    struct exposition family;
+    struct key_count count;
+    exposition_begin(&family, out, "brusio_keys", EXPOSITION_GAUGE,
+                     "Keys of the strong keyspace that this node stores.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
+        if (key_counts_sum(strong, map->keyspaces[i].keyspace.id, NULL, &count))
+            exposition_value(&family, &label, 1, (double)count.keys);
+    }
+}
+
 // Adds the gossip metrics. They are summed over this node's channels and optimistic (eventually
 // consistent) keyspaces.
 static void add_gossip(struct buf *out, const struct gossip *gossip)
@@ -181,6 +196,7 @@ void handle_metrics(struct exchange *exchange)
     if (map != NULL) {
         add_health(&out, host_health(front->host), map, status.self);
         add_keyspaces(&out, map);
+        add_key_counts(&out, host_strong(exchange->front->host), map);
     }
     if (gossip != NULL)
         add_gossip(&out, gossip);
