@@ -109,23 +109,26 @@ class BrokenRules(Strong):
     def test_marks_that_a_restart_forgets(self):
         self.caught("keep-marks")
 
-    def test_joiners_that_take_what_is_in_flight_for_committed(self):
-        self.caught("joiner-in-flight")
+    def test_replicas_that_skip_a_batch(self):
+        self.caught("no-gaps")
 
-    def test_groups_that_are_sent_in_parts(self):
-        self.caught("whole-groups")
+    def test_commits_that_cover_later_batches(self):
+        self.caught("commit-by-batch")
 
-    def test_writes_that_commit_before_a_transaction_that_read_their_key(self):
-        self.caught_as_a_cycle("commit-order")
+    def test_replies_that_do_not_wait_for_what_they_read(self):
+        self.caught("hold-reads")
+
+    def test_retries_that_ignore_receipts(self):
+        self.caught("done-once")
+
+    def test_takeovers_that_keep_an_older_record(self):
+        self.caught("greatest-record")
+
+    def test_catch_up_answers_that_apply_at_another_batch(self):
+        self.caught("sync-in-step")
 
     def test_watches_that_miss_a_key_that_was_created_and_deleted(self):
         self.caught_as_a_cycle("watch-absent")
-
-    def test_expiry_that_tears_a_transaction_below_min_in_sync(self):
-        self.caught_as_a_cycle("expiry-whole-list")
-
-    def test_stamps_that_start_again_below_older_epochs(self):
-        self.caught("epoch-stamps")
 
     def test_any_prefix_that_a_loss_of_power_left(self):
         self.caught("longest-prefix")

@@ -439,7 +439,15 @@ static void on_page(struct router *router, struct effects *effects, struct relay
     if (relay->origin_peer != 0) {
         finish(router, effects, relay, page);
     } else if (take_page(relay, page)) {
-        try_relay(router, effects, relay);
+        // A page that ends inside a slot has used up a step's budget, so the event loop runs first.
+        relay->since_us = router->now_us;
+        if (relay->state == RELAY_HERE && relay->request.cursor.key.length > 0) {
+            relay->state = RELAY_WAITING;
+            relay->retry_us = router->now_us;
+            effects_wake(effects, relay->retry_us);
+        } else {
+            try_relay(router, effects, relay);
+        }
     } else {
         struct reply whole = {.entries = buf_slice(&relay->entries),
                               .cursor = relay->request.cursor};

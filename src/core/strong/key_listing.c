@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { VISITS_MAX = 65536, VISITED_BYTES_MAX = 64 << 20, PAGE_BYTES_MAX = 1 << 20 };
+enum { VISITS_MAX = 16384, VISITED_BYTES_MAX = 64 << 20, PAGE_BYTES_MAX = 1 << 20 };
 
 struct page {
     const struct request *request;
