@@ -113,6 +113,24 @@ class Story(GuestTest):
         for secret in secrets:
             self.assertFalse(secret in stored, secret)
 
+    def test_a_guest_continues_with_a_cluster_that_was_restored_from_a_backup(self) -> None:
+        old = self.new_cluster(1)
+        anna = self.new_guest().join(guests.invite(old, "films"), "--name", "Anna")
+        people.write(anna.own(), "films", "before the backup")
+        people.await_texts(old.client(1), "films", "before the backup")
+        backup = os.path.join(old.scratch, "backup")
+        old.succeed("backup", backup)
+        old.stop()
+        new = self.new_cluster(1)
+        new.succeed("restore", backup)
+        anna.join(guests.invite(new, "films"))
+        cluster.wait_for("the guest has started over", lambda: "restored from a backup" in anna.log(1))
+        anna.join()
+        people.await_texts(anna.own(), "films", "before the backup")
+        people.write(anna.own(), "films", "after the restore")
+        people.await_texts(new.client(1), "films", "before the backup", "after the restore")
+        self.assertEqual({note["author_name"] for note in people.notes(new.client(1), "films").values()}, {"Anna"})
+
 
 class OneMember(GuestTest):
     NODES = 1

@@ -19,20 +19,25 @@ static void join_channels(const json_t *invitation, struct buf *out)
 
 // --- invite
 
-static void print_loopback_hint(const struct session *session)
+static void print_loopback_hint(const struct session *session, const json_t *answer)
 {
+    bool in_join = json_is_true(json_object_get(answer, "guest_loopback"));
+    bool in_browser = json_is_true(json_object_get(answer, "loopback"));
+    bool is_local = session_directory(session) != NULL;
+    if (!in_join && !in_browser)
+        return;
     fprintf(stderr,
             "\nThe link contains a loopback address, which works only on this machine. To invite\n"
             "someone elsewhere, restart the node as follows and create a new invitation. HOST is\n"
             "an address of this machine that they can reach.\n");
-    if (session_directory(session) != NULL)
-        fprintf(stderr,
-                "  for 'brusio join':  BRUSIOD_GUEST_LISTEN=HOST:0 brusio cluster restart\n"
-                "  for a browser:      run brusiod --http HOST:5000 instead of a local cluster\n");
-    else
-        fprintf(stderr,
-                "  for 'brusio join':  brusiod --guest-listen HOST:5200\n"
-                "  for a browser:      brusiod --http HOST:5000, or set --advertise-http\n");
+    if (in_join)
+        fprintf(stderr, "  for 'brusio join':  %s\n",
+                is_local ? "BRUSIOD_GUEST_LISTEN=HOST:0 brusio cluster restart"
+                         : "brusiod --guest-listen HOST:5200");
+    if (in_browser)
+        fprintf(stderr, "  for a browser:      %s\n",
+                is_local ? "run brusiod --http HOST:5000 instead of a local cluster"
+                         : "brusiod --http HOST:5000, or set --advertise-http");
 }
 
 // Prints only the link to standard output, so that a script can capture it.
@@ -51,8 +56,7 @@ static void print_link(const struct session *session, const json_t *answer)
     output_printable(stdout, members_slice(answer, "link"));
     putchar('\n');
     fflush(stdout);
-    if (json_is_true(json_object_get(answer, "loopback")))
-        print_loopback_hint(session);
+    print_loopback_hint(session, answer);
     buf_release(&channels);
 }
 
