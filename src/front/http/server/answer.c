@@ -107,10 +107,10 @@ static const struct outcome OUTCOMES[ERR_COUNT] = {
     [ERR_ROAMING] = {503, 0,
                      "/v1/nodes lists the members; this node serves only optimistic keyspaces"},
     [ERR_RETRY] = {503, RETRY_AFTER_S, "send the same request again"},
-    [ERR_UNDECIDED] = {504, 0,
-                       "read the key before you retry, or retry with the same Idempotency-Key"},
-    [ERR_UNKNOWN] = {504, 0,
-                     "read the key before you retry, or retry with the same Idempotency-Key"},
+    [ERR_UNDECIDED] =
+        {504, 0, "it may still take effect later; a retry is safe with the same Idempotency-Key"},
+    [ERR_UNKNOWN] =
+        {504, 0, "it may still take effect later; a retry is safe with the same Idempotency-Key"},
     [ERR_TIMEOUT] = {504, 0, "retry, or try another node"},
     [ERR_BUSY] = {503, RETRY_AFTER_S, "send fewer requests at once"},
     [ERR_NOT_YET] = {503, 0, "install the new release on every member first"},

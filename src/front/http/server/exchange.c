@@ -430,9 +430,8 @@ void exchange_give_up(struct exchange *exchange, const char *why)
     if (exchange->method == METHOD_GET || exchange->method == METHOD_HEAD)
         exchange_fail(exchange, 504, "timeout", "%s: retry, or try another node", why);
     else
-        exchange_fail(
-            exchange, 504, "outcome_unknown",
-            "%s: the request may or may not have taken effect; read the key before you retry", why);
+        exchange_fail(exchange, 504, "outcome_unknown",
+                      "%s: the request may have taken effect, or may still take effect later", why);
     wake(exchange);
 }
 
