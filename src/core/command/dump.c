@@ -18,23 +18,24 @@ enum {
     LITERALS_MAX = 32,
 };
 
+// A CRC is linear, so only the entries for single bits need the polynomial.
 static void make_table(uint64_t table[256])
 {
-    for (unsigned byte = 0; byte < 256; byte++) {
-        table[byte] = byte;
-        for (int bit = 0; bit < 8; bit++)
-            table[byte] =
-                table[byte] >> 1 ^ ((table[byte] & 1) != 0 ? UINT64_C(0x95ac9329ac4bc9b5) : 0);
+    uint64_t entry = 1;
+    table[0] = 0;
+    for (unsigned bit = 128; bit > 0; bit /= 2) {
+        entry = entry >> 1 ^ ((entry & 1) != 0 ? UINT64_C(0x95ac9329ac4bc9b5) : 0);
+        for (unsigned byte = 0; byte < 256; byte += 2 * bit)
+            table[byte + bit] = table[byte] ^ entry;
     }
 }
 
 // CRC-64/Jones, reflected, with initial value 0.
 static uint64_t crc64(struct slice bytes)
 {
-    static uint64_t table[256];
+    uint64_t table[256];
     uint64_t sum = 0;
-    if (table[1] == 0)
-        make_table(table);
+    make_table(table);
     for (size_t i = 0; i < bytes.length; i++)
         sum = table[(uint8_t)sum ^ bytes.bytes[i]] ^ sum >> 8;
     return sum;
