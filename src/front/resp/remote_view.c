@@ -52,6 +52,8 @@ enum err remote_view_store(struct remote_view *view, size_t i, const struct repl
     struct remote_key *key = &view->keys[i];
     key->exists = reply->error == ERR_OK;
     buf_clear(&key->value);
+    if (!key_is_valid(key->text))
+        buf_append_counted(&key->value, key->text); // as in the record of a long key
     buf_append_slice(&key->value, reply->value);
     key->record = (struct record){.stamp = key->exists ? reply->stamp : (struct stamp){0},
                                   .expiry_ms = reply->expiry_ms,
@@ -62,15 +64,24 @@ enum err remote_view_store(struct remote_view *view, size_t i, const struct repl
 
 // --- the source
 
+// Long keys occur only in reads of a few keys, so a linear search finds them.
+static const struct remote_key *find(const struct remote_view *view, struct slice name)
+{
+    const struct remote_key sought = {.text = store_key_name(name)};
+    struct store_key other;
+    if (view->count > 0 && !store_key_is_long(name))
+        return bsearch(&sought, view->keys, view->count, sizeof sought, compare_keys);
+    for (size_t i = 0; i < view->count; i++) {
+        store_key_of_key(&other, view->keyspace, view->keys[i].text);
+        if (slice_equal(store_key_slice(&other), name))
+            return &view->keys[i];
+    }
+    return NULL;
+}
+
 static enum err get(void *source, struct slice name, struct record *out)
 {
-    const struct remote_view *view = source;
-    const struct remote_key sought = {.text = store_key_name(name)};
-    const struct remote_key *key =
-        view->count > 0 ? bsearch(&sought, view->keys, view->count, sizeof sought, compare_keys)
-                        : NULL;
-    if (store_key_is_long(name))
-        return ERR_ILLEGAL;
+    const struct remote_key *key = find(source, name);
     if (key == NULL || !key->exists)
         return ERR_NOT_FOUND;
     *out = key->record;
