@@ -70,7 +70,7 @@ TEST(test_guest_quota__notes_beyond_the_limit_wait_until_the_person_deletes_othe
     limits.operations = LIMIT;
     struct scene scene = open_scene(limits);
     struct guest_machine *other = guest_bench_invite(scene.world, OTHER, CHANNEL_ROLE_WRITE);
-    for (uint8_t note = 0; note < LIMIT; note++)
+    for (uint8_t note = 0; note < (uint8_t)LIMIT; note++)
         guest_bench_write(scene.world, scene.guest, PERSON, note, "note");
     guest_bench_run(scene.world, 5);
     guest_bench_write(scene.world, scene.guest, PERSON, LIMIT, "one too many");
