@@ -112,7 +112,8 @@ static void check_result(struct reply reply, const struct command *row, bool has
     struct result result;
     CHECK(reply.error == ERR_OK && result_next(&results, &result));
     CHECK(cursor_finish(&results) == ERR_OK);
-    if (result.kind == RESULT_FAILED || result.kind == RESULT_MISSING) {
+    if (result.kind == RESULT_FAILED || result.kind == RESULT_MISSING ||
+        result.kind == RESULT_STOPPED) {
         CHECK(!has_written);
         return;
     }

@@ -2,9 +2,11 @@
 
 #include <lauxlib.h>
 
+static const char refusal[] = "Attempt to modify a readonly table";
+
 static int refuse_write(lua_State *lua)
 {
-    return luaL_error(lua, "Attempt to modify a readonly table");
+    return luaL_error(lua, refusal);
 }
 
 void read_only_wrap(lua_State *lua)
@@ -25,7 +27,9 @@ void read_only_refuse(lua_State *lua, int index)
 {
     if (!luaL_getmetafield(lua, index, "__newindex"))
         return;
-    if (lua_tocfunction(lua, -1) == refuse_write)
-        (void)refuse_write(lua);
+    if (lua_tocfunction(lua, -1) == refuse_write) {
+        lua_pushstring(lua, refusal); // Redis reports no position here
+        (void)lua_error(lua);
+    }
     lua_pop(lua, 1);
 }

@@ -35,7 +35,7 @@ static bool is_front_command(struct slice name)
         "acl",     "auth",       "client",       "cluster", "command", "config",
         "discard", "exec",       "flushall",     "hello",   "info",    "multi",
         "quit",    "psubscribe", "punsubscribe", "reset",   "select",  "slowlog",
-        "unwatch", "subscribe",  "unsubscribe",  "wait",    "watch"};
+        "unwatch", "subscribe",  "unsubscribe",  "wait",    "watch",   "script"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (argument_is(name, names[i]))
             return true;
@@ -50,7 +50,7 @@ static void refuse_unresolved(struct call *call, bool is_dry_run)
     if (is_dry_run)
         call_error(call, is_unknown ? "Invalid command passed to redis.acl_check_cmd()"
                                     : "Wrong number of args for redis.acl_check_cmd()");
-    else if (is_front_command(call_argument(call, 0)))
+    else if (is_unknown && is_front_command(call_argument(call, 0)))
         call_error(call, "This Redis command is not allowed from script");
     else
         call_error(call, is_unknown ? "Unknown Redis command called from script"
@@ -251,12 +251,6 @@ static void script_flush(struct call *call)
     call_ok(call);
 }
 
-// A script ends within its budget, so no other command ever finds one running.
-static void script_kill(struct call *call)
-{
-    writer_error(call->out, "NOTBUSY No scripts in execution right now.");
-}
-
 static const struct command script_subcommands[] = {
     {"script|exists", script_exists, -3, SCRIPTED, .syntax = "sha1 [sha1 ...]",
      .summary = "Report whether scripts are stored"},
@@ -264,8 +258,6 @@ static const struct command script_subcommands[] = {
      .summary = "Remove all stored scripts"},
     {"script|keep", script_keep, 3, SCRIPTED, .syntax = "script",
      .summary = "Store a script with the low priority of those that EVAL has run"},
-    {"script|kill", script_kill, 2, SCRIPTED, .syntax = "",
-     .summary = "Report that no script is running"},
     {"script|load", script_load, 3, SCRIPTED, .syntax = "script",
      .summary = "Store a script for EVALSHA on all nodes"},
     {"script|show", script_show, 3, SCRIPTED, .syntax = "sha1",

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "front/resp/remote.h"
+#include "front/resp/script_gateway.h"
 
 enum {
     REFUSED_US_MAX = 30 * 1000 * 1000, // an overloaded node is retried for this long
@@ -263,8 +264,10 @@ void batch_continue(struct client *client)
         publish_messages(client);
     if (batch->count == 0)
         return;
-    if (batch->missing.length > 0)
-        batch_attach(batch, slice_of(NULL, 0));
+    if (batch->missing.length > 0) {
+        script_gateway_supply(client);
+        return;
+    }
     if (batch->needs_rewrite)
         rewrite_program(client);
     if (batch->program.overflown || batch->attachments.overflown) {

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/command/long_key.h"
 #include "front/entry/listener.h"
+#include "front/resp/new_database.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -162,6 +163,19 @@ bool client_allow(struct client *client, const char *name, enum role needed)
     return false;
 }
 
+bool client_allow_scripts(struct client *client, const char *name)
+{
+    if (permit_allows_scripts(&client->access.permit))
+        return true;
+    resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                     "the token may not run scripts");
+    writer_error(&client->out,
+                 "NOPERM User %s has no permissions to run the '%s' command: it needs a token that "
+                 "was created with --scripts",
+                 access_name(&client->access), name);
+    return false;
+}
+
 void client_refuse_scope(struct client *client)
 {
     resp_log_refusal(client->resp, client->socket, access_name(&client->access),
@@ -191,6 +205,10 @@ static void submit(struct client *client, const struct request *request, struct 
 {
     bool is_on_key = request->kind == REQUEST_READ || request->kind == REQUEST_DELETE;
     struct buf value;
+    if (request->keyspace == KEYSPACE_NOT_CREATED) {
+        new_database_read(client->resp, request, on_reply, question);
+        return;
+    }
     if (!is_on_key || key_is_valid(request->key)) {
         host_request(client->resp->host, request, on_reply, question);
         return;
@@ -225,9 +243,26 @@ void client_ask(struct client *client, unsigned place, const struct request *req
     }
 }
 
+void client_ask_unscoped(struct client *client, const struct request *request,
+                         client_respond *respond)
+{
+    client->respond = respond;
+    client->asked++;
+    submit(client, request, &client->questions[0]);
+}
+
+uint32_t client_keyspace_id(const struct client *client)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    uint32_t id = 0;
+    if (client->database == 0 || client->database >= DATABASES_BUILT_IN || map == NULL)
+        return client->database;
+    return database_keyspace(map, client->database, &id) ? id : KEYSPACE_NOT_CREATED;
+}
+
 bool client_keyspace(struct client *client, uint32_t *keyspace)
 {
-    *keyspace = client->database;
+    *keyspace = client_keyspace_id(client);
     if (host_map(client->resp->host) != NULL)
         return true;
     writer_error(&client->out, "LOADING this node has not joined a cluster yet");

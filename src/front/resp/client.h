@@ -143,6 +143,11 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
 void client_ask(struct client *client, unsigned place, const struct request *request,
                 client_respond *respond);
 
+// Like client_ask, for a request that the front makes on its own behalf. The token's scope does not
+// apply to it.
+void client_ask_unscoped(struct client *client, const struct request *request,
+                         client_respond *respond);
+
 // Frees the current command's state.
 void client_end_work(struct client *client);
 
@@ -164,6 +169,9 @@ static inline bool command_is_local(const struct command *command)
     return command->serve != NULL || (command->flags & (PORTABLE | READS | WRITES)) == PORTABLE;
 }
 
+// Returns the keyspace of the database that the client chose with SELECT, or KEYSPACE_NOT_CREATED.
+uint32_t client_keyspace_id(const struct client *client);
+
 // Finds the keyspace of the database that the client chose with SELECT. Replies with an error and
 // returns false if the node has no cluster map yet.
 bool client_keyspace(struct client *client, uint32_t *keyspace);
@@ -174,6 +182,10 @@ bool client_check_key(struct client *client, uint32_t keyspace, struct slice key
 // Whether the client's token has the role `needed`. If not, logs the refusal of the command `name`
 // and replies with NOPERM.
 bool client_allow(struct client *client, const char *name, enum role needed);
+
+// Whether the client's token may run scripts. If not, logs the refusal of the command `name` and
+// replies with NOPERM.
+bool client_allow_scripts(struct client *client, const char *name);
 
 // Logs that the command is outside the scope of the client's token, and replies with NOPERM.
 void client_refuse_scope(struct client *client);

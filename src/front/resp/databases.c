@@ -9,13 +9,10 @@ enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspac
         return MODE_OPTIMISTIC;
     if (!cluster_map_speaks(map, LEVEL_SHARDS))
         return MODE_UPGRADING;
+    if (keyspace == KEYSPACE_NOT_CREATED)
+        return MODE_ONE_PRIMARY;
     return strong != NULL && keyspace_has_one_primary(&strong->keyspace) ? MODE_ONE_PRIMARY
                                                                          : MODE_SLOTS;
-}
-
-uint32_t databases_end(const struct cluster_map *map)
-{
-    return map->next_keyspace_id;
 }
 
 static bool keeps_copy(const struct host *host, uint32_t id)
@@ -26,17 +23,20 @@ static bool keeps_copy(const struct host *host, uint32_t id)
     return gossip != NULL && replica_find(gossip, space) != NULL;
 }
 
-bool database_find(const struct host *host, uint32_t number, struct database *out)
+bool database_of_keyspace(const struct host *host, uint32_t id, struct database *out)
 {
     const struct cluster_map *map = host_map(host);
-    const struct map_keyspace *strong = cluster_map_keyspace(map, number);
-    const struct optimistic_keyspace *optimistic = cluster_map_optimistic(map, number);
-    if (strong == NULL && (optimistic == NULL || optimistic->is_family))
+    const struct map_keyspace *strong = cluster_map_keyspace(map, id);
+    if (!database_number(map, id, &out->number))
         return false;
-    if (strong != NULL && keyspace_is_reserved(strong->keyspace.name))
-        return false;
-    *out = (struct database){.number = number,
-                             .name = strong != NULL ? strong->keyspace.name : optimistic->name,
-                             .is_here = strong != NULL || keeps_copy(host, number)};
+    out->keyspace = id;
+    out->name = strong != NULL ? strong->keyspace.name : cluster_map_optimistic(map, id)->name;
+    out->is_here = strong != NULL || keeps_copy(host, id);
     return true;
+}
+
+bool database_find(const struct host *host, uint32_t number, struct database *out)
+{
+    uint32_t id = 0;
+    return database_keyspace(host_map(host), number, &id) && database_of_keyspace(host, id, out);
 }

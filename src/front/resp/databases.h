@@ -1,17 +1,19 @@
-// Maps Redis database numbers to keyspaces. Database n is the keyspace with id n in the cluster
-// map.
-//
-// A keyspace keeps its id forever, and ids are never reused. Database 0 is `default`.
+// Describes the databases of Redis clients (model/database.h), as this node can serve them.
 #ifndef BRUSIO_FRONT_RESP_DATABASES_H
 #define BRUSIO_FRONT_RESP_DATABASES_H
 
 #include "host/host.h"
+#include "model/database.h"
+
+// Stands for the keyspace of a database that has none yet (new_database.h).
+#define KEYSPACE_NOT_CREATED UINT32_MAX
 
 // INFO caches key counts only for databases below this number.
 #define DATABASES_COUNTED 128u
 
 struct database {
-    uint32_t number;
+    uint32_t number; // the lowest number that selects the keyspace
+    uint32_t keyspace;
     const char *name; // points into the cluster map
     bool is_here;     // this node can serve the keyspace
 };
@@ -31,11 +33,10 @@ static inline bool mode_is_remote(enum keyspace_mode mode)
     return mode >= MODE_UPGRADING;
 }
 
-// Returns the highest database number plus one.
-uint32_t databases_end(const struct cluster_map *map);
+// Describes the keyspace `id`. Returns false if clients cannot select it.
+bool database_of_keyspace(const struct host *host, uint32_t id, struct database *out);
 
-// Looks up database `number`. Returns false if no keyspace has this id, or if the keyspace is only
-// a namespace for channels and has no keys of its own.
+// Looks up database `number`. Returns false if it has no keyspace.
 bool database_find(const struct host *host, uint32_t number, struct database *out);
 
 #endif

@@ -1,6 +1,7 @@
 #include "front/resp/dispatch.h"
 
 #include "front/resp/each_key.h"
+#include "front/resp/new_database.h"
 #include "front/resp/remote.h"
 #include "front/resp/routes.h"
 #include "front/resp/transaction.h"
@@ -53,9 +54,10 @@ static bool is_in_scope(const struct client *client, const struct command *comma
     if (!permit_is_limited(&client->access.permit))
         return true;
     struct key_iterator keys = command_keys(command, client->arguments);
+    uint32_t keyspace = client_keyspace_id(client);
     struct slice key;
     while (key_iterator_next(&keys, &key))
-        if (!access_has_key(&client->access, client->database, key))
+        if (!access_has_key(&client->access, keyspace, key))
             return false;
     return (command->flags & UNSCOPED) == 0;
 }
@@ -72,7 +74,8 @@ static bool admit(struct client *client, const struct command *command)
     }
     if ((command->flags & NO_AUTH) != 0)
         return true;
-    if (!client_allow(client, command->name, role_needed(command)))
+    if (!client_allow(client, command->name, role_needed(command)) ||
+        ((command->flags & SCRIPTED) != 0 && !client_allow_scripts(client, command->name)))
         return false;
     if (!is_in_scope(client, command)) {
         client_refuse_scope(client);
@@ -169,21 +172,45 @@ static void count_command(struct client *client, const struct command *command)
         client->recent = command;
 }
 
+// Makes a later EXEC fail, if the command that was refused belongs to a transaction.
+static void note_refusal(struct client *client)
+{
+    if (client_queues(client))
+        transaction_break(client);
+    else if (client_argument_is(client, 0, "watch"))
+        client->failed_watches++;
+}
+
+// Returns true if the command has become the first command of a batch.
+static bool start(struct client *client, const struct command *command)
+{
+    if (client_queues(client) && (command->flags & IMMEDIATE) == 0)
+        transaction_queue(client, command);
+    else if (!command_is_local(command))
+        return start_on_keys(client, command);
+    else if (!ping_subscriber(client))
+        client_serve(client, command);
+    return false;
+}
+
+static void start_in_new_database(struct client *client)
+{
+    (void)start(client, client->recent);
+}
+
 bool dispatch_command(struct client *client)
 {
     const struct command *command = resolve(client);
     count_command(client, command);
-    if (command == NULL || !admit(client, command)) {
+    if (command == NULL) {
         if (client_queues(client))
             transaction_break(client);
-        else if (client_argument_is(client, 0, "watch") && command != NULL)
-            client->failed_watches++;
-    } else if (client_queues(client) && (command->flags & IMMEDIATE) == 0) {
-        transaction_queue(client, command);
-    } else if (!command_is_local(command)) {
-        return start_on_keys(client, command);
-    } else if (!ping_subscriber(client)) {
-        client_serve(client, command);
+    } else if (!admit(client, command)) {
+        note_refusal(client);
+    } else if (new_database_is_needed(client, command)) {
+        new_database_create(client, start_in_new_database, note_refusal);
+    } else {
+        return start(client, command);
     }
     return false;
 }
@@ -194,7 +221,9 @@ static bool may_join(struct client *client, const struct command *command)
     uint16_t slot = batch->slot;
     if (command->serve != NULL ||
         !role_includes(client->access.permit.role, role_needed(command)) ||
-        !is_in_scope(client, command))
+        !is_in_scope(client, command) || batch->keyspace == KEYSPACE_NOT_CREATED)
+        return false;
+    if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(&client->access.permit))
         return false;
     if (client->finds_nodes && routes_redirect(client, command, &client->resp->discarded))
         return false;

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 struct flush {
-    uint32_t database;
-    uint32_t end;     // one past the last database that is emptied
+    uint32_t keyspace;
+    uint32_t end;     // one past the id of the last keyspace that is emptied
     struct buf page;  // the current page of the database's key listing
     struct cursor in; // the entries of `page` that remain to be deleted
     struct list_cursor next;
@@ -80,7 +80,7 @@ static void flush_at_once(struct client *client, uint32_t keyspace)
 static void delete_some(struct client *client)
 {
     struct flush *flush = client->work;
-    struct request request = {.kind = REQUEST_DELETE, .keyspace = flush->database};
+    struct request request = {.kind = REQUEST_DELETE, .keyspace = flush->keyspace};
     struct list_entry entry;
     for (unsigned i = 0; i < CLIENT_ASKED_MAX && list_entry_next(&flush->in, &entry); i++) {
         request.key = entry.key;
@@ -95,9 +95,10 @@ static void move_on(struct client *client)
     struct database database = {0};
     flush->next = (struct list_cursor){0};
     do
-        flush->database++;
-    while (flush->database < flush->end &&
-           (!database_find(client->resp->host, flush->database, &database) || !database.is_here));
+        flush->keyspace++;
+    while (flush->keyspace < flush->end &&
+           (!database_of_keyspace(client->resp->host, flush->keyspace, &database) ||
+            !database.is_here));
 }
 
 static void go_on(struct client *client)
@@ -109,7 +110,7 @@ static void go_on(struct client *client)
     }
     if (cursor_left(&flush->in) == 0 && flush->next.slot == SLOTS)
         move_on(client);
-    if (flush->database >= flush->end) {
+    if (flush->keyspace >= flush->end) {
         writer_status(&client->out, "OK");
         return;
     }
@@ -118,13 +119,13 @@ static void go_on(struct client *client)
         delete_some(client);
         return;
     }
-    if (keyspace_mode(host_map(client->resp->host), flush->database) == MODE_ONE_PRIMARY &&
+    if (keyspace_mode(host_map(client->resp->host), flush->keyspace) == MODE_ONE_PRIMARY &&
         client->access.permit.prefix_bytes == 0) {
-        flush_at_once(client, flush->database);
+        flush_at_once(client, flush->keyspace);
         return;
     }
     struct request request = {.kind = REQUEST_LIST,
-                              .keyspace = flush->database,
+                              .keyspace = flush->keyspace,
                               .cursor = flush->next,
                               .limit = LIST_LIMIT_MAX};
     client_ask(client, 0, &request, respond_page);
@@ -142,7 +143,7 @@ static void begin(struct client *client, uint32_t first, uint32_t end)
     if (!client_keyspace(client, &keyspace))
         return;
     struct flush *flush = memory_zeroed(1, sizeof *flush);
-    flush->database = first;
+    flush->keyspace = first;
     flush->end = end;
     flush->in = cursor_of(slice_of(NULL, 0));
     buf_init(&flush->page, SIZE_MAX / 2);
@@ -153,7 +154,8 @@ static void begin(struct client *client, uint32_t first, uint32_t end)
 
 static void handle_flushdb(struct client *client)
 {
-    begin(client, client->database, client->database + 1);
+    uint32_t keyspace = client_keyspace_id(client);
+    begin(client, keyspace, keyspace == KEYSPACE_NOT_CREATED ? keyspace : keyspace + 1);
 }
 
 // Whether the client's token applies to every database that FLUSHALL would empty.
@@ -161,7 +163,7 @@ static bool may_flush_all(const struct client *client, uint32_t end)
 {
     struct database database;
     for (uint32_t i = 0; i < end; i++)
-        if (database_find(client->resp->host, i, &database) && database.is_here &&
+        if (database_of_keyspace(client->resp->host, i, &database) && database.is_here &&
             !permit_has_keyspace(&client->access.permit, i))
             return false;
     return true;
@@ -170,7 +172,7 @@ static bool may_flush_all(const struct client *client, uint32_t end)
 static void handle_flushall(struct client *client)
 {
     const struct cluster_map *map = host_map(client->resp->host);
-    uint32_t end = map == NULL ? 0 : databases_end(map);
+    uint32_t end = map == NULL ? 0 : map->next_keyspace_id;
     if (may_flush_all(client, end))
         begin(client, 0, end);
     else

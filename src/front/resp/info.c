@@ -117,35 +117,41 @@ static bool add_life(void *context, struct slice name, struct slice value)
     return lives->count < lives->most;
 }
 
-static void append_count(struct buf *out, const struct resp *resp, uint32_t database)
+static void append_count(struct buf *out, const struct resp *resp, const struct database *database)
 {
     const struct strong *strong = host_strong(resp->host);
-    uint64_t keys = resp->key_counts[database];
+    uint64_t keys = resp->key_counts[database->number];
+    uint64_t expiring = resp->expiring_counts[database->number];
     struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
-    buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database, keys);
+    buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
     // Optimistic (eventually consistent) keyspaces have no expiry index.
-    if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database) != NULL &&
-        expiries_scan_from(strong->data, database, 0, slice_of(NULL, 0), add_life, &lives) ==
-            ERR_OK)
+    if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database->keyspace) != NULL &&
+        expiries_scan_from(strong->data, database->keyspace, 0, slice_of(NULL, 0), add_life,
+                           &lives) == ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64,
-                          resp->expiring_counts[database] > lives.count
-                              ? resp->expiring_counts[database]
-                              : lives.count);
+                          expiring > lives.count ? expiring : lives.count);
     buf_append_format(out, ",avg_ttl=%" PRIu64 "\r\n", // an avg_ttl of 0 means unknown
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
+}
+
+// Finds a database, unless a lower number selects the same keyspace.
+static bool find_listed(const struct host *host, uint32_t number, struct database *out)
+{
+    return database_find(host, number, out) && out->number == number;
 }
 
 static void info_keyspace(struct buf *out, const struct client *client)
 {
     const struct resp *resp = client->resp;
     struct database database;
-    uint32_t end = host_map(resp->host) == NULL ? 0 : databases_end(host_map(resp->host));
+    uint32_t end = host_map(resp->host) == NULL ? 0 : database_count(host_map(resp->host));
     for (uint32_t i = 0; i < end && i < DATABASES_COUNTED; i++)
-        if (resp->key_counts[i] > 0 && access_has_all_of(&client->access, i))
-            append_count(out, resp, i);
+        if (resp->key_counts[i] > 0 && find_listed(resp->host, i, &database) &&
+            access_has_all_of(&client->access, database.keyspace))
+            append_count(out, resp, &database);
     for (uint32_t i = 0; i < end; i++)
-        if (database_find(resp->host, i, &database))
+        if (find_listed(resp->host, i, &database))
             buf_append_format(out, "keyspace_of_db%" PRIu32 ":%s\r\n", i, database.name);
 }
 
@@ -232,14 +238,15 @@ static void handle_info(struct client *client)
     client_then(client, answer);
     if (!is_asked(client, "keyspace") || !host_is_serving(host))
         return;
-    for (; request.keyspace < CLIENT_ASKED_MAX; request.keyspace++) {
-        if (!database_find(host, request.keyspace, &database) ||
-            !access_has_all_of(&client->access, request.keyspace))
+    for (uint32_t i = 0; i < CLIENT_ASKED_MAX; i++) {
+        if (!find_listed(host, i, &database) ||
+            !access_has_all_of(&client->access, database.keyspace))
             continue;
-        if (key_count_is_possible(client, request.keyspace))
-            key_count_ask(client, request.keyspace, request.keyspace, &all, respond_keys);
+        request.keyspace = database.keyspace;
+        if (key_count_is_possible(client, database.keyspace))
+            key_count_ask(client, i, database.keyspace, &all, respond_keys);
         else if (database.is_here)
-            client_ask(client, request.keyspace, &request, respond_keys);
+            client_ask(client, i, &request, respond_keys);
     }
 }
 

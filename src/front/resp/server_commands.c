@@ -29,7 +29,8 @@ static void config_get(struct client *client)
     char databases[NUMBER_BYTES];
     char argument_bytes_max[NUMBER_BYTES];
     const struct cluster_map *map = host_map(client->resp->host);
-    snprintf(databases, sizeof databases, "%u", map == NULL ? 1 : databases_end(map));
+    snprintf(databases, sizeof databases, "%u",
+             map == NULL ? DATABASES_BUILT_IN : database_count(map));
     snprintf(clients_max, sizeof clients_max, "%u", client->resp->clients_max);
     snprintf(argument_bytes_max, sizeof argument_bytes_max, "%d", COMMAND_ARGUMENT_BYTES_MAX);
     const struct setting settings[] = {

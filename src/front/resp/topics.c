@@ -223,7 +223,8 @@ bool topics_set_notices(struct topics *topics, struct slice letters)
     return true;
 }
 
-static void deliver_event(const struct topics *topics, const struct commit *commit, uint8_t code)
+static void deliver_event(const struct topics *topics, uint32_t database,
+                          const struct commit *commit, uint8_t code)
 {
     struct event_description description = event_describe(code);
     const char *notices = topics->notices;
@@ -233,17 +234,18 @@ static void deliver_event(const struct topics *topics, const struct commit *comm
     bool is_asked = strchr(notices, 'A') != NULL || strchr(notices, description.class) != NULL;
     struct slice event = slice_of_text(description.name);
     buf_init(&channel, HEADER_BYTES_MAX + LONG_KEY_BYTES_MAX);
-    buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", commit->keyspace);
+    buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", database);
     buf_append_slice(&channel, commit->key);
     deliver_all(topics, buf_slice(&channel), event, is_asked && strchr(notices, 'K') != NULL);
     buf_clear(&channel);
-    buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", commit->keyspace);
+    buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", database);
     buf_append_slice(&channel, event);
     deliver_all(topics, buf_slice(&channel), commit->key, is_asked && strchr(notices, 'E') != NULL);
     buf_release(&channel);
 }
 
-static void deliver_commit(const struct topics *topics, const struct commit *commit)
+static void deliver_commit(const struct topics *topics, uint32_t database,
+                           const struct commit *commit)
 {
     // The events of writes that did not come from a Redis command.
     static const uint8_t defaults[] = {[COMMIT_PUT] = EVENT_SET,
@@ -252,7 +254,7 @@ static void deliver_commit(const struct topics *topics, const struct commit *com
                                        [COMMIT_MISSED] = KEY_EVENT_NONE};
     uint64_t events = commit->events != 0 ? commit->events : defaults[commit->kind];
     for (int shift = 56; shift >= 0; shift -= 8)
-        deliver_event(topics, commit, (uint8_t)(events >> shift));
+        deliver_event(topics, database, commit, (uint8_t)(events >> shift));
 }
 
 static void disconnect_all(const struct topics *topics)
@@ -290,8 +292,8 @@ void topics_run(struct resp *resp)
             topics->delivered_commits++;
             struct database database;
             // The registry is not a database, and its keys must not appear in notifications.
-            if (database_find(resp->host, commit.keyspace, &database))
-                deliver_commit(topics, &commit);
+            if (database_of_keyspace(resp->host, commit.keyspace, &database))
+                deliver_commit(topics, database.number, &commit);
         }
     if (error == ERR_TOO_LARGE) {
         disconnect_all(topics);

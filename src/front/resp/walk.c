@@ -102,7 +102,7 @@ static void answer_all(struct client *client)
 {
     struct walk *walk = client->work;
     if (walk->counts) {
-        if (!client->finds_nodes && access_has_all_of(&client->access, client->database))
+        if (!client->finds_nodes && access_has_all_of(&client->access, client_keyspace_id(client)))
             resp_count_keys(client->resp, client->database, walk->count);
         writer_integer(&client->out, (int64_t)walk->count);
         return;
@@ -227,7 +227,7 @@ static bool take_type(const struct client *client, size_t i, struct walk *walk)
     uint8_t type = 0;
     while (type < VALUE_TYPE_COUNT && !client_argument_is(client, i, value_type_name(type)))
         type++;
-    bool has_types = map != NULL && !mode_is_remote(keyspace_mode(map, client->database));
+    bool has_types = map != NULL && !mode_is_remote(keyspace_mode(map, client_keyspace_id(client)));
     walk->only_type = has_types ? type + 1 : 0;
     return has_types || type == VALUE_STRING;
 }

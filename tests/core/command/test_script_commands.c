@@ -142,3 +142,20 @@ SCRIPT_TEST(test_script_commands__generated_scripts_do_not_displace_loaded_ones)
     // Each pool also has a record of its usage.
     assert_int_equal(fixture.source.counts[RECORD_SYSTEM], POOL_EVALUATED_SCRIPTS_MAX + 1 + 2);
 }
+
+SCRIPT_TEST(test_script_commands__a_script_lists_the_keys_that_its_token_can_see)
+{
+    EXPECT("mset ci:a 1 ci:b 2 other 3", "+OK");
+    EXPECT("pexpire ci:b 1", ":1");
+    fixture.header.caller.prefix = slice_of_text("ci:");
+    EXPECT_SCRIPT("eval",
+                  "redis.call(\"pfadd\", \"ci:c\") "
+                  "return {redis.call(\"dbsize\"), redis.call(\"keys\", \"*c\")}",
+                  "0", "[:2, [ci:c]]");
+    EXPECT_SCRIPT("eval",
+                  "local cursor, found = 0, {} repeat "
+                  "local page = redis.call(\"scan\", cursor, \"count\", 1, \"type\", \"string\") "
+                  "cursor = page[1] found[#found + 1] = page[2][1] until cursor == \"0\" "
+                  "table.sort(found) return found",
+                  "0", "[ci:a, ci:c]");
+}

@@ -1,0 +1,134 @@
+#include "front/resp/new_database.h"
+
+#include "base/check.h"
+#include "core/command/runner.h"
+#include "front/resp/remote_view.h"
+#include "front/resp/transaction.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum { REQUESTS_MAX = 4 };
+
+static struct reply run_on_empty_view(struct resp *resp, struct slice program)
+{
+    struct remote_view view;
+    remote_view_init(&view, KEYSPACE_NOT_CREATED);
+    remote_view_begin(&view, &resp->txn, &resp->rng, resp_utc_ms(resp));
+    resp->txn.setting.may_write = false;
+    struct reply reply = {.error = runner_run(&resp->commands, &resp->txn, program)};
+    if (reply.error == ERR_OK)
+        reply.value = buf_slice(&resp->txn.output);
+    remote_view_release(&view);
+    return reply;
+}
+
+void new_database_read(struct resp *resp, const struct request *request, host_reply *respond,
+                       void *context)
+{
+    struct reply reply = {.error = ERR_NOT_FOUND};
+    // A node without a lease may have missed the creation of the keyspace.
+    if (!host_is_serving(resp->host))
+        reply.error = ERR_CUT_OFF;
+    else if (request->kind == REQUEST_LIST)
+        reply = (struct reply){.cursor.slot = SLOTS};
+    else if (request->kind == REQUEST_RUN)
+        reply = run_on_empty_view(resp, request->value);
+    respond(context, &reply);
+}
+
+bool new_database_is_needed(const struct client *client, const struct command *command)
+{
+    if (client->database == 0 || client_keyspace_id(client) != KEYSPACE_NOT_CREATED)
+        return false;
+    bool runs_in_keyspace = command->serve == NULL || client_queues(client);
+    return (runs_in_keyspace && (command->flags & (WRITES | BLOCKS | SCRIPTED)) != 0) ||
+           strcmp(command->name, "watch") == 0;
+}
+
+struct creation {
+    client_step *succeed;
+    client_step *fail;
+    unsigned requests;
+    enum err error;
+};
+
+static void respond_change(struct client *client, unsigned place, const struct reply *reply)
+{
+    struct creation *creation = client->work;
+    (void)place;
+    creation->error = reply->error;
+}
+
+// The keyspace's id must not be one of the low database numbers, so those ids are skipped first.
+static struct change next_change(const struct cluster_map *map, uint32_t number)
+{
+    if (map->next_keyspace_id < DATABASES_BUILT_IN)
+        return (struct change){.kind = CHANGE_COUNTERS, .next_keyspace_id = DATABASES_BUILT_IN};
+    const struct keyspace *model = &cluster_map_keyspace(map, 0)->keyspace;
+    struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
+                            .strategy = model->strategy,
+                            .replication_factor = model->replication_factor,
+                            .min_in_sync = model->min_in_sync,
+                            .sets_primaries = true,
+                            .primaries = PRIMARIES_ONE};
+    struct slice name = database_keyspace_name(number);
+    memcpy(change.name, name.bytes, name.length);
+    return change;
+}
+
+static void refuse(struct client *client, enum err error)
+{
+    const char *reason = error == ERR_EXISTS      ? "another keyspace already has that name"
+                         : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
+                         : error == ERR_NOT_YET   ? err_sentence(error)
+                                                  : NULL;
+    client->is_writing = true; // the writes that were pipelined behind this one must fail too
+    if (reason == NULL)
+        client_fail(client, error == ERR_UNKNOWN ? ERR_RETRY : error);
+    else
+        writer_error(&client->out,
+                     "ERR cannot create the keyspace 'db%" PRIu32 "' for this database: %s",
+                     client->database, reason);
+}
+
+static void continue_creation(struct client *client)
+{
+    struct creation *creation = client->work;
+    const struct cluster_map *map = host_map(client->resp->host);
+    bool exists = client_keyspace_id(client) != KEYSPACE_NOT_CREATED;
+    if (creation->error == ERR_OK && !cluster_map_speaks(map, LEVEL_SHARDS))
+        creation->error = ERR_NOT_YET;
+    else if (creation->error == ERR_OK && creation->requests++ == REQUESTS_MAX)
+        creation->error = ERR_TIMEOUT;
+    if (!exists && creation->error == ERR_OK) {
+        struct request request = {.kind = REQUEST_CHANGE,
+                                  .change = next_change(map, client->database)};
+        client_then(client, continue_creation);
+        client_ask_unscoped(client, &request, respond_change);
+        return;
+    }
+    client_step *next = exists ? creation->succeed : creation->fail;
+    if (!exists)
+        refuse(client, creation->error);
+    client_end_work(client);
+    next(client);
+}
+
+void new_database_create(struct client *client, client_step *succeed, client_step *fail)
+{
+    const struct permit *permit = &client->access.permit;
+    if (!role_includes(permit->role, ROLE_WRITE) || permit->keyspace_count > 0) {
+        writer_error(&client->out,
+                     "NOPERM User %s cannot create the keyspace of database %" PRIu32
+                     ": that needs a token that may write to all keyspaces",
+                     access_name(&client->access), client->database);
+        fail(client);
+        return;
+    }
+    struct creation *creation = memory_new(sizeof *creation);
+    *creation = (struct creation){.succeed = succeed, .fail = fail};
+    client->work = creation;
+    client->end_work = free;
+    continue_creation(client);
+}

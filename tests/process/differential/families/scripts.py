@@ -1,0 +1,67 @@
+"""Lua scripts: conversions, libraries and error messages. The mode "lua" covers the commands that scripts call."""
+
+import hashlib
+import random
+
+from ..grammar import Command, Difference, Family
+
+VALUES = [
+    "1", "-3.7", "2^53", "1e300", "'text'", "''", "true", "false", "nil", "{}", "{1, {2, 'x'}, nil, 4}", "{1.5, true}",
+    "{ok = 'fine'}", "{err = 'MINE no'}", "{ok = 1}", "{double = 2.5}", "{double = 1/0}", "{big_number = '123'}",
+    "{map = {a = 1}}", "{set = {a = true}}", "{verbatim_string = {format = 'txt', string = 'a'}}", "{[2] = 1}",
+    "KEYS", "ARGV", "ARGV[1]", "-129", "70000", "2^32", "-2^40", "0.5", "'a/b\\n\\0'", "'MINE two words'", "'-x'",
+]
+# Each {} stands for one of the values.
+TEMPLATES = [
+    "return {}", "redis.setresp(3) return {}", "return {{{}, {}}}", "return redis.pcall('echo', {})",
+    "redis.call('set', 'string1', {}) return redis.call('incr', 'string1')", "return redis.error_reply({})",
+    "return redis.status_reply({})", "return redis.sha1hex({})", "redis.setresp({})", "redis.set_repl({})",
+    "return cjson.encode({})", "return cjson.decode(cjson.encode({{{}}}))", "return cjson.decode({})",
+    "return cmsgpack.pack({}, {})", "return {{cmsgpack.unpack(cmsgpack.pack({}, {}))}}",
+    "return {{cmsgpack.unpack({})}}", "return {{cmsgpack.unpack_one(cmsgpack.pack({}, 1))}}",
+    "return struct.pack('>i3s', {}, {})", "return struct.pack('!4bdc2', 1, {}, {})",
+    "return {{struct.unpack('Bc0', {})}}", "return {{struct.unpack('<h', {})}}", "return struct.size('!bi2c3d')",
+    "return bit.tohex(bit.bxor({}, 255), -4)", "return {{string.find({}, '(%a)(.?)')}}",
+    "return {{string.gsub({}, '%w', {})}}", "return string.rep({}, 2)", "return tostring({}):len() > 0",
+    "local t = {{3, {}, 1}} table.sort(t) return t", "return {{unpack({})}}", "return #{}",
+]
+FIXED = [
+    "return +", "x = 1", "return x", "redis.call = 1", "rawset(_G, 'x', 1)", "redis.call()", "redis.call('nothing')",
+    "redis.call('get')", "redis.call('multi')", "redis.call('eval', 'return 1', 0)", "error('oops')",
+    "error({err = 'MINE oops'})", "\n\nlocal function f() error('deep') end\nf()", "redis.log(9, 'x')",
+    "return {pcall(redis.call, 'incr', 'list1')}", "return redis.acl_check_cmd('get', 'k')",
+    "return redis.replicate_commands()", "math.randomseed(7) return {math.random(100), math.random(5, 9)}",
+    "return redis.call('publish', 'news', 'x')", "return redis.call('blpop', 'nothing', 0)",
+    "#!lua\nreturn 1", "#!lua flags=no-writes\nreturn redis.call('del', 'string1')", "#!lua flags=x\nreturn 1",
+    "#!lua name=x\nreturn 1", "#!python\nreturn 1", "#!lua", "",
+]
+STORED = ["return {KEYS, ARGV}", "return redis.call('incr', 'string2')"]
+
+
+def script(rng: random.Random) -> str:
+    if rng.random() < 0.25:
+        return rng.choice(FIXED)
+    return rng.choice(TEMPLATES).format(rng.choice(VALUES), rng.choice(VALUES))
+
+
+FAMILY = Family(
+    pools={
+        "script": script,
+        "stored-script": STORED,
+        "digest": [*(hashlib.sha1(text.encode()).hexdigest() for text in STORED), "f" * 40, "short"],
+    },
+    commands=[
+        Command("EVAL <script> #[<key>...] [<value>]", 20),
+        Command("EVAL_RO <script> #[<key>] [<value>]", 4),
+        Command("EVAL <stored-script> #[<key>] [<value>]"),
+        Command("EVALSHA <digest> #[<key>...] [<value>]", 2),
+        Command("EVALSHA_RO <digest> #[<key>]"),
+        Command("SCRIPT LOAD (<stored-script> | <script>)"),
+        Command("SCRIPT EXISTS <digest>..."),
+        Command("SCRIPT FLUSH [SYNC | ASYNC]", 0.5),
+        Command("SCRIPT KILL", 0.2),
+    ],
+    differences=[
+        Difference("Redis 7.0 prints fractions with 17 digits", r"^EVAL", r"\d\.\d{16}", until=(7, 2)),
+    ],
+)
