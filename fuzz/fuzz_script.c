@@ -5,28 +5,32 @@
 #include "input.h"
 
 // These scripts raise an error only if a property is violated.
-static const char *const sources[] = {
+static const char msgpack_source[] =
     "local ok, value = pcall(cmsgpack.unpack, ARGV[2]) "
     "if ok then "
     "  local packed = cmsgpack.pack(value) "
     "  local again_ok, again = pcall(cmsgpack.unpack, packed) "
     "  assert(type(value) == 'table' or (again_ok and (again == value or value ~= value))) "
     "end "
-    "pcall(cmsgpack.unpack_limit, ARGV[2], #ARGV[1], ARGV[1]:byte() or 0)",
+    "pcall(cmsgpack.unpack_limit, ARGV[2], #ARGV[1], ARGV[1]:byte() or 0)";
 
+static const char struct_source[] =
     "local values = {pcall(struct.unpack, ARGV[1], ARGV[2])} "
     "if values[1] then assert(values[#values] <= #ARGV[2] + 1) end "
     "local ok, packed = pcall(struct.pack, ARGV[1], unpack(values, 2, math.min(#values, 200))) "
     "local is_fixed, size = pcall(struct.size, ARGV[1]) "
-    "assert(not (ok and is_fixed) or #packed == size)",
+    "assert(not (ok and is_fixed) or #packed == size)";
 
+static const char pattern_source[] =
     "local ok, first, last = pcall(string.find, ARGV[2], ARGV[1]) "
     "assert(not (ok and first) or (first <= last + 1 and last <= #ARGV[2])) "
     "local replaced, text = pcall(string.gsub, ARGV[2], ARGV[1], '%0') "
-    "assert(not replaced or text == ARGV[2])",
+    "assert(not replaced or text == ARGV[2])";
 
-    "local ok, value = pcall(cjson.decode, ARGV[2]) "
-    "if ok then pcall(cjson.encode, value) return value end"};
+static const char json_source[] = "local ok, value = pcall(cjson.decode, ARGV[2]) "
+                                  "if ok then pcall(cjson.encode, value) return value end";
+
+static const char *const sources[] = {msgpack_source, struct_source, pattern_source, json_source};
 
 enum { SOURCE_COUNT = sizeof sources / sizeof *sources };
 
