@@ -17,9 +17,12 @@ void close_and_notify(struct collection *collection, bool has_changed, enum even
     struct txn *txn = collection->pager.txn;
     // An event travels with a write of the key, and Redis also reports writes that change nothing.
     collection->pager.is_changed |= has_changed;
+    bool is_written = collection->pager.is_changed;
     bool is_deleted = collection_close(collection);
     if (has_changed)
         key_notify(txn, &collection->key, event);
+    else if (is_written)
+        key_notify(txn, &collection->key, KEY_EVENT_SILENT);
     if (is_deleted)
         key_notify(txn, &collection->key, EVENT_DEL);
 }

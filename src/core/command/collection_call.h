@@ -16,6 +16,7 @@ WARN_UNUSED bool call_open_collection(struct call *call, size_t i, enum value_ty
                                       struct collection *out);
 
 // Closes a collection. If `has_changed`, reports `event`, and also "del" if the key became empty.
+// Otherwise it reports nothing, even if the collection is written.
 void close_and_notify(struct collection *collection, bool has_changed, enum event event);
 
 // Closes a collection from collection_open_new and replies with its size. Reports `event`, or "del"

@@ -22,6 +22,8 @@ static void xack(struct call *call)
         writer_integer(call->out, acknowledged);
     }
     collection_close(&stream.collection);
+    if (acknowledged > 0)
+        key_notify(call->txn, &stream.collection.key, KEY_EVENT_SILENT);
 }
 
 static bool has_been_idle(const struct call *call, const struct stream_delivery *delivery,

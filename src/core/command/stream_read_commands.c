@@ -38,6 +38,12 @@ static bool parse_block(struct read *read, size_t i)
 {
     struct call *call = read->call;
     int64_t timeout_ms = 0;
+    if (call->origin >= ORIGIN_SCRIPT) {
+        writer_error(call->out, "ERR %.*s command is not allowed with BLOCK option from scripts",
+                     (int)call_argument(call, 0).length,
+                     (const char *)call_argument(call, 0).bytes);
+        return false;
+    }
     if (!integer_read(call_argument(call, i), &timeout_ms))
         return call_error(call, "timeout is not an integer or out of range");
     if (timeout_ms < 0)

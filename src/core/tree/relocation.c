@@ -40,6 +40,7 @@ static void advance(struct txn *txn, struct key *key, struct slice relocation)
     extent_encode(&head, &extent);
     buf_append_slice(&head, cursor_bytes(&in, cursor_left(&in)));
     key_put(txn, key, key->type, buf_slice(&head), key->expiry_ms);
+    key_notify(txn, key, KEY_EVENT_SILENT);
     buf_release(&head);
     txn_remove(txn, relocation, slice_of(NULL, 0));
     extent_follow_head(txn, &extent, name, name);

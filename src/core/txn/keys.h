@@ -13,6 +13,7 @@ enum key_event {
     KEY_EVENT_NONE,
     KEY_EVENT_EXPIRED,
     KEY_EVENT_FLUSHED, // the removal of a key that a flush had already hidden; never reported
+    KEY_EVENT_SILENT,  // a write for which Redis has no event; it would otherwise count as "set"
     KEY_EVENT_FIRST_FREE
 };
 

@@ -31,9 +31,20 @@ def run_in_multi(connection: Connection, commands: list[Words], _protocol: int) 
     return replies
 
 
+def with_sorted_tables(reply: Reply) -> Reply:
+    """Sorts the maps and sets in a reply. They have passed through Lua tables, which have no order."""
+    if not isinstance(reply, list):
+        return reply
+    items = [with_sorted_tables(item) for item in reply[1:]]
+    if reply[0] == b"%":
+        items = [item for pair in sorted(zip(items[::2], items[1::2]), key=repr) for item in pair]
+    return [reply[0], *(sorted(items, key=repr) if reply[0] == b"~" else items)]
+
+
 def run_from_lua(connection: Connection, commands: list[Words], protocol: int) -> list[Reply]:
     script = b"redis.setresp(%d) return redis.pcall(unpack(ARGV))" % protocol
-    return connection.pipeline([[b"EVAL", script, b"0", *words] for words in commands])
+    replies = connection.pipeline([[b"EVAL", script, b"0", *words] for words in commands])
+    return [with_sorted_tables(reply) for reply in replies]
 
 
 MODES = {"alone": run_alone, "pipelined": run_pipelined, "multi": run_in_multi, "lua": run_from_lua}

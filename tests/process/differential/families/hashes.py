@@ -26,6 +26,6 @@ FAMILY = Family(
         Command("HRANDFIELD <hash> [<sample> [WITHVALUES]]", 2, normalize=shape),
         Command("HSCAN <hash> 0 [MATCH <pattern>] COUNT 10000 [COUNT 0 | TYPE hash | MATCH]", 2,
                 normalize=scanned_pairs, may_mutate=False),
-        Command("HSCAN <hash> (x | 1x | 99999999999999999999)", 0.3),
+        Command("HSCAN <hash> (x | 1x | 99999999999999999999)", 0.3, may_mutate=False),
     ],
 )

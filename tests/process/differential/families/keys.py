@@ -34,7 +34,9 @@ FAMILY = Family(
         Command("PTTL <key>", normalize=sign),
         Command("EXPIRETIME <key>", normalize=sign),
         Command("PEXPIRETIME <key>", normalize=sign),
-        Command("DUMP <string>", normalize=shape),
+        # Brusio can dump only strings.
+        Command("SET dumped <value>", 0.3),
+        Command("DUMP dumped", 0.5, normalize=shape, may_mutate=False),
         Command("RESTORE <key> (0 | -1 | <milliseconds>) <value> [REPLACE] [ABSTTL] [IDLETIME <count> | FREQ <count>]"),
     ],
 )
