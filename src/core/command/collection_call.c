@@ -3,6 +3,7 @@
 #include "base/integer.h"
 #include "core/command/glob.h"
 #include "core/command/slices.h"
+#include "core/tree/sorted_set.h"
 
 enum { SCAN_DEFAULT_COUNT = 10 };
 
@@ -83,6 +84,11 @@ bool call_multi_pop(struct call *call, size_t i, const char *first_word, const c
 
 // --- HSCAN, SSCAN and ZSCAN
 
+static struct slice member_at(const struct member_index *index, const struct tree_cursor *at)
+{
+    return index->type == VALUE_SORTED_SET ? sorted_set_member(at) : tree_key(at);
+}
+
 struct scan {
     struct writer *out;
     const struct member_index *index;
@@ -123,7 +129,7 @@ static bool parse_scan_options(struct call *call, struct scan *scan)
 static void write_if_matching(void *context, const struct tree_cursor *at)
 {
     struct scan *scan = context;
-    struct slice member = tree_key(at);
+    struct slice member = member_at(scan->index, at);
     if (!glob_matches(scan->pattern, member))
         return;
     writer_bytes(scan->out, member);
@@ -134,7 +140,7 @@ static void write_if_matching(void *context, const struct tree_cursor *at)
     }
 }
 
-static void write_scan_step(struct scan *scan, struct tree *tree, uint64_t position)
+static void write_scan_step(struct scan *scan, struct collection *collection, uint64_t position)
 {
     char text[INTEGER_TEXT_BYTES_MAX];
     struct writer *out = scan->out;
@@ -142,10 +148,13 @@ static void write_scan_step(struct scan *scan, struct tree *tree, uint64_t posit
     struct writer elements;
     writer_init(&elements);
     scan->out = &elements;
-    position = tree_scan(tree, position, (uint64_t)scan->count, write_if_matching, scan);
+    uint64_t count = (uint64_t)scan->count;
+    position = collection->type == VALUE_SORTED_SET
+                   ? sorted_set_scan(collection, position, count, write_if_matching, scan)
+                   : tree_scan(&collection->trees[0], position, count, write_if_matching, scan);
     scan->out = out;
     if (elements.bytes.overflown)
-        txn_fail(tree->pager->txn, ERR_TOO_LARGE);
+        txn_fail(collection->pager.txn, ERR_TOO_LARGE);
     writer_array(out, 2);
     writer_bytes(out, slice_of(text, integer_write((int64_t)position, text)));
     writer_array(out, scan->written);
@@ -163,7 +172,7 @@ void call_scan_members(struct call *call, const struct member_index *index)
         return;
     // Redis does not check the options if the key does not exist.
     if (!collection.key.exists || parse_scan_options(call, &scan))
-        write_scan_step(&scan, &collection.trees[index->tree], position);
+        write_scan_step(&scan, &collection, position);
     collection_close(&collection);
 }
 
@@ -181,7 +190,7 @@ static void write_sampled(const struct sample *sample, const struct tree_cursor 
     struct writer *out = sample->call->out;
     if (sample->has_values && out->version == RESP3)
         writer_array(out, 2);
-    writer_bytes(out, tree_key(at));
+    writer_bytes(out, member_at(sample->index, at));
     if (sample->has_values)
         sample->index->write_value(out, at);
 }
@@ -259,11 +268,11 @@ void call_random_members(struct call *call, const struct member_index *index)
     if ((has_count && !parse_sample(call, index, &wanted)) ||
         !call_open_collection(call, 1, index->type, &collection))
         return;
-    struct sample sample = {call, index, &collection.trees[index->tree], call_count(call) == 4};
+    struct sample sample = {call, index, &collection.trees[0], call_count(call) == 4};
     if (has_count)
         write_sample(&sample, wanted);
     else if (tree_random(sample.tree, &at))
-        writer_bytes(call->out, tree_key(&at));
+        writer_bytes(call->out, member_at(index, &at));
     else
         writer_null(call->out);
     collection_close(&collection);

@@ -46,10 +46,9 @@ struct multi_pop {
 bool call_multi_pop(struct call *call, size_t i, const char *first_word, const char *last_word,
                     struct multi_pop *out);
 
-// Describes a TREE_HASHED tree whose keys are the members or fields of a type.
+// Describes the members of a set or a sorted set, or the fields of a hash.
 struct member_index {
     enum value_type type;
-    unsigned tree;
     // The lowercase option that adds values to a random sample, such as "withvalues"; or NULL.
     const char *with_values;
     // Writes the value of an entry. It is NULL for sets.

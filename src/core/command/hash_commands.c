@@ -8,7 +8,7 @@ static void write_value(struct writer *out, const struct tree_cursor *at)
     writer_bytes(out, tree_value(at));
 }
 
-static const struct member_index fields = {VALUE_HASH, 0, "withvalues", write_value};
+static const struct member_index fields = {VALUE_HASH, "withvalues", write_value};
 
 // Finds the field in argument `i`.
 static bool find_field(struct call *call, struct collection *hash, size_t i, struct tree_cursor *at)
