@@ -42,7 +42,7 @@ static void read_backup(FILE *stream)
         CHECK(backup_reader_walk(&reader, count_entry, &entries, &detail) == ERR_OK);
         for (size_t i = 0; i < reader.contents.count; i++)
             entries -= reader.contents.items[i].digest.count;
-        CHECK(entries == 0 || reader.format < 3); // older formats count each chunk
+        CHECK(entries == 0 || reader.format < 2); // format 1 counts each chunk
     }
     backup_reader_release(&reader);
 }

@@ -1,6 +1,6 @@
 // The backup file format.
 //
-//     "brusio backup 3\n"
+//     "brusio backup 2\n"
 //     blocks: kind (1 byte), length (4 bytes), payload, checksum (8 bytes)
 //
 // Numbers are big-endian. The blocks come in this order:
@@ -10,7 +10,7 @@
 //     'E'  snapshot entries, whose `keyspace` is the index of a 'K' block
 //     'Z'  a JSON array with the number of keys and the digest of each keyspace
 //
-// Format 3 added collections and long keys.
+// Format 2 also added collections and long keys.
 //
 // Guarantees
 //  1. A block's checksum covers all blocks up to it, so a changed, missing, repeated or reordered

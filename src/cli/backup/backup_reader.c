@@ -66,7 +66,7 @@ static enum err add_to_digest(void *context, size_t item, const struct snapshot_
     (void)left;
     (void)detail;
     // An older brusio that backs up a newer cluster hashes each chunk like a string.
-    if (reader->format < 3 && entry->type != VALUE_STRING)
+    if (reader->format < 2 && entry->type != VALUE_STRING)
         digest_add(&reader->contents.items[item].digest, snapshot_entry_hash(entry));
     else
         content_add_entry(&reader->contents.items[item], entry);

@@ -7,7 +7,7 @@
 #include "cli/client/space.h"
 #include "cli/client/values.h"
 #include "cli/keyfile/key_file.h"
-#include "cli/session/worker_pool.h"
+#include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/part_file.h"
@@ -214,7 +214,7 @@ static enum err delete_key(void *context, struct client *client, const struct wo
     struct dump *dump = context;
     struct cursor keys = remaining_keys(job);
     enum err error =
-        kv_delete(client, session_keyspace(dump->session), cursor_counted(&keys), NULL, detail);
+        batch_delete(client, session_keyspace(dump->session), cursor_counted(&keys), detail);
     pthread_mutex_lock(&dump->mutex);
     dump->done += error == ERR_OK;
     pthread_mutex_unlock(&dump->mutex);

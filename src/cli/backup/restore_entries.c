@@ -1,7 +1,6 @@
 #include "cli/backup/restore_entries.h"
 
 #include "base/check.h"
-#include "cli/client/kv.h"
 #include "cli/client/space.h"
 #include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
@@ -180,8 +179,8 @@ static enum err delete_key(void *context, struct client *client, const struct wo
                            struct errmsg *detail)
 {
     const struct writer *writer = context;
-    enum err error = kv_delete(client, writer->restore->destinations[writer->pruned],
-                               buf_slice(&job->key), NULL, detail);
+    enum err error = batch_delete(client, writer->restore->destinations[writer->pruned],
+                                  buf_slice(&job->key), detail);
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 

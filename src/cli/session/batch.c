@@ -89,3 +89,23 @@ enum err batch_write(struct client *client, const char *keyspace, const struct w
                ? batch_write_one(client, keyspace, bytes, NULL, written, detail)
                : error;
 }
+
+enum err batch_delete(struct client *client, const char *keyspace, struct slice key,
+                      struct errmsg *detail)
+{
+    struct buf chunk;
+    struct buf body;
+    uint64_t written;
+    if (key_is_valid(key))
+        return kv_delete(client, keyspace, key, NULL, detail);
+    // Writing a list without elements deletes the key.
+    buf_init(&chunk, CHUNK_BYTES_MAX);
+    buf_init(&body, BATCH_BYTES_MAX);
+    chunk_append_header(&chunk, &(struct chunk_header){.is_last = true});
+    snapshot_entry_append(&body, &(struct snapshot_entry){
+                                     .type = VALUE_LIST, .key = key, .value = buf_slice(&chunk)});
+    enum err error = kv_put_many(client, keyspace, buf_slice(&body), &written, detail);
+    buf_release(&chunk);
+    buf_release(&body);
+    return error;
+}

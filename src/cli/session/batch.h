@@ -40,4 +40,9 @@ WARN_UNUSED enum err batch_write(struct client *client, const char *keyspace,
                                  const struct worker_job *job, uint64_t *written,
                                  struct errmsg *detail);
 
+// Deletes a key that a listing returned. Unlike kv_delete, it accepts empty and long keys, which
+// cannot be part of a URL.
+WARN_UNUSED enum err batch_delete(struct client *client, const char *keyspace, struct slice key,
+                                  struct errmsg *detail);
+
 #endif

@@ -203,7 +203,7 @@ void worker_pool_wait(struct worker_pool *pool)
 bool worker_pool_submit_key(void *pool, struct slice key)
 {
     struct worker_job job = {.number = 0};
-    buf_init(&job.key, KEY_BYTES_MAX);
+    buf_init(&job.key, key.length);
     buf_init(&job.value, 0);
     buf_append_slice(&job.key, key);
     return worker_pool_submit(pool, &job);
