@@ -1,0 +1,102 @@
+"""Collections and long keys in `brusio backup`, `restore` and `digest`."""
+
+import os
+import shutil
+import tempfile
+import threading
+import typing
+
+import redis  # type: ignore[import]
+
+import cluster
+import ports
+import test_redis
+
+LARGE = 9000  # more than two chunks
+LONG_KEY = b"k" * 5000
+FIXTURE = os.path.join(cluster.ROOT, "tests", "formats", "backup-2.backup")
+
+
+def fill(client: redis.Redis, size: int) -> None:
+    client.rpush("list", *range(size), b"x" * 300)
+    client.sadd("set", *range(size), b"x" * 300)
+    client.hset("hash", mapping={"z": 1, "a": b"x" * 300, "": ""})
+    client.zadd("zset", {f"member-{number}": number % 7 / 2 for number in range(size)})
+    client.expireat("zset", 4_000_000_000)
+    client.rpush(LONG_KEY, "long")
+    client.mset({b"": "empty", LONG_KEY + b"2": "string"})
+
+
+class CollectionBackupTest(test_redis.RedisTest):
+    def setUp(self) -> None:
+        scratch = tempfile.mkdtemp(prefix="brusio-process-")
+        self.addCleanup(shutil.rmtree, scratch, ignore_errors=True)
+        self.path = os.path.join(scratch, "saved")
+        self.client = self.new_client(1)
+        self.client.flushdb()
+
+    def digest(self, nodes: cluster.Cluster) -> typing.Any:
+        return nodes.succeed("--json", "digest", "--keyspace", "default").json()["keyspaces"]
+
+    def expect_filled(self, client: redis.Redis, size: int) -> None:
+        elements = [b"%d" % number for number in range(size)] + [b"x" * 300]
+        self.assertEqual(client.lrange("list", 0, -1), elements)
+        self.assertEqual(client.smembers("set"), set(elements))
+        self.assertEqual(list(client.hgetall("hash").items()), [(b"z", b"1"), (b"a", b"x" * 300), (b"", b"")])
+        self.assertEqual((client.zcard("zset"), client.zscore("zset", "member-10")), (size, 1.5))
+        self.assertEqual(client.execute_command("EXPIRETIME", "zset"), 4_000_000_000)
+        self.assertEqual(client.lrange(LONG_KEY, 0, -1), [b"long"])
+        self.assertEqual(client.mget(b"", LONG_KEY + b"2"), [b"empty", b"string"])
+
+    def test_another_cluster_gets_equal_collections(self) -> None:
+        self.client.sadd("flushed", *range(LARGE))
+        self.client.flushdb()
+        fill(self.client, LARGE)
+        self.client.rename("list", "elsewhere")
+        self.assertIn("backed up 7 keys", self.cluster.succeed("backup", self.path).output)
+        other = self.new_cluster(1, "--redis-port", ports.redis_block())
+        self.assertEqual(other.succeed("--json", "restore", self.path).json()["keys"], 7)
+        self.assertEqual(self.digest(other), self.digest(self.cluster))
+        with test_redis.redis_client(other.described[0]["redis_port"], other.token) as client:
+            client.rename("elsewhere", "list")
+            self.expect_filled(client, LARGE)
+
+    def test_replace_deletes_collections_and_long_keys_that_the_backup_lacks(self) -> None:
+        fill(self.client, 20)
+        self.cluster.succeed("backup", self.path, "--keyspace", "default")
+        digest = self.digest(self.cluster)
+        self.client.sadd("set", "extra")
+        self.assertNotEqual(self.digest(self.cluster), digest)
+        self.client.rpush("extra", "element")
+        self.client.set(LONG_KEY + b"extra", "value")
+        self.cluster.succeed("restore", self.path, "--keyspace", "default", "--replace")
+        self.assertEqual(self.digest(self.cluster), digest)
+
+    def test_deleting_by_prefix_includes_long_keys(self) -> None:
+        fill(self.client, 20)
+        self.cluster.succeed("delete", "--prefix", "k", "--yes")
+        self.assertEqual(sorted(self.client.keys()), [b"", b"hash", b"list", b"set", b"zset"])
+
+    def test_a_backup_of_busy_queues_holds_each_job_once(self) -> None:
+        self.client.rpush("waiting", *range(LARGE))
+        has_ended = threading.Event()
+
+        def work(client: redis.Redis) -> None:
+            while not has_ended.is_set():
+                client.rpoplpush("waiting", "active")
+
+        worker = threading.Thread(target=work, args=(self.new_client(2),))
+        worker.start()
+        try:
+            cluster.wait_for("a moved job", lambda: self.client.llen("active"))
+            self.cluster.succeed("backup", self.path, "--keyspace", "default")
+        finally:
+            has_ended.set()
+            worker.join()
+        self.cluster.succeed("restore", self.path, "--keyspace", "default", "--replace")
+        jobs = self.client.lrange("waiting", 0, -1) + self.client.lrange("active", 0, -1)
+        self.assertEqual([int(job) for job in jobs], list(range(LARGE)))
+
+    def test_a_backup_of_format_2_is_restored(self) -> None:
+        self.cluster.succeed("restore", FIXTURE, "--keyspace", "default")
+        self.expect_filled(self.client, 20)
