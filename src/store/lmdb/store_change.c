@@ -110,7 +110,8 @@ static int put_pair(struct store_change *change, const struct store_op *op)
     MDB_val sealed = {.mv_size = chunked ? STORE_HEAD_BYTES : op->value.length + STORE_SUM_BYTES};
     int result = open_cursor(change, (int)op->table, &cursor);
     if (result == MDB_SUCCESS)
-        result = mdb_cursor_put(cursor, &name, &sealed, MDB_RESERVE);
+        result = mdb_cursor_put(cursor, &name, &sealed,
+                                MDB_RESERVE | (change->appends ? MDB_APPEND : 0));
     if (result != MDB_SUCCESS)
         return result;
     if (change->written == NULL)

@@ -27,6 +27,9 @@ struct store_change {
     size_t pages;           // upper estimate of the pages freed, excluding branch pages
     const uint8_t *written; // the last value written; its page is already dirty
     size_t pages_max;
+    // The caller sets this if every key that it puts is greater than all keys of its table. LMDB
+    // then fills pages completely instead of splitting them.
+    bool appends;
 };
 
 // The progress of one put or remove across LMDB transactions. A zeroed struct means that the

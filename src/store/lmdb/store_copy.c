@@ -141,6 +141,7 @@ enum err store_copy_new(const struct store_directory *directory, struct store_en
 
 struct transaction {
     struct store_copy *copy;
+    bool appends;
     struct store_change change;
     int result;
 };
@@ -150,15 +151,16 @@ static void write_transaction(void *context)
     struct transaction *transaction = context;
     struct store_copy *copy = transaction->copy;
     transaction->result = store_change_begin(&transaction->change, copy->target->env, SIZE_MAX);
+    transaction->change.appends = transaction->appends;
     if (transaction->result == MDB_SUCCESS)
         transaction->result = store_change_batch(&transaction->change, &copy->pending);
     if (transaction->result == MDB_SUCCESS)
         transaction->result = store_change_commit(&transaction->change, &copy->budget);
 }
 
-static enum err write_pending(struct store_copy *copy)
+static enum err write_pending(struct store_copy *copy, bool appends)
 {
-    struct transaction transaction = {.copy = copy};
+    struct transaction transaction = {.copy = copy, .appends = appends};
     if (copy->pending.ops.length == 0)
         return ERR_OK;
     enum err error = check_space(copy, copy->pending.ops.length);
@@ -206,7 +208,7 @@ enum err store_copy_step(struct store_copy *copy, bool *out_ended)
     store_reader_reset(&copy->source);
     *out_ended = copy->table == STORE_TABLE_COUNT;
     if (error == ERR_OK)
-        error = write_pending(copy);
+        error = write_pending(copy, true);
     return error == ERR_OK ? sync_target(copy) : error;
 }
 
@@ -226,7 +228,7 @@ static enum err mirror_op(struct store_copy *copy, const struct store_op *op)
         store_batch_put(&copy->pending, op->table, op->key, op->value);
     bool is_full =
         copy->pending.load.ops >= MIRRORED_OPS_MAX || copy->pending.ops.length >= STEP_BYTES;
-    return is_full ? write_pending(copy) : ERR_OK;
+    return is_full ? write_pending(copy, false) : ERR_OK;
 }
 
 static enum err mirror_table(struct store_copy *copy, const struct hot_table *memtable,
@@ -252,7 +254,7 @@ enum err store_copy_mirror(struct store_copy *copy, const struct store_batch *ba
         error = mirror_table(copy, batch->fill, (enum store_table)table);
     for (size_t position = 0; error == ERR_OK && store_batch_next(batch, &position, &op);)
         error = mirror_op(copy, &op);
-    return error == ERR_OK ? write_pending(copy) : error;
+    return error == ERR_OK ? write_pending(copy, false) : error;
 }
 
 uint64_t store_copy_entries_left(const struct store_copy *copy)
