@@ -299,6 +299,13 @@ class Monitoring(Feature):
                 self.test.assertEqual(site.http(node).ask("GET", path).status, 200, path)
 
 
+class Compaction(Feature):
+    """The next stage checks all other features on the compacted stores."""
+
+    def check(self, site: Site) -> None:
+        self.test.assertEqual([node["node_id"] for node in site.brusio("compact")["nodes"]], sorted(site.nodes))
+
+
 class Drills(Feature):
     """The drill runs last, so that the state of all other features goes through it."""
 
