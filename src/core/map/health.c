@@ -21,7 +21,9 @@ void health_on_map(struct health *health, const struct cluster_map *map, uint64_
             forget(health, id);
             member->store_id = node->store_id;
             member->incarnation = node->incarnation;
-            member->heard_us = now_us;
+            // A live member gets one lease period to be heard. Assuming the same of a member that
+            // is down would make a dead node look like a running one with broken links.
+            member->heard_us = node->state != NODE_DOWN ? now_us : 0;
         }
     }
 }

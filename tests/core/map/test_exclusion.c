@@ -8,7 +8,7 @@ static struct cluster_map map;
 static struct health health;
 
 // All nodes are voters and in-sync replicas, node 1 is the primary, and all have reported.
-static void begin(unsigned nodes)
+static void begin(node_id nodes)
 {
     struct replica_set set = fixture_settled(fixture_nodes(nodes));
     cluster_map_init(&map);
@@ -120,5 +120,15 @@ TEST(test_exclusion__keeps_all_nodes_if_most_disks_are_slow)
     report_slow(2);
     report_slow(3);
     assert_int_equal(excluded(), NODE_NONE);
+    cluster_map_release(&map);
+}
+
+TEST(test_exclusion__a_node_that_starts_does_not_vouch_for_a_dead_member)
+{
+    begin(3);
+    mark_down(3, DOWN_STOPPED);
+    health = (struct health){0};
+    health_on_map(&health, &map, LATER_US);
+    assert_int_equal(health_unheard(&health, &map, 1, LATER_US), node_bit(3));
     cluster_map_release(&map);
 }

@@ -19,7 +19,8 @@ static void zoned_map(struct cluster_map *map, const char *letters)
     cluster_map_init(map);
     fixture_map(map, (unsigned)strlen(letters), 1);
     for (unsigned i = 0; i < map->node_count; i++)
-        map->nodes[i].zone[0] = letters[i] == '-' ? '\0' : letters[i];
+        if (letters[i] != '-')
+            map->nodes[i].zone[0] = letters[i];
 }
 
 static struct zones zones_of(const char *letters, node_set without)
