@@ -193,7 +193,7 @@ static enum err get_invitation(struct draft *draft, uint64_t id, struct invitati
 static enum err get_invitation_by_hash(struct draft *draft, struct sha256 hash,
                                        struct invitation *out, struct errmsg *detail)
 {
-    struct invitation found;
+    struct invitation found = {.created_ms = 0};
     enum err error = get_invitation(draft, sha256_head(&hash), &found, detail);
     if (error != ERR_OK)
         return error;
@@ -213,7 +213,7 @@ static void put_invitation(struct draft *draft, const struct invitation *invitat
 enum err change_invite(struct draft *draft, void *argument, struct errmsg *detail)
 {
     struct invitation *invitation = argument;
-    struct person person;
+    struct person person = {.number = 0};
     enum err error = ERR_OK;
     for (unsigned i = 0; i < invitation->channel_count && error == ERR_OK; i++)
         error = get_generation(draft, &invitation->channels[i], detail);
@@ -242,7 +242,7 @@ enum err change_cancel_invitation(struct draft *draft, void *argument, struct er
 {
     uint64_t id = *(const uint64_t *)argument;
     struct entry_key key = entry_key_of_id(ENTRY_INVITATION, id);
-    struct invitation invitation;
+    struct invitation invitation = {.created_ms = 0};
     enum err error = get_invitation(draft, id, &invitation, detail);
     if (error == ERR_NOT_FOUND ||
         (error == ERR_OK && !invitation_is_open(&invitation, draft->now_ms)))
@@ -339,7 +339,7 @@ enum err change_redeem(struct draft *draft, void *argument, struct errmsg *detai
 {
     struct redemption *redemption = argument;
     struct person *person = &redemption->person;
-    struct invitation invitation;
+    struct invitation invitation = {.created_ms = 0};
     struct sha256 hash = sha256_of(slice_of(redemption->secret, sizeof redemption->secret));
     enum err error = get_invitation_by_hash(draft, hash, &invitation, detail);
     if (error != ERR_OK)

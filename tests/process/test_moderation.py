@@ -5,6 +5,7 @@ import json
 import cluster
 import fleet
 import people
+from cluster import Client
 from people import ask
 
 ROAMING = 3
@@ -36,7 +37,7 @@ class Moderation(people.PeopleTest):
         for node in 1, 2, ROAMING:
             people.await_texts(self.cluster.client(node), channel, *texts)
 
-    def expect_absent(self, client: cluster.Client, note: dict[str, str]) -> None:
+    def expect_absent(self, client: Client, note: dict[str, str]) -> None:
         channel = note["channel"]
         feed = ask(client, "GET", "/v1/atom?channel=" + channel)["address"]
         for path in ("/v1/annotations", "/v1/annotations?q=" + note["text"], "/v1/annotations?link=" + people.LINK,
