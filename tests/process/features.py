@@ -103,7 +103,7 @@ class RedisDatabases(Feature):
         with site.redis(site.nodes[-1], self.numbers["sessions"]) as client:
             self.test.assertEqual(client.get("owner"), b"sessions")
         with site.redis(database=self.numbers["dropped"]) as client:
-            self.test.assertRaisesRegex(redis.ResponseError, "out of range", client.get, "owner")
+            self.test.assertIsNone(client.get("owner"))
 
 
 class Transactions(Feature):

@@ -150,8 +150,9 @@ class People(people.PeopleTest):
                 return connection.makefile().read()
 
         self.assertIn("WRONGPASS", converse("AUTH " + ada.token))
-        replies = converse("AUTH " + nodes.client(1).token, "SELECT 1", "SELECT 2", "SELECT 3", "FLUSHALL")
-        self.assertEqual(replies.count("-ERR"), 3, replies)
+        replies = converse("AUTH " + nodes.client(1).token, "SELECT 1", "DBSIZE", "SELECT 2", "DBSIZE", "SELECT 3",
+                           "DBSIZE", "FLUSHALL")
+        self.assertEqual(replies.count(":0\n"), 3, replies)
         copied = converse("AUTH " + nodes.client(1).token, "SET root x", "COPY root root DB 2 REPLACE", "MOVE root 2",
                           "SWAPDB 0 2", "INFO keyspace")
         self.assertEqual(copied.count("-ERR"), 3, copied)

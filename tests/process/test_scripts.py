@@ -29,7 +29,7 @@ class ScriptsTest(cluster.ClusterTest):
         loaded = self.connect(1).script_load("return 'loaded'")
         self.assertEqual(self.connect(1).eval("return redis.sha1hex('')", 0)[:4], b"da39")
         evaluated = self.connect(1).eval("return redis.sha1hex(ARGV[1])", 0, "return redis.sha1hex('')").decode()
-        clients = [self.connect(2), self.connect(3)]
+        clients = [self.connect(2), self.connect(3, database=5)]
         for client in clients:
             self.assertEqual(client.script_exists(loaded, evaluated, "0" * 40), [True, True, False])
             self.assertEqual(client.evalsha(loaded, 0), b"loaded")

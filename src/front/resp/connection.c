@@ -179,7 +179,8 @@ static void handle_select(struct client *client)
     } else if (number != 0 && host_map(host) == NULL) {
         writer_error(&client->out, "LOADING this node has not joined a cluster yet");
     } else if (number < 0 || number > UINT32_MAX ||
-               (number != 0 && !database_find(host, (uint32_t)number, &database))) {
+               (number != 0 && !database_find(host, (uint32_t)number, &database) &&
+                number >= DATABASES_BUILT_IN)) {
         writer_error(&client->out, "ERR DB index is out of range");
     } else if (!database.is_here) {
         writer_error(&client->out,

@@ -1,0 +1,103 @@
+"""The Redis databases 0 to 15, which work without set-up."""
+
+import os
+
+import redis  # type: ignore[import]
+
+import cluster
+import ports
+
+
+def connect(nodes: cluster.Cluster, node: int, database: int, token: str | None = None) -> redis.Redis:
+    return redis.Redis(port=nodes.described[node - 1]["redis_port"], password=token or nodes.token, db=database,
+                       socket_timeout=cluster.ANSWER_SECONDS)
+
+
+class DatabasesTest(cluster.ClusterTest):
+    NODES = 3
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
+
+    def connect(self, node: int, database: int, token: str | None = None) -> redis.Redis:
+        client = connect(self.cluster, node, database, token)
+        self.addCleanup(client.close)
+        return client
+
+    def keyspaces(self) -> list[str]:
+        return [each["name"] for each in self.cluster.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]]
+
+    def create_token(self, name: str, *options: str) -> str:
+        token = str(self.cluster.succeed("--json", "tokens", "create", name, *options).json()["token"])
+        cluster.wait_for("node 1 knows the token",
+                         lambda: name.encode() in self.cluster.client(1).ask("GET", "/v1/tokens").body)
+        return token
+
+    def test_an_unused_database_reads_as_empty_and_creates_nothing(self) -> None:
+        client = self.connect(1, 15)
+        self.assertEqual([client.get("a"), client.mget("a", "b"), client.hgetall("a"), client.ttl("a"), client.dbsize(),
+                          client.scan(), client.randomkey(), client.flushdb()],
+                         [None, [None, None], {}, -2, 0, (0, []), None, True])
+        self.assertEqual(client.pipeline().get("a").llen("b").execute(), [None, 0])
+        self.assertNotIn("db15", self.keyspaces())
+        self.assertRaisesRegex(redis.ResponseError, "out of range", self.connect(1, 99).ping)
+
+    def test_concurrent_first_writes_create_one_keyspace_with_multi_key_commands(self) -> None:
+        threads = cluster.Threads()
+        for node in self.cluster.numbers():
+            threads.start(self.connect(node, 3).incr, "count")
+        threads.join()
+        client = self.connect(2, 3)
+        self.assertTrue(client.mset({"a": 1, "b": 2}))
+        self.assertEqual(client.pipeline().rename("a", "c").get("count").execute(), [True, b"3"])
+        self.assertEqual(client.info("keyspace")["db3"]["keys"], 3)
+        self.assertEqual(self.cluster.client(1).get("c", keyspace="db3").body, b"1")
+        self.assertIsNone(self.connect(2, 0).get("c"))
+        self.assertTrue(client.flushall())
+        self.assertEqual(client.dbsize(), 0)
+
+    def test_every_kind_of_first_command_creates_the_keyspace(self) -> None:
+        pipeline = self.connect(1, 4).pipeline(transaction=False)
+        self.assertEqual(pipeline.exists("a").set("a", 1).get("a").execute(), [0, True, b"1"])
+        self.assertEqual(self.connect(1, 5).pipeline().get("a").incr("a").execute(), [None, 1])
+        with self.connect(1, 6).pipeline() as watcher:
+            watcher.watch("a")
+            self.connect(2, 6).set("a", 1)
+            watcher.multi()
+            self.assertRaises(redis.WatchError, watcher.incr("a").execute)
+        popped: list[object] = []
+        threads = cluster.Threads()
+        threads.start(lambda: popped.append(self.connect(1, 7).blpop("jobs")))
+        cluster.wait_for("the blocked command has created the keyspace", lambda: "db7" in self.keyspaces())
+        self.connect(2, 7).rpush("jobs", "job")
+        threads.join()
+        self.assertEqual(popped, [(b"jobs", b"job")])
+
+    def test_keyspace_events_carry_the_database_number(self) -> None:
+        client = self.connect(1, 8)
+        client.config_set("notify-keyspace-events", "KEA")
+        with client.pubsub() as subscriber:
+            subscriber.subscribe("__keyspace@8__:a")
+            subscriber.get_message(timeout=cluster.ANSWER_SECONDS)
+            client.set("a", 1)
+            self.assertEqual(subscriber.get_message(timeout=cluster.ANSWER_SECONDS)["data"], b"set")
+
+    def test_only_a_token_for_all_keyspaces_creates_one(self) -> None:
+        confined = self.connect(1, 9, self.create_token("confined", "--role", "write", "--keyspace", "default"))
+        self.assertRaises(redis.exceptions.NoPermissionError, confined.set, "a", 1)
+        self.assertNotIn("db9", self.keyspaces())
+        self.assertTrue(self.connect(1, 9, self.create_token("shop", "--role", "write", "--prefix", "a")).set("a", 1))
+        self.assertRaises(redis.exceptions.NoPermissionError, confined.get, "a")
+
+    def test_a_restore_keeps_the_numbers_and_the_permission_to_run_scripts(self) -> None:
+        source, restored = (self.new_cluster(1, "--redis-port", ports.redis_block()) for _ in range(2))
+        self.expect(source.client(1).post("/v1/keyspaces", {"name": "sessions"}), 201)
+        number = source.client(1).ask("GET", "/v1/keyspaces/sessions").json()["keyspace"]["id"]
+        token = source.succeed("--json", "tokens", "create", "worker", "--scripts").json()["token"]
+        for database in (12, number, 10):
+            with connect(source, 1, database) as client:
+                client.set("database", database)
+        path = os.path.join(source.scratch, "backup")
+        source.succeed("backup", path)
+        restored.succeed("restore", path)
+        for database in (12, number, 10):
+            with connect(restored, 1, database, token) as client:
+                self.assertEqual(client.eval("return redis.call('get', KEYS[1])", 1, "database"), b"%d" % database)
