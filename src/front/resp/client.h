@@ -91,6 +91,7 @@ struct client {
     struct arguments arguments; // of the current command
     bool under_way;             // the front is serving a command
     bool is_writing;            // the current command or batch has submitted a write
+    bool get_has_waited;        // the last command was a GET that was not answered at once
     bool is_delayed;            // the client waits for the retry timer
     unsigned asked;
     client_respond *respond;

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 enum {
-    STEPS_PER_TURN = 64,
+    STEPS_PER_TURN = 128,
     COMMANDS_PER_TURN = 256,
     // A client's commands are paused while it has more than this many unread reply bytes.
     UNREAD_BYTES_MAX = 256 << 10

@@ -110,11 +110,16 @@ static void respond_get(struct client *client, unsigned place, const struct repl
         client_fail(client, reply->error);
 }
 
-// A GET that cannot share a batch is a plain read, which a replica answers without a transaction.
+// Submits a GET as a plain read, which a replica normally answers at once and without a
+// transaction. A pipelined GET starts a batch instead if the last one had to wait, or if the
+// client's last batch wrote. The remaining commands then share one wait.
 static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mode mode)
 {
     bool is_last = client->in.length == client->taken + client->reader.length;
-    if ((mode == MODE_ONE_PRIMARY && !is_last) || !client_argument_is(client, 0, "get"))
+    bool may_wait = client->get_has_waited || (client->batch.flags & WRITES) != 0;
+    bool starts_batch = mode == MODE_ONE_PRIMARY && may_wait && !is_last;
+    client->get_has_waited = false;
+    if (starts_batch || !client_argument_is(client, 0, "get"))
         return false;
     struct request request = {
         .kind = REQUEST_READ, .keyspace = keyspace, .key = client_argument(client, 1)};
@@ -122,6 +127,7 @@ static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mo
         request.now_ms = resp_utc_ms(client->resp);
     if (client_check_key(client, keyspace, request.key))
         client_ask(client, 0, &request, respond_get);
+    client->get_has_waited = client->asked > 0;
     return true;
 }
 
