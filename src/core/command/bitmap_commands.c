@@ -366,10 +366,10 @@ static void write_fields(struct call *call, struct key *key, const struct fields
         else if (field_write(field, &bitmap, call->out))
             has_changed |= has_grown || field_get(field, string) != former;
     }
-    if (has_grown || has_changed)
+    if (has_grown || has_changed) {
         bitmap_store(call, key, &bitmap);
-    if (has_changed)
-        key_notify(call->txn, key, EVENT_SETBIT);
+        key_notify(call->txn, key, has_changed ? EVENT_SETBIT : EVENT_SILENT);
+    }
     free(bitmap.bytes);
 }
 

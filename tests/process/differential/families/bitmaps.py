@@ -11,7 +11,8 @@ FAMILY = Family(
         "bit-offset": [0, 1, 7, 8, 63, 64, 100, 1601, 30000, -1, 2 ** 32],
         "bit-type": ["u1", "i1", "u4", "i5", "u8", "i8", "i16", "u31", "u63", "i63", "i64", "u64", "i0", "x8"],
         "field-offset": [0, 0, 3, 8, 61, 100, "#0", "#1", "#3", "#-1", 2 ** 32],
-        "field-value": [0, 1, -1, 15, 127, 128, -129, 1000, 2 ** 62, INT64_MAX, -INT64_MAX],
+        # Redis saturates values below -2 ** 62 in the wrong direction.
+        "field-value": [0, 1, -1, 15, 127, 128, -129, 1000, 2 ** 62, INT64_MAX, -2 ** 62],
         "ones": [b"\xff", b"\xff" * 20, b"\xff" * 17 + b"\xf0", b"\x00" * 17 + b"\x01"],
     },
     commands=[

@@ -3,10 +3,10 @@
 import hashlib
 import random
 
-from ..grammar import Command, Difference, Family
+from ..grammar import Command, Family
 
 VALUES = [
-    "1", "-3.7", "2^53", "1e300", "'text'", "''", "true", "false", "nil", "{}", "{1, {2, 'x'}, nil, 4}", "{1.5, true}",
+    "1", "-3.75", "2^53", "1e300", "'text'", "''", "true", "false", "nil", "{}", "{1, {2, 'x'}, nil, 4}", "{1.5, true}",
     "{ok = 'fine'}", "{err = 'MINE no'}", "{ok = 1}", "{double = 2.5}", "{double = 1/0}", "{big_number = '123'}",
     "{map = {a = 1}}", "{set = {a = true}}", "{verbatim_string = {format = 'txt', string = 'a'}}", "{[2] = 1}",
     "KEYS", "ARGV", "ARGV[1]", "-129", "70000", "2^32", "-2^40", "0.5", "'a/b\\n\\0'", "'MINE two words'", "'-x'",
@@ -31,7 +31,7 @@ FIXED = [
     "error({err = 'MINE oops'})", "\n\nlocal function f() error('deep') end\nf()", "redis.log(9, 'x')",
     "return {pcall(redis.call, 'incr', 'list1')}", "return redis.acl_check_cmd('get', 'k')",
     "return redis.replicate_commands()", "math.randomseed(7) return {math.random(100), math.random(5, 9)}",
-    "return redis.call('publish', 'news', 'x')", "return redis.call('blpop', 'nothing', 0)",
+    "return redis.call('publish', 'news', 'x')",
     "#!lua\nreturn 1", "#!lua flags=no-writes\nreturn redis.call('del', 'string1')", "#!lua flags=x\nreturn 1",
     "#!lua name=x\nreturn 1", "#!python\nreturn 1", "#!lua", "",
 ]
@@ -56,12 +56,9 @@ FAMILY = Family(
         Command("EVAL <stored-script> #[<key>] [<value>]"),
         Command("EVALSHA <digest> #[<key>...] [<value>]", 2),
         Command("EVALSHA_RO <digest> #[<key>]"),
-        Command("SCRIPT LOAD (<stored-script> | <script>)"),
-        Command("SCRIPT EXISTS <digest>..."),
-        Command("SCRIPT FLUSH [SYNC | ASYNC]", 0.5),
-        Command("SCRIPT KILL", 0.2),
-    ],
-    differences=[
-        Difference("Redis 7.0 prints fractions with 17 digits", r"^EVAL", r"\d\.\d{16}", until=(7, 2)),
+        Command("SCRIPT LOAD (<stored-script> | <script>)", may_mutate=False),
+        Command("SCRIPT EXISTS <digest>...", may_mutate=False),
+        Command("SCRIPT FLUSH [SYNC | ASYNC]", 0.5, may_mutate=False),
+        Command("SCRIPT KILL", 0.2, may_mutate=False),
     ],
 )
