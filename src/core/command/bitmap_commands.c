@@ -450,5 +450,5 @@ const struct command bitmap_commands[] = {
      {1, 1, 1},
      .syntax = "key offset bit",
      .summary = "Set or clear one bit of a string"},
-    {NULL},
+    {0},
 };

@@ -21,7 +21,7 @@ void close_and_notify(struct collection *collection, bool has_changed, enum even
     bool is_written = collection->pager.is_changed;
     bool is_deleted = collection_close(collection);
     if (has_changed)
-        key_notify(txn, &collection->key, event);
+        key_notify(txn, &collection->key, (uint8_t)event);
     else if (is_written)
         key_notify(txn, &collection->key, KEY_EVENT_SILENT);
     if (is_deleted)

@@ -180,5 +180,5 @@ const struct command expiry_commands[] = {
      {1, 1, 1},
      .syntax = "key",
      .summary = "Return a key's TTL in seconds"},
-    {NULL},
+    {0},
 };

@@ -277,6 +277,6 @@ const struct command hash_commands[] = {
      .summary = "Return the length of a field's value"},
     {"hvals", hvals, 2, READS, {1, 1, 1}, .syntax = "key",
      .summary = "Return all values of a hash"},
-    {NULL},
+    {0},
 };
 // clang-format on

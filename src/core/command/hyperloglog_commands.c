@@ -88,5 +88,5 @@ const struct command hyperloglog_commands[] = {
      {1, -1, 1},
      .syntax = "destination [source ...]",
      .summary = "Merge HyperLogLogs into one"},
-    {NULL},
+    {0},
 };

@@ -262,7 +262,7 @@ static const struct command memory_subcommands[] = {
      {2, 2, 1},
      .syntax = "key [SAMPLES count]",
      .summary = "Return the size of a key and its value in bytes"},
-    {NULL},
+    {0},
 };
 
 static const struct command object_subcommands[] = {
@@ -295,7 +295,7 @@ static const struct command object_subcommands[] = {
      {2, 2, 1},
      .syntax = "key",
      .summary = "Return 1, because values are not shared"},
-    {NULL},
+    {0},
 };
 
 const struct command key_commands[] = {
@@ -361,5 +361,5 @@ const struct command key_commands[] = {
      .summary = "Count how many of the keys exist"},
     {"type", type, 2, READ, {1, 1, 1}, .syntax = "key", .summary = "Return the type of a value"},
     {"unlink", del, -2, WRITE, {1, -1, 1}, .syntax = "key [key ...]", .summary = "Delete keys"},
-    {NULL},
+    {0},
 };

@@ -175,5 +175,5 @@ const struct command lcs_commands[] = {
      {1, 2, 1},
      .syntax = "key key [LEN] [IDX] [MINMATCHLEN length] [WITHMATCHLEN]",
      .summary = "Return the longest common subsequence of two values"},
-    {NULL},
+    {0},
 };

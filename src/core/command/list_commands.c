@@ -228,7 +228,7 @@ static bool try_move(struct call *call, struct move move)
     if (exists && slice_equal(call_argument(call, 1), call_argument(call, 2))) {
         move_element(call, &source.trees[0], &source.trees[0], move);
         close_and_notify(&source, true, push_event(move.to));
-        key_notify(call->txn, &source.key, pop_event(move.from));
+        key_notify(call->txn, &source.key, (uint8_t)pop_event(move.from));
         return true;
     }
     if (exists && call_open_collection(call, 2, VALUE_LIST, &destination)) {
@@ -536,6 +536,6 @@ const struct command list_commands[] = {
      .summary = "Append elements to a list"},
     {"rpushx", rpushx, -3, WRITES | GROWS, {1, 1, 1}, .syntax = "key element [element ...]",
      .summary = "Append elements to a list only if it exists"},
-    {NULL},
+    {0},
 };
 // clang-format on

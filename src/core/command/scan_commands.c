@@ -136,5 +136,5 @@ const struct command scan_commands[] = {
     {"keys", keys, 2, READS, .syntax = "pattern", .summary = "List the keys that match a pattern"},
     {"scan", scan, -2, READS, .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .summary = "Iterate over the keys of the database"},
-    {NULL},
+    {0},
 };

@@ -262,7 +262,7 @@ static const struct command script_subcommands[] = {
      .summary = "Store a script for EVALSHA on all nodes"},
     {"script|show", script_show, 3, SCRIPTED, .syntax = "sha1",
      .summary = "Return the text of a stored script"},
-    {NULL},
+    {0},
 };
 
 const struct command script_commands[] = {
@@ -276,5 +276,5 @@ const struct command script_commands[] = {
      .summary = "Run a stored Lua script that may not write", .more_keys = keys_counted_at_2},
     {"script", NULL, -2, SCRIPTED, .syntax = "", .summary = "Manage stored Lua scripts",
      .subcommands = script_subcommands},
-    {NULL},
+    {0},
 };

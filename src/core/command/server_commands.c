@@ -59,5 +59,5 @@ const struct command server_commands[] = {
     {"publish", publish, 3, PUBLISHES | UNSCOPED, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
     {"time", current_time, 1, PORTABLE, .syntax = "", .summary = "Return the node's time"},
-    {NULL},
+    {0},
 };

@@ -434,6 +434,6 @@ const struct command set_commands[] = {
     {"sunionstore", sunionstore, -3, WRITES | GROWS, {1, -1, 1},
      .syntax = "destination key [key ...]",
      .summary = "Store the union of sets"},
-    {NULL},
+    {0},
 };
 // clang-format on

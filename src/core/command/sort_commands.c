@@ -345,6 +345,6 @@ const struct command sort_commands[] = {
     {"sort_ro", sort_ro, -2, READS, {1, 1, 1},
      .syntax = "key [BY pattern] [LIMIT offset count] [GET pattern ...] [ASC|DESC] [ALPHA]",
      .summary = "Sort the elements of a list, set or sorted set"},
-    {NULL},
+    {0},
 };
 // clang-format on

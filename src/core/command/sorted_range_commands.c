@@ -248,6 +248,6 @@ const struct command sorted_range_commands[] = {
      .summary = "Remove the members in a range of scores"},
     {"zremrangebylex", zremrangebylex, 4, WRITES, {1, 1, 1}, .syntax = "key min max",
      .summary = "Remove the members in a lexicographic range"},
-    {NULL},
+    {0},
 };
 // clang-format on

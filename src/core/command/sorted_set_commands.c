@@ -365,6 +365,6 @@ const struct command sorted_set_commands[] = {
     {"bzmpop", bzmpop, -5, WRITES | BLOCKS, .more_keys = keys_counted_at_2,
      .syntax = "timeout numkeys key [key ...] MIN|MAX [COUNT count]",
      .summary = "Pop members from the first sorted set that exists, or wait for one"},
-    {NULL},
+    {0},
 };
 // clang-format on

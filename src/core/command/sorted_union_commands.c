@@ -382,6 +382,6 @@ const struct command sorted_union_commands[] = {
     {"zdiffstore", zdiffstore, -4, WRITES | GROWS, {1, 1, 1}, .more_keys = keys_counted_at_2,
      .syntax = "destination " INPUTS,
      .summary = "Store the difference of sorted sets in a key"},
-    {NULL},
+    {0},
 };
 // clang-format on

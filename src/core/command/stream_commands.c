@@ -324,6 +324,6 @@ const struct command stream_commands[] = {
     {"xtrim", xtrim, -4, WRITES, {1, 1, 1},
      .syntax = "key MAXLEN|MINID [=|~] threshold [LIMIT count]",
      .summary = "Delete the oldest entries of a stream"},
-    {NULL},
+    {0},
 };
 // clang-format on

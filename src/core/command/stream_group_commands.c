@@ -166,12 +166,12 @@ static const struct command subcommands[] = {
      .syntax = "key group id|$ [ENTRIESREAD count]",
      .summary = "Set the last delivered id of a consumer group"},
     HELP_SUBCOMMAND("xgroup"),
-    {NULL},
+    {0},
 };
 
 const struct command stream_group_commands[] = {
     {"xgroup", NULL, -2, .syntax = "subcommand [argument ...]",
      .summary = "Manage consumer groups", .subcommands = subcommands},
-    {NULL},
+    {0},
 };
 // clang-format on

@@ -236,12 +236,12 @@ static const struct command subcommands[] = {
     {"xinfo|stream", xinfo_stream, -3, READS, {2, 2, 1}, .syntax = "key [FULL [COUNT count]]",
      .summary = "Describe a stream"},
     HELP_SUBCOMMAND("xinfo"),
-    {NULL},
+    {0},
 };
 
 const struct command stream_info_commands[] = {
     {"xinfo", NULL, -2, .syntax = "subcommand [argument ...]",
      .summary = "Describe streams and their consumer groups", .subcommands = subcommands},
-    {NULL},
+    {0},
 };
 // clang-format on

@@ -369,6 +369,6 @@ const struct command stream_pending_commands[] = {
     {"xpending", xpending, -3, READS, {1, 1, 1},
      .syntax = "key group [[IDLE milliseconds] start end count [consumer]]",
      .summary = "Summarize or list the pending entries of a consumer group"},
-    {NULL},
+    {0},
 };
 // clang-format on

@@ -360,6 +360,6 @@ const struct command stream_read_commands[] = {
      .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key "
                "[key ...] id [id ...]",
      .summary = "Deliver new or pending entries to a consumer, optionally waiting for them"},
-    {NULL},
+    {0},
 };
 // clang-format on

@@ -573,5 +573,5 @@ const struct command string_commands[] = {
      {1, 1, 1},
      .syntax = "key first last",
      .summary = "Return a substring of a value"},
-    {NULL},
+    {0},
 };

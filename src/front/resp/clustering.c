@@ -274,7 +274,7 @@ static const struct command cluster_subcommands[] = {
      .summary = "List the shards and their nodes"},
     {"cluster|slots", NULL, 2, 0, .serve = cluster_slots, .syntax = "",
      .summary = "List the slot ranges and their nodes"},
-    {NULL},
+    {0},
 };
 
 const struct command clustering_commands[] = {
@@ -286,5 +286,5 @@ const struct command clustering_commands[] = {
      .summary = "Allow reads from this node's replicas without redirection"},
     {"readwrite", NULL, 1, 0, .serve = handle_readwrite, .syntax = "",
      .summary = "Redirect reads to each key's primary again"},
-    {NULL},
+    {0},
 };

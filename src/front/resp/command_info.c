@@ -177,11 +177,11 @@ static const struct command command_subcommands[] = {
      .summary = "Return the arity, flags and key positions of commands"},
     {"command|list", NULL, 2, 0, .serve = command_list, .syntax = "",
      .summary = "List the names of the commands"},
-    {NULL},
+    {0},
 };
 
 const struct command command_info_commands[] = {
     {"command", NULL, -1, 0, .serve = command_info, .syntax = "[COUNT|DOCS|GETKEYS|INFO|LIST]",
      .summary = "List the supported commands", .subcommands = command_subcommands},
-    {NULL},
+    {0},
 };

@@ -324,7 +324,7 @@ static const struct command client_subcommands[] = {
      .summary = "Record the name or version of the client library"},
     {"client|setname", NULL, 3, 0, .serve = client_setname, .syntax = "name",
      .summary = "Name the connection"},
-    {NULL},
+    {0},
 };
 
 const struct command connection_commands[] = {
@@ -343,5 +343,5 @@ const struct command connection_commands[] = {
      .summary = "Reset the connection's state"},
     {"select", NULL, 2, NO_MULTI, .serve = handle_select, .syntax = "number",
      .summary = "Select a keyspace by its number in INFO keyspace"},
-    {NULL},
+    {0},
 };

@@ -184,5 +184,5 @@ const struct command flush_commands[] = {
      .summary = "Delete all keys of all databases"},
     {"flushdb", NULL, -1, WRITES, .serve = handle_flushdb, .syntax = "[ASYNC|SYNC]",
      .summary = "Delete all keys of the selected database"},
-    {NULL},
+    {0},
 };

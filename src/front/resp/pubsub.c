@@ -147,7 +147,7 @@ static const struct command pubsub_subcommands[] = {
      .summary = "Count the patterns that have subscribers"},
     {"pubsub|numsub", NULL, -2, UNSCOPED, .serve = pubsub_numsub, .syntax = "[channel ...]",
      .summary = "Count the subscribers of channels"},
-    {NULL},
+    {0},
 };
 
 const struct command pubsub_commands[] = {
@@ -163,5 +163,5 @@ const struct command pubsub_commands[] = {
      .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
     {"unsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_unsubscribe_from,
      .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},
-    {NULL},
+    {0},
 };

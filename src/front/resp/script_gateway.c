@@ -108,11 +108,11 @@ static const struct command subcommands[] = {
      .summary = "Store a script for EVALSHA on all nodes"},
     {"script|show", NULL, 3, SCRIPTED, .serve = handle_script, .syntax = "sha1",
      .summary = "Return the text of a stored script"},
-    {NULL},
+    {0},
 };
 
 const struct command script_gateway_commands[] = {
     {"script", NULL, -2, SCRIPTED, .syntax = "", .summary = "Manage stored Lua scripts",
      .subcommands = subcommands},
-    {NULL},
+    {0},
 };

@@ -124,7 +124,7 @@ static const struct command config_subcommands[] = {
     HELP_SUBCOMMAND("config"),
     {"config|set", NULL, 4, 0, .serve = config_set, .syntax = "notify-keyspace-events letters",
      .summary = "Configure keyspace notifications"},
-    {NULL},
+    {0},
 };
 
 static const struct command latency_subcommands[] = {
@@ -135,14 +135,14 @@ static const struct command latency_subcommands[] = {
      .summary = "Return an empty list"},
     {"latency|reset", NULL, -2, 0, .serve = answer_zero, .syntax = "[event ...]",
      .summary = "Return 0"},
-    {NULL},
+    {0},
 };
 
 static const struct command module_subcommands[] = {
     HELP_SUBCOMMAND("module"),
     {"module|list", NULL, 2, 0, .serve = answer_none, .syntax = "",
      .summary = "Return an empty list"},
-    {NULL},
+    {0},
 };
 
 static const struct command slowlog_subcommands[] = {
@@ -150,7 +150,7 @@ static const struct command slowlog_subcommands[] = {
      .summary = "Return an empty list"},
     HELP_SUBCOMMAND("slowlog"),
     {"slowlog|len", NULL, 2, 0, .serve = answer_zero, .syntax = "", .summary = "Return 0"},
-    {NULL},
+    {0},
 };
 
 const struct command node_commands[] = {
@@ -168,5 +168,5 @@ const struct command node_commands[] = {
      .subcommands = slowlog_subcommands},
     {"wait", NULL, 3, 0, .serve = handle_wait, .syntax = "count timeout",
      .summary = "Return the number of other replicas that store every acknowledged write"},
-    {NULL},
+    {0},
 };

@@ -248,5 +248,5 @@ const struct command transaction_commands[] = {
      .summary = "Execute the transaction"},
     {"multi", NULL, 1, IMMEDIATE, .serve = handle_multi, .syntax = "",
      .summary = "Begin a transaction"},
-    {NULL},
+    {0},
 };

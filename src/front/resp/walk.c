@@ -283,5 +283,5 @@ const struct command walk_commands[] = {
     {"scan", NULL, -2, READS | NO_MULTI, .serve = handle_scan,
      .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .summary = "Iterate over the keys"},
-    {NULL},
+    {0},
 };

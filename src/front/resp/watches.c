@@ -132,5 +132,5 @@ const struct command watch_commands[] = {
      .serve = handle_watch,
      .syntax = "key [key ...]",
      .summary = "Make the next transaction fail if one of the keys changes"},
-    {NULL},
+    {0},
 };
