@@ -376,6 +376,7 @@ void remote_run(struct client *client, uint32_t keyspace, struct slice program,
     client->work = remote;
     client->end_work = end_remote;
     struct arguments last = collect_keys(resp, remote);
+    CHECK(remote->is_multi || last.count > 0);
     if (remote->is_multi || !submit_edit(client, keyspace, last))
         read_keys(client);
 }
