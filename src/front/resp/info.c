@@ -28,8 +28,12 @@ static void info_server(struct buf *out, const struct client *client)
 
 static void info_clients(struct buf *out, const struct client *client)
 {
-    buf_append_format(out, "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:0\r\n",
-                      client->resp->client_count, client->resp->clients_max);
+    const struct resp *resp = client->resp;
+    unsigned blocked = 0;
+    for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next)
+        blocked += LIST_ITEM(link, const struct client, link)->batch.is_blocked;
+    buf_append_format(out, "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n",
+                      resp->client_count, resp->clients_max, blocked);
 }
 
 static uint64_t resident_bytes(void)
