@@ -14,19 +14,25 @@ SHRINK_RUNS_MAX = 150
 LAST_KEY = b"end-of-round"
 
 
-def run_alone(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
-    return [connection.pipeline([words])[0] for words in commands]
+def run_alone(connection: Connection, calls: list[Call], _protocol: int) -> list[Reply]:
+    return [connection.pipeline([call.words])[0] for call in calls]
 
 
-def run_pipelined(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
-    return connection.pipeline(commands)
+def run_pipelined(connection: Connection, calls: list[Call], _protocol: int) -> list[Reply]:
+    return connection.pipeline([call.words for call in calls])
 
 
-def run_in_multi(connection: Connection, commands: list[Words], _protocol: int) -> list[Reply]:
+def run_in_multi(connection: Connection, calls: list[Call], _protocol: int) -> list[Reply]:
     """If EXEC fails, its error stands for the reply of each command that was queued."""
+    batches: list[list[Words]] = []
+    for call in calls:
+        # A follow-up undoes a random change, so it must not be aborted without the command that it follows.
+        if not batches or (len(batches[-1]) >= BATCH_COMMANDS and not call.is_follow_up):
+            batches.append([])
+        batches[-1].append(call.words)
     replies = []
-    for start in range(0, len(commands), BATCH_COMMANDS):
-        _, *queued, executed = connection.pipeline([[b"MULTI"], *commands[start:start + BATCH_COMMANDS], [b"EXEC"]])
+    for batch in batches:
+        _, *queued, executed = connection.pipeline([[b"MULTI"], *batch, [b"EXEC"]])
         replies += executed[1:] if isinstance(executed, list) else [r if is_error(r) else executed for r in queued]
     return replies
 
@@ -41,9 +47,9 @@ def with_sorted_tables(reply: Reply) -> Reply:
     return [reply[0], *(sorted(items, key=repr) if reply[0] == b"~" else items)]
 
 
-def run_from_lua(connection: Connection, commands: list[Words], protocol: int) -> list[Reply]:
+def run_from_lua(connection: Connection, calls: list[Call], protocol: int) -> list[Reply]:
     script = b"redis.setresp(%d) return redis.pcall(unpack(ARGV))" % protocol
-    replies = connection.pipeline([[b"EVAL", script, b"0", *words] for words in commands])
+    replies = connection.pipeline([[b"EVAL", script, b"0", *call.words] for call in calls])
     return [with_sorted_tables(reply) for reply in replies]
 
 
@@ -111,8 +117,7 @@ class Comparison:
                    and re.search(difference.brusio, repr(mismatch.brusio)) for difference in self.differences)
 
     def compare_replies(self, calls: list[Call], mode: str) -> Mismatch | None:
-        commands = [call.words for call in calls]
-        replies = [MODES[mode](server.client, commands, self.protocol) for server in self.servers]
+        replies = [MODES[mode](server.client, calls, self.protocol) for server in self.servers]
         for call, *pair in zip(calls, *replies, strict=True):
             if call.normalize is not None and not any(map(is_error, pair)):
                 pair = [call.normalize(reply, call.words) for reply in pair]
@@ -165,4 +170,5 @@ class Comparison:
                     if found is not None and found.detail == mismatch.detail:
                         parts, mismatch = shorter, found
                 size //= 2
-        return "".join(f"  {abbreviated(str(call))[:300]}\n" for call in parts[0] + parts[1]) + f"  Mismatch: {mismatch}"
+        lines = [abbreviated(str(call))[:300] for call in parts[0] + parts[1]]
+        return "\n".join(f"  {line}" for line in [*lines, f"Mismatch: {mismatch}"])

@@ -18,7 +18,7 @@ import typing
 
 Words = list[bytes]
 Reply = typing.Any  # see connection.py
-Pool = typing.Sequence[str | bytes | int] | typing.Callable[[random.Random], str | bytes | int]
+Pool = typing.Sequence[str | bytes | int] | typing.Callable[[random.Random], object]
 Producer = typing.Callable[["Generator"], Words]
 Normalizer = typing.Callable[[Reply, Words], Reply]
 
@@ -74,7 +74,7 @@ class Difference:
     command: str
     redis: str = ""
     brusio: str = ""
-    # If set, Redis itself has behaved like Brusio since this version. Otherwise docs/redis.md lists the difference.
+    # If set, Redis itself has behaved like Brusio since this version. Otherwise the docs list the difference.
     until: tuple[int, ...] | None = None
 
 
@@ -96,6 +96,7 @@ class Family:
 class Call:
     words: Words
     normalize: Normalizer | None = None
+    is_follow_up: bool = False  # it comes from `Command.then`
 
     def __str__(self) -> str:
         """The command as redis-cli accepts it."""
@@ -104,6 +105,10 @@ class Call:
                 return word.decode()
             return '"' + "".join(chr(c) if 32 <= c < 127 and c not in b'"\\' else f"\\x{c:02x}" for c in word) + '"'
         return " ".join(map(quoted, self.words))
+
+
+def with_count(words: Words) -> Words:
+    return [b"%d" % len(words), *words]
 
 
 def parse(syntax: str) -> Producer:
@@ -127,7 +132,7 @@ def parse(syntax: str) -> Producer:
         token = tokens.pop()
         if token == "#":
             counted = repetition()
-            return lambda generator: [b"%d" % len(words := counted(generator)), *words]
+            return lambda generator: with_count(counted(generator))
         if token in ("(", "["):
             choices = [sequence()]
             while tokens.pop() == "|":
@@ -196,5 +201,5 @@ class Generator:
             if command.may_mutate and self.rng.random() < MUTATED_SHARE:
                 words = self.mutate(words)
             calls.append(Call(words, command.normalize))
-            calls += [Call(self.expand(syntax, words[1:])) for syntax in command.then]
+            calls += [Call(self.expand(syntax, words[1:]), is_follow_up=True) for syntax in command.then]
         return setup, calls

@@ -1,6 +1,6 @@
 """Commands that work on keys of any type."""
 
-from ..grammar import INT64_MAX, Command, Family
+from ..grammar import INT64_MAX, Command, Difference, Family
 from ..replies import shape, sign
 
 CONDITIONS = "[NX | XX | GT | LT] [XX | GT | LT]"
@@ -38,5 +38,8 @@ FAMILY = Family(
         Command("SET dumped <value>", 0.3),
         Command("DUMP dumped", 0.5, normalize=shape, may_mutate=False),
         Command("RESTORE <key> (0 | -1 | <milliseconds>) <value> [REPLACE] [ABSTTL] [IDLETIME <count> | FREQ <count>]"),
+    ],
+    differences=[
+        Difference("RESTORE rejects a TTL that overflows", f"^RESTORE .* {INT64_MAX} ", brusio="invalid expire time"),
     ],
 )

@@ -32,6 +32,7 @@ FAMILY = Family(
         Command("BRPOPLPUSH <list> <list> <timeout>"),
     ],
     differences=[
+        Difference("Scripts may call blocking commands", r"\bB[LRZ]", redis="not allowed from script", until=(7, 2)),
         Difference("A huge timeout overflowed", "^B", redis="is negative", brusio="is out of range", until=(7, 2)),
     ],
 )
