@@ -35,7 +35,7 @@ class CollectionBackupTest(test_redis.RedisTest):
         self.client = self.new_client(1)
         self.client.flushdb()
 
-    def digest(self, nodes: cluster.Cluster) -> typing.Any:
+    def digest(self, nodes: typing.Any) -> typing.Any:
         return nodes.succeed("--json", "digest", "--keyspace", "default").json()["keyspaces"]
 
     def expect_filled(self, client: redis.Redis, size: int) -> None:

@@ -116,8 +116,10 @@ static bool parse(struct combination *combination)
                      call->command->name);
         return false;
     }
-    if ((uint64_t)count > call_count(call) - first)
-        return call_syntax_error(call);
+    if ((uint64_t)count > call_count(call) - first) {
+        call_syntax_error(call);
+        return false;
+    }
     if (count > INPUTS_MAX) {
         txn_fail(call->txn, ERR_TOO_LARGE);
         return false;

@@ -9,6 +9,12 @@ COMBINE = "[WEIGHTS <weight> <weight>] [AGGREGATE (SUM | MIN | MAX)]"
 LIMIT = "[LIMIT <count> <count>]"
 
 
+def score(rng: random.Random) -> str:
+    """Binary fractions, whose sums and products both servers print in the same way."""
+    return rng.choice(["0", "1", "1", "2", "2.5", "-3", "-0.25", "inf", "-inf", "+7", "1e2", "0x10",
+                       str(rng.randrange(100)), str(rng.randrange(100))])
+
+
 def bound(rng: random.Random) -> str:
     return rng.choice(["", "", "("]) + rng.choice(["-inf", "+inf", "inf", "0", "1", "2.5", "-3", "10", "50", "1e3", ""])
 
@@ -28,9 +34,7 @@ FAMILY = Family(
     create="ZADD $1 (<score> <member>)...",
     read=(Command("ZRANGE $1 0 -1 WITHSCORES"),),
     pools={
-        # Binary fractions, whose sums and products both servers print in the same way.
-        "score": lambda rng: rng.choice([0, 1, 1, 2, "2.5", -3, "-0.25", "inf", "-inf", "+7", "1e2", "0x10",
-                                         rng.randrange(100), rng.randrange(100)]),
+        "score": score,
         "weight": [1, 2, 0, "0.5", "inf", 3],
         "bound": bound,
         "lex": member_bound,
