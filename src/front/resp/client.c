@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "core/command/long_key.h"
 #include "front/entry/listener.h"
-#include "front/resp/new_database.h"
+#include "front/resp/empty_database.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -206,7 +206,7 @@ static void submit(struct client *client, const struct request *request, struct 
     bool is_on_key = request->kind == REQUEST_READ || request->kind == REQUEST_DELETE;
     struct buf value;
     if (request->keyspace == KEYSPACE_NOT_CREATED) {
-        new_database_read(client->resp, request, on_reply, question);
+        empty_database_read(client->resp, request, on_reply, question);
         return;
     }
     if (!is_on_key || key_is_valid(request->key)) {

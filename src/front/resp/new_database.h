@@ -1,13 +1,9 @@
-// Serves a database below 16 that has no keyspace yet (model/database.h). It reads as empty, and
-// the first command that needs a keyspace creates one with the settings of `default`.
+// Creates the keyspace of a database below 16 (model/database.h), with the settings of `default`,
+// when the first command needs it. Until then the database reads as empty (empty_database.h).
 #ifndef BRUSIO_FRONT_RESP_NEW_DATABASE_H
 #define BRUSIO_FRONT_RESP_NEW_DATABASE_H
 
 #include "front/resp/client.h"
-
-// Answers a request that only reads, and whose keyspace is KEYSPACE_NOT_CREATED.
-void new_database_read(struct resp *resp, const struct request *request, host_reply *respond,
-                       void *context);
 
 // Whether the client's database lacks a keyspace, and the command cannot run without one.
 bool new_database_is_needed(const struct client *client, const struct command *command);

@@ -1,0 +1,31 @@
+#include "front/resp/empty_database.h"
+
+#include "core/command/runner.h"
+#include "front/resp/remote_view.h"
+
+static struct reply run_on_empty_view(struct resp *resp, struct slice program)
+{
+    struct remote_view view;
+    remote_view_init(&view, KEYSPACE_NOT_CREATED);
+    remote_view_begin(&view, &resp->txn, &resp->rng, resp_utc_ms(resp));
+    resp->txn.setting.may_write = false;
+    struct reply reply = {.error = runner_run(&resp->commands, &resp->txn, program)};
+    if (reply.error == ERR_OK)
+        reply.value = buf_slice(&resp->txn.output);
+    remote_view_release(&view);
+    return reply;
+}
+
+void empty_database_read(struct resp *resp, const struct request *request, host_reply *respond,
+                         void *context)
+{
+    struct reply reply = {.error = ERR_NOT_FOUND};
+    // A node without a lease may have missed the creation of the keyspace.
+    if (!host_is_serving(resp->host))
+        reply.error = ERR_CUT_OFF;
+    else if (request->kind == REQUEST_LIST)
+        reply = (struct reply){.cursor.slot = SLOTS};
+    else if (request->kind == REQUEST_RUN)
+        reply = run_on_empty_view(resp, request->value);
+    respond(context, &reply);
+}
