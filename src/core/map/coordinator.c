@@ -303,6 +303,9 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
 {
     struct wants_fate fate = {0};
     node_set silent = lapsed_at_most(coordinator, agreement, now_us);
+    // Suspects send no heartbeats, so their links look broken. They may be waiting for the very
+    // member that those links would keep down, because it has the only complete copy (rule 28).
+    bool has_suspects = suspects_of(&agreement->map, &coordinator->wants) != 0;
     for (unsigned i = 0; i < agreement->map.node_count; i++) {
         const struct map_node *node = &agreement->map.nodes[i];
         node_set bit = node_bit(node->id);
@@ -310,7 +313,7 @@ static struct wants_fate fate_of_members(const struct coordinator *coordinator,
             add_down(&fate, silent & bit, DOWN_SILENT);
         else if (node->state == NODE_DOWN && (silent & bit) == 0 &&
                  is_back(coordinator, agreement, node->id, now_us) &&
-                 !exclusion_holds(&coordinator->health, &agreement->map, node))
+                 (has_suspects || !exclusion_holds(&coordinator->health, &agreement->map, node)))
             fate.up |= bit;
         else if (node->state == NODE_DOWN && !node->replaced &&
                  now_us >= coordinator->down_us[node->id] + coordinator->repair_delay_us)

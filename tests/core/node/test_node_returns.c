@@ -146,6 +146,26 @@ TEST(test_node_returns__who_has_left_decides_nothing_more)
     node_bench_free(bench);
 }
 
+// The restarted voters send no heartbeats, so the fourth node seems to reach no quorum. It must be
+// marked as up anyway, because the others wait for its complete copy.
+TEST(test_node_returns__suspects_do_not_keep_the_only_complete_copy_down)
+{
+    struct node_bench *bench = node_bench_new(4);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    node_bench_isolate(bench, 4, true);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    assert_int_equal(node_bench_state(bench, 1, 4), NODE_DOWN);
+    bench->claim = CLAIM_SUSPECT;
+    for (unsigned number = 1; number <= 3; number++)
+        node_bench_kill(bench, number);
+    for (unsigned number = 1; number <= 3; number++)
+        node_bench_start(bench, number);
+    node_bench_isolate(bench, 4, false);
+    node_bench_run(bench, 10 * BENCH_SECOND);
+    put_ok(bench, 1, "a", "1");
+    node_bench_free(bench);
+}
+
 static void fail_in_turn(struct node_bench *bench)
 {
     for (unsigned number = 1; number <= bench->count; number++) {
