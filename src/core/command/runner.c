@@ -6,6 +6,7 @@
 
 struct runner {
     struct cursor in;
+    const uint8_t *prefetched; // the end of the commands whose keys have been prefetched
     struct argument_list list;
     struct writer out; // holds the memory of txn->output while a transaction runs
     struct call_effects effects;
@@ -27,10 +28,30 @@ static bool are_unchanged(struct txn *txn, struct slice watches)
     return true;
 }
 
+// Prefetches the records of the next commands, whose first argument is usually a key. Their cache
+// misses then overlap.
+static void prefetch(struct runner *runner)
+{
+    const struct txn_setting *setting = &runner->call.txn->setting;
+    struct cursor in = runner->in;
+    struct slice keys[TXN_EXPECTED_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < TXN_EXPECTED_MAX && cursor_left(&in) > 0; i++) {
+        struct arguments arguments = program_read_command(&in, &runner->list);
+        if (arguments.count > 1 && key_is_valid(arguments.items[1]))
+            keys[count++] = arguments.items[1];
+    }
+    runner->prefetched = in.next;
+    if (count > 1 && setting->ops->expect != NULL)
+        setting->ops->expect(setting->source, keys, count);
+}
+
 // Reads the next command, and runs it unless it is skipped or the transaction has failed.
 static void run_command(struct runner *runner, bool is_skipped)
 {
     struct call *call = &runner->call;
+    if (runner->in.next >= runner->prefetched)
+        prefetch(runner);
     call->arguments = program_read_command(&runner->in, &runner->list);
     if (runner->in.failed || is_skipped || call->txn->error != ERR_OK)
         return;
@@ -128,6 +149,7 @@ enum err runner_run(struct command_context *context, struct txn *txn, struct sli
     struct program_header header = program_read_header(&runner.in);
     if (cursor_left(&runner.in) == 0)
         return ERR_INVALID;
+    runner.prefetched = runner.in.next;
     runner.out = (struct writer){.bytes = txn->output, .version = header.version};
     runner.call = (struct call){.txn = txn,
                                 .out = &runner.out,

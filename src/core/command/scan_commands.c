@@ -67,7 +67,7 @@ static void walk_from(struct walk *walk, unsigned slot)
     size_t mark = writer_mark(walk->call->out);
     store_key_make(&first, txn->setting.keyspace, slot, slice_of(NULL, 0));
     store_key_make(&end, txn->setting.keyspace, SLOTS, slice_of(NULL, 0));
-    walk->flushed = flush_stamp(txn);
+    walk->flushed = txn_flushed(txn);
     txn_scan(txn, store_key_slice(&first), store_key_slice(&end), visit, walk);
     if (walk->match_steps > MATCH_STEPS_MAX)
         txn_fail(txn, ERR_TOO_LARGE);

@@ -1,7 +1,6 @@
 #include "core/strong/key_counts.h"
 
 #include "base/check.h"
-#include "core/strong/primary.h"
 #include "core/strong/strong_parts.h"
 #include "core/txn/flush.h"
 
@@ -210,33 +209,33 @@ static bool visit(void *context, struct slice name, const struct record *record)
     return true;
 }
 
-static void scan_step(struct strong *strong, struct effects *effects,
-                      struct keyspace_counts *counts)
+bool key_counts_find_scan(const struct strong *strong, uint32_t *keyspace)
 {
+    const struct list *all = &strong->key_counts;
+    for (struct list *link = all->next; strong->live && link != all; link = link->next) {
+        const struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
+        *keyspace = counts->keyspace;
+        if (counts->next.length > 0)
+            return true;
+    }
+    return false;
+}
+
+void key_counts_scan(struct strong *strong, struct effects *effects, uint32_t keyspace)
+{
+    struct keyspace_counts *counts = find(strong, keyspace);
     struct step step = {.counts = counts};
     struct store_key end;
-    // The scan sees the open batches, which are counted only when they are sealed.
-    primary_send_open_batches(strong, effects, counts->keyspace);
-    store_key_make(&end, counts->keyspace, SLOTS, slice_of(NULL, 0));
+    CHECK(counts != NULL);
+    effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
+    if (strong->durable_token < counts->scan_token)
+        return;
+    store_key_make(&end, keyspace, SLOTS, slice_of(NULL, 0));
     if (tail_scan(&strong->tail, store_key_slice(&counts->next), store_key_slice(&end), visit,
                   &step) == ERR_OK)
         counts->next = step.next;
     counts->is_changed = true;
     (void)effects_token(effects, EFFECT_DATA);
-}
-
-void key_counts_tick(struct strong *strong, struct effects *effects)
-{
-    struct list *all = &strong->key_counts;
-    for (struct list *link = all->next; strong->live && link != all; link = link->next) {
-        struct keyspace_counts *counts = LIST_ITEM(link, struct keyspace_counts, link);
-        if (counts->next.length == 0)
-            continue;
-        if (strong->durable_token >= counts->scan_token)
-            scan_step(strong, effects, counts);
-        effects_wake(effects, effects->now_us + STEP_INTERVAL_US);
-        return;
-    }
 }
 
 // --- notes

@@ -19,7 +19,12 @@ struct key_count {
 WARN_UNUSED enum err key_counts_load(struct strong *strong);
 void key_counts_release(struct strong *strong);
 void key_counts_on_map(struct strong *strong, struct effects *effects);
-void key_counts_tick(struct strong *strong, struct effects *effects);
+
+// Returns true, with the keyspace, if a background scan is unfinished.
+bool key_counts_find_scan(const struct strong *strong, uint32_t *keyspace);
+// Continues that scan. It would also see the keyspace's open batches, which are counted only when
+// they are sealed, so the caller must seal them first.
+void key_counts_scan(struct strong *strong, struct effects *effects, uint32_t keyspace);
 
 // Must be called for every record that is queued for the store, before its entry gets a token.
 void key_counts_on_write(struct strong *strong, const struct txn_write *write);

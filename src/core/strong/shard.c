@@ -117,14 +117,11 @@ struct shard *shard_of(struct strong *strong, uint32_t keyspace, unsigned slot)
     return *shard;
 }
 
-const struct shard *shard_find(const struct strong *strong, uint32_t keyspace, unsigned slot)
+struct shard *strong_message_shard(struct strong *strong, uint64_t keyspace, uint64_t slot)
 {
-    const struct cluster_map *map = &strong->agreement->map;
-    const struct map_keyspace *placement = cluster_map_keyspace(map, keyspace);
-    if (placement == NULL)
-        return NULL;
-    struct shard *const *by_set = strong->shards.by_set[placement - map->keyspaces];
-    return by_set != NULL ? by_set[placement->set_of_slot[slot]] : NULL;
+    return strong->live && keyspace <= UINT32_MAX && slot < SLOTS
+               ? shard_of(strong, (uint32_t)keyspace, (unsigned)slot)
+               : NULL;
 }
 
 bool shard_has(const struct shard *shard, struct slice name)
@@ -176,6 +173,16 @@ void shard_store(struct strong *strong, struct effects *effects, struct shard *s
 {
     local_write_replicated(strong, effects, entry);
     add_to_batch(strong, shard, entry);
+}
+
+void strong_add_receipt(struct strong *strong, struct shard *shard, const struct receipt_data *data,
+                        uint64_t batch)
+{
+    struct receipt *receipt = receipts_add(&strong->receipts, &shard->receipts, data);
+    if (receipt == NULL)
+        return;
+    receipt->batch = batch;
+    receipt->epoch = strong_epoch(strong);
 }
 
 void shard_finish_batch(struct strong *strong, struct effects *effects, struct shard *shard,

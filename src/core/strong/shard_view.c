@@ -34,6 +34,13 @@ static enum err scan(void *source, struct slice first, struct slice end, txn_vis
     return tail_scan(&view->strong->tail, first, end, visit, context);
 }
 
+static void expect(void *source, const struct slice *keys, size_t count)
+{
+    _Static_assert(TXN_EXPECTED_MAX <= STORE_EXPECTED_MAX, "the store takes them at once");
+    const struct shard_view *view = source;
+    record_store_expect(view->strong->data, view->shard->keyspace, keys, count);
+}
+
 // Appends the events `newer` to `older`. The oldest events are dropped if there are more than
 // eight.
 static uint64_t join_events(uint64_t older, uint64_t newer)
@@ -93,6 +100,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct strong *strong, str
     static const struct txn_source_ops ops = {.get = get,
                                               .scan = scan,
                                               .write = write_record,
+                                              .expect = expect,
                                               .flushed = flushed,
                                               .watermark = watermark,
                                               .is_quiet = is_quiet};

@@ -74,12 +74,6 @@ void strong_release(struct strong *strong)
     recent_release(&strong->commits);
 }
 
-struct buf *strong_scratch(struct strong *strong)
-{
-    buf_clear(&strong->scratch);
-    return &strong->scratch;
-}
-
 // --- a new map
 
 // The slots of a keyspace that this node may have data of. Before the first map after a start: all,
@@ -241,16 +235,6 @@ void strong_give_back(struct strong *strong, struct effects *effects)
         legacy_give_back(strong, effects);
 }
 
-void strong_add_receipt(struct strong *strong, struct shard *shard, const struct receipt_data *data,
-                        uint64_t batch)
-{
-    struct receipt *receipt = receipts_add(&strong->receipts, &shard->receipts, data);
-    if (receipt == NULL)
-        return;
-    receipt->batch = batch;
-    receipt->epoch = strong_epoch(strong);
-}
-
 void strong_on_open_requests(struct strong *strong, struct effects *effects, struct gateway gateway,
                              const struct message_requests_open *report)
 {
@@ -258,13 +242,6 @@ void strong_on_open_requests(struct strong *strong, struct effects *effects, str
 }
 
 // --- messages, completions, time
-
-struct shard *strong_message_shard(struct strong *strong, uint64_t keyspace, uint64_t slot)
-{
-    return strong->live && keyspace <= UINT32_MAX && slot < SLOTS
-               ? shard_of(strong, (uint32_t)keyspace, (unsigned)slot)
-               : NULL;
-}
 
 static void route(struct strong *strong, struct effects *effects, node_id from,
                   const struct message *message)
@@ -380,11 +357,15 @@ static void tick_shards(struct strong *strong, struct effects *effects)
 
 static void tick_sharded(struct strong *strong, struct effects *effects)
 {
+    uint32_t keyspace;
     failover_tick(strong, effects);
     tick_shards(strong, effects);
     receipts_tick(&strong->receipts, effects, strong->agreement);
     learner_tick(strong, effects);
-    key_counts_tick(strong, effects);
+    if (key_counts_find_scan(strong, &keyspace)) {
+        primary_send_open_batches(strong, effects, keyspace);
+        key_counts_scan(strong, effects, keyspace);
+    }
     housekeeping_tick(strong, effects);
     execute_tick(strong, effects);
     execute_waiting(strong, effects);

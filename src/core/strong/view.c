@@ -68,6 +68,22 @@ struct gateway strong_gateway(const struct strong *strong)
     return (struct gateway){.store_id = identity->store_id, .incarnation = identity->incarnation};
 }
 
+struct buf *strong_scratch(struct strong *strong)
+{
+    buf_clear(&strong->scratch);
+    return &strong->scratch;
+}
+
+const struct shard *shard_find(const struct strong *strong, uint32_t keyspace, unsigned slot)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    const struct map_keyspace *placement = cluster_map_keyspace(map, keyspace);
+    if (placement == NULL)
+        return NULL;
+    struct shard *const *by_set = strong->shards.by_set[placement - map->keyspaces];
+    return by_set != NULL ? by_set[placement->set_of_slot[slot]] : NULL;
+}
+
 struct stamp strong_flushed(const struct strong *strong, uint32_t keyspace)
 {
     const struct shard *shard = shard_find(strong, keyspace, 0);

@@ -22,12 +22,6 @@ struct stamp flush_decode(const struct record *record)
     return record->dead ? (struct stamp){0} : stamp_decode(&in);
 }
 
-struct stamp flush_stamp(struct txn *txn)
-{
-    return stamp_is_zero(txn->flushed) ? txn->setting.ops->flushed(txn->setting.source)
-                                       : txn->flushed;
-}
-
 // Writes the flush record. `next` is the store key at which the background task continues.
 static void write_record(struct txn *txn, struct stamp stamp, struct slice next)
 {

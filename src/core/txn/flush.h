@@ -14,9 +14,6 @@ bool flush_is_name(struct slice name);
 // Returns the version that a flush record holds, or zero if the record is dead.
 struct stamp flush_decode(const struct record *record);
 
-// Returns the version below which keys count as absent in this transaction, or zero.
-struct stamp flush_stamp(struct txn *txn);
-
 // Makes all keys absent. Fails the transaction unless it may use all slots.
 void flush_keyspace(struct txn *txn);
 

@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/rule.h"
 #include "core/txn/extent.h"
-#include "core/txn/flush.h"
 #include "core/txn/idempotency.h"
 
 static struct slice name_of(const struct key *key)
@@ -55,7 +54,7 @@ static void remove_record(struct txn *txn, struct slice name, struct slice text,
 
 static bool is_flushed(struct txn *txn, const struct record *record)
 {
-    return record->stamp.counter < flush_stamp(txn).counter;
+    return record->stamp.counter < txn_flushed(txn).counter;
 }
 
 static bool is_expired(const struct txn *txn, const struct record *record)

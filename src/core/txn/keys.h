@@ -55,7 +55,7 @@ void key_discard(struct txn *txn, struct slice name, uint8_t event);
 void key_collect(struct txn *txn, struct slice name);
 
 // Returns whether a scanned record is a key that clients can see: not expired and not flushed.
-// `flushed` is the result of flush_stamp.
+// `flushed` is the result of txn_flushed.
 static inline bool key_is_visible(const struct record *record, struct stamp flushed,
                                   uint64_t now_ms)
 {

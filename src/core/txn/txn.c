@@ -209,6 +209,12 @@ bool txn_stat(struct txn *txn, struct slice name, struct record *out)
     return copy_record(look_up(txn, name, false), out);
 }
 
+struct stamp txn_flushed(struct txn *txn)
+{
+    return stamp_is_zero(txn->flushed) ? txn->setting.ops->flushed(txn->setting.source)
+                                       : txn->flushed;
+}
+
 struct txn_former txn_former(struct txn *txn, struct slice name)
 {
     const struct entry *entry = look_up(txn, name, false);

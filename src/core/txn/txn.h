@@ -23,6 +23,7 @@
 
 #define TXN_WRITTEN_BYTES_MAX (32u << 20)
 #define TXN_READ_BYTES_MAX (128u << 20)
+#define TXN_EXPECTED_MAX 16u
 #define TXN_READS_MAX (256u << 10)
 // The reply to a request that writes is replicated, so it has a lower limit than other replies.
 #define TXN_WRITE_REPLY_BYTES_MAX (64u << 20)
@@ -56,6 +57,8 @@ struct txn_source_ops {
                      void *context);
     // Applies one write of a transaction that commits. The source copies what it needs.
     void (*write)(void *source, const struct txn_write *write);
+    // Announces that up to TXN_EXPECTED_MAX user keys are probably read next. May be NULL.
+    void (*expect)(void *source, const struct slice *keys, size_t count);
     // Returns the version of the keyspace's last flush, or zero (flush.h).
     struct stamp (*flushed)(void *source);
     // Returns a watermark that every later delete of the key exceeds (rule 47).
@@ -158,6 +161,9 @@ void txn_add_event(struct txn *txn, struct slice name, uint8_t event);
 // visited record counts towards TXN_READS_MAX.
 void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
               void *context);
+
+// Returns the version below which keys count as absent in this transaction, or zero (flush.h).
+struct stamp txn_flushed(struct txn *txn);
 
 // Returns the record that `name` had before this transaction.
 struct txn_former txn_former(struct txn *txn, struct slice name);

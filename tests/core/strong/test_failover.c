@@ -70,6 +70,7 @@ static bool pops_twice(void)
     struct strong_bench *bench = shard_bench_new();
     struct request pop = shard_pop(bench, ONE, 0);
     (void)bench_put(bench, P, ONE, "first");
+    bench_run(bench);
     (void)bench_request(bench, P, &pop);
     (void)bench_put(bench, P, ONE, "second");
     bench_deliver(bench, P, Q);
