@@ -257,5 +257,5 @@ static void handle_info(struct client *client)
 const struct command info_commands[] = {
     {"info", NULL, -1, 0, .serve = handle_info, .syntax = "[section ...]",
      .summary = "Return this node's status and statistics"},
-    {NULL},
+    {0},
 };
