@@ -39,7 +39,7 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         relay->retry_us = relay_moved_us(router, effects, relay) + READ_AGAIN_US;
         return router->now_us < relay->retry_us;
     }
-    if (!relay_is_large(relay) ||
+    if ((!relay_is_large(relay) && relay->request.number == 0) ||
         map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;

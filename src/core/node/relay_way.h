@@ -1,5 +1,5 @@
 // Tracks the transfer of a forwarded request and its reply. The forwarding node keeps waiting while
-// data is moving, and polls the primary about a large write instead of resending it.
+// data is moving, and polls the primary about a large or numbered write instead of resending it.
 #ifndef BRUSIO_CORE_NODE_RELAY_WAY_H
 #define BRUSIO_CORE_NODE_RELAY_WAY_H
 
@@ -20,7 +20,7 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
                         const struct relay *relay);
 
 // Returns true if the request must not be resent yet because it or its reply may still be in
-// transit. For a large write, this also polls the primary.
+// transit. For a large or numbered write, this also polls the primary.
 bool relay_is_patient(const struct router *router, struct effects *effects, struct relay *relay);
 
 #endif

@@ -6,7 +6,7 @@
 
 enum {
     // While this many batches are uncommitted, the open batch keeps gathering transactions.
-    BATCHES_IN_FLIGHT_MAX = 2,
+    BATCHES_IN_FLIGHT_MAX = 4,
     // The timeout of a batch restarts when the follower acknowledges an earlier one, for this long.
     EARLIER_ACKS_MAX_US = 20 * 1000 * 1000
 };
