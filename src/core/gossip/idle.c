@@ -15,6 +15,11 @@ static bool is_idle(const struct replica *replica)
     return replica->idle.equal_sessions >= EQUAL_SESSIONS_MIN;
 }
 
+bool idle_applies_to(const struct replica *replica)
+{
+    return replica->setting.anti_entropy_ms <= REPLICA_ANTI_ENTROPY_MS;
+}
+
 static void end_backoff(struct replica *replica)
 {
     replica->idle.equal_sessions = 0;
@@ -77,7 +82,8 @@ static void probe(struct gossip *gossip, struct effects *effects, const struct r
 bool idle_skips_session(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
     (void)idle_last_change(gossip, replica);
-    if (++replica->idle.skipped >= intervals_between_sessions(replica)) {
+    if (!idle_applies_to(replica) ||
+        ++replica->idle.skipped >= intervals_between_sessions(replica)) {
         replica->idle.skipped = 0;
         return false;
     }

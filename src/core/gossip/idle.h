@@ -10,12 +10,17 @@
 //  2. A write that the rumors did not deliver is fetched at the next probe of a node that has it.
 //  3. An idle replica still opens a session every IDLE_INTERVALS_MAX intervals, and runs its audits
 //     on time. Convergence therefore does not depend on probes (rule R5).
+//  4. A replica whose interval is longer than the default keeps exactly that interval: it neither
+//     backs off nor opens sessions because of a probe.
 #ifndef BRUSIO_CORE_GOSSIP_IDLE_H
 #define BRUSIO_CORE_GOSSIP_IDLE_H
 
 #include "core/gossip/replica.h"
 
 #define IDLE_INTERVALS_MAX 256u
+
+// Returns whether the replica takes part in the back-off and in probes (guarantee 4).
+bool idle_applies_to(const struct replica *replica);
 
 // Called once per anti-entropy interval. Returns whether the replica skips this session, and then
 // sends a probe if one is due.

@@ -176,7 +176,7 @@ void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint
     uint64_t latest = gossip->changes;
     for (struct list *at = replicas->next; at != replicas; at = at->next) {
         struct replica *replica = LIST_ITEM(at, struct replica, link);
-        if (replica->leaving || replica->idle.change <= offered ||
+        if (replica->leaving || !idle_applies_to(replica) || replica->idle.change <= offered ||
             !peer_keeps(peer, replica->space.id))
             continue;
         // If the session table is full, a new change number leaves the replica to the next probe.

@@ -67,3 +67,17 @@ TEST(test_idle__a_peer_that_was_offline_catches_up_within_one_interval)
     assert_string_equal(gossip_bench_read(bench, ROAMING, "missed"), "v");
     gossip_bench_free(bench);
 }
+
+TEST(test_idle__a_probe_does_not_shorten_a_long_interval)
+{
+    struct gossip_bench *bench = idle_bench();
+    struct gossip *gossip = gossip_bench_core(bench, 0);
+    struct replica *replica = LIST_ITEM(gossip->replicas.next, struct replica, link);
+    replica->setting.anti_entropy_ms = replica->setting.rumor_ms = 60 * MINUTE / MS;
+    gossip_bench_run(bench, 2 * INTERVAL);
+    uint64_t sessions = gossip->counts.sessions_opened;
+    gossip_bench_put(bench, 0, "later", "v");
+    gossip_bench_run(bench, 20 * INTERVAL);
+    assert_int_equal(gossip->counts.sessions_opened, sessions);
+    gossip_bench_free(bench);
+}
