@@ -208,8 +208,9 @@ struct prefix_job {
     uint32_t keyspace;
     unsigned first_slot;
     struct store_key next;
-    bool is_damaged;
-    unsigned records; // visited in this step
+    bool is_damaged;         // a scan failed, so no slot has a prefix
+    struct slot_set damaged; // slots with a record that cannot be decoded
+    unsigned records;        // visited in this step
     size_t bytes;
     bool is_interrupted;
     struct stamp greatest[PREFIX_SLOTS];
@@ -219,9 +220,13 @@ static bool see_record(void *context, struct slice name, struct slice value)
 {
     struct prefix_job *job = context;
     struct record record;
-    job->is_damaged |= !store_key_is_valid(name) || record_decode(value, &record) != ERR_OK;
+    job->is_damaged |= !store_key_is_valid(name);
     if (job->is_damaged)
         return false;
+    if (record_decode(value, &record) != ERR_OK) {
+        slot_set_add(&job->damaged, store_key_slot(name));
+        record = (struct record){0};
+    }
     job->is_interrupted = job->records++ == STEP_RECORDS || job->bytes >= STEP_BYTES;
     job->bytes += value.length;
     struct stamp *greatest = &job->greatest[store_key_slot(name) - job->first_slot];
@@ -267,7 +272,8 @@ static void send_prefix(const struct strong *strong, struct effects *effects,
         struct stamp stamp = swept_at(strong->data, job->keyspace, slot);
         if (stamp_compare(job->greatest[i], stamp) > 0)
             stamp = job->greatest[i];
-        prefix_put(&greatest, slot_set_has(&marked, slot) && !job->is_damaged ? &stamp : NULL);
+        bool is_intact = !job->is_damaged && !slot_set_has(&job->damaged, slot);
+        prefix_put(&greatest, slot_set_has(&marked, slot) && is_intact ? &stamp : NULL);
     }
     struct message message = {.kind = MESSAGE_PREFIX,
                               .prefix = {.keyspace = job->keyspace,
