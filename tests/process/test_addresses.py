@@ -8,7 +8,7 @@ import cluster
 import daemons
 
 FIND_SECONDS = 40
-LINES_MAX = 40
+LINES_MAX = 45
 
 
 class Movers(daemons.Daemons):

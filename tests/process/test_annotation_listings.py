@@ -53,7 +53,7 @@ class Listings(unittest.TestCase):
         pages = self.pages("/v1/annotations/scan?muted=show")
         self.assertEqual([len(page) for page in pages], [1000, 140])
         self.assertEqual(len(set(pages[0] + pages[1])), 1140)
-        self.assertEqual([len(page) for page in self.pages("/v1/annotations/scan?channel=a&q=note%203")], [11])
+        self.assertEqual([len(page) for page in self.pages("/v1/annotations/scan?channel=a&q=%22note%203%22")], [11])
         self.get("/v1/annotations/scan?sort=time", status=400)
         self.get("/v1/annotations/scan?cursor=AAAA", status=400)
         self.get("/v1/annotations/scan?channel=absent", status=404)

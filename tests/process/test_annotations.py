@@ -235,7 +235,7 @@ class Annotations(unittest.TestCase):
         self.assertEqual(rated, sorted(rated, reverse=True))
         self.assertEqual([item["id"] for item in self.listed(1, channel="lists", order="asc")],
                          [item["id"] for item in reversed(everything)])
-        self.assertEqual(len(self.listed(1, channel="lists", q="NUMBER 1")), 11)
+        self.assertEqual(len(self.listed(1, channel="lists", q='"NUMBER 1"')), 11)
         self.assertEqual(len(self.listed(1, channel="lists", q="t1")), 12)
         self.assertEqual(len(self.listed(1, channel="lists", author=self.author(2))), 0)
         self.assertEqual(len(self.listed(1, channel="lists", link="HTTPS://EXAMPLE.org:443/x/../a?b=c#d")), 25)

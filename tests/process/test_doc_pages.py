@@ -40,7 +40,7 @@ class ErrorCodes(unittest.TestCase):
         statuses = collections.defaultdict(set)
         for status, code in re.findall(r'exchange_fail\(\s*[\w>.-]+,\s*(\d{3}),\s*"(\w+)"', source):
             statuses[code].add(status)
-        for name, status in re.findall(r"\[ERR_(\w+)\] = \{(\d{3}),", source):
+        for name, status in re.findall(r"\[ERR_(\w+)\] =\s+\{(\d{3}),", source):
             statuses["insufficient_storage" if name == "FULL" else self.names[name]].add(status)
         return dict(statuses)
 
