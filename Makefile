@@ -35,6 +35,11 @@ run: programs ## build the programs and run a local cluster until Ctrl-C
 	@build/brusio cluster start --nodes $(NODES) --dir "$(BRUSIO_RUN_DIR)" --http-port $(HTTP_PORT) \
 		--redis-port $(REDIS_PORT) --foreground
 
+.PHONY: example
+example: programs ## run 20,000 BullMQ jobs on a temporary cluster while its primary is killed ten times
+	@tools/install-deps example
+	@node examples/bullmq-failover.mjs --redis-port $(REDIS_PORT)
+
 .PHONY: build
 build: programs ## build the optimized programs build/brusiod, build/brusio and build/brusio-sim
 	$(call compile,build,brusio-sim)
