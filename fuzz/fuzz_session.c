@@ -13,7 +13,7 @@ enum {
     PACKETS_MAX = 32,
     STEPS_MAX = 256,
     KEYS = 4,
-    RUN_BYTES_MAX = 255,
+    SPAN_BYTES_MAX = 255,
     SESSION = 99
 };
 
@@ -171,23 +171,23 @@ static void fill_audit(struct cursor *input, struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_AUDIT_GROUPS:
-        message->audit_groups.folds = input_run(input, RUN_BYTES_MAX);
+        message->audit_groups.folds = input_run(input, SPAN_BYTES_MAX);
         break;
     case MESSAGE_AUDIT_SLOTS:
-        message->audit_slots.folds = input_run(input, RUN_BYTES_MAX);
+        message->audit_slots.folds = input_run(input, SPAN_BYTES_MAX);
         break;
     case MESSAGE_AUDIT_LIST:
         message->audit_list.knows_horizon = input_below(input, 2) != 0;
         message->audit_list.last = input_below(input, 2) != 0;
-        message->audit_list.slots = input_run(input, RUN_BYTES_MAX);
-        message->audit_list.items = input_run(input, RUN_BYTES_MAX);
+        message->audit_list.slots = input_run(input, SPAN_BYTES_MAX);
+        message->audit_list.items = input_run(input, SPAN_BYTES_MAX);
         break;
     default:
         message->audit_verdict.knows_horizon = input_below(input, 2) != 0;
         message->audit_verdict.last = input_below(input, 2) != 0;
-        message->audit_verdict.drop = input_run(input, RUN_BYTES_MAX);
-        message->audit_verdict.want = input_run(input, RUN_BYTES_MAX);
-        message->audit_verdict.items = input_run(input, RUN_BYTES_MAX);
+        message->audit_verdict.drop = input_run(input, SPAN_BYTES_MAX);
+        message->audit_verdict.want = input_run(input, SPAN_BYTES_MAX);
+        message->audit_verdict.items = input_run(input, SPAN_BYTES_MAX);
         break;
     }
 }
@@ -197,14 +197,14 @@ static void fill(struct cursor *input, struct message *message)
     switch (message->kind) {
     case MESSAGE_SESSION_KNOWN:
         message->session_known.reconcile = input_below(input, 2) != 0;
-        message->session_known.known = input_run(input, RUN_BYTES_MAX);
-        message->session_known.horizon = input_run(input, RUN_BYTES_MAX);
+        message->session_known.known = input_run(input, SPAN_BYTES_MAX);
+        message->session_known.horizon = input_run(input, SPAN_BYTES_MAX);
         break;
     case MESSAGE_SESSION_PORTION:
         message->session_portion.number = cursor_u8(input);
         message->session_portion.last = input_below(input, 2) != 0;
         message->session_portion.audit = input_below(input, 2) != 0;
-        message->session_portion.operations = input_run(input, RUN_BYTES_MAX);
+        message->session_portion.operations = input_run(input, SPAN_BYTES_MAX);
         break;
     case MESSAGE_SESSION_TAKEN:
         message->session_taken.number = cursor_u8(input);
@@ -212,7 +212,7 @@ static void fill(struct cursor *input, struct message *message)
     case MESSAGE_SESSION_CLOSE:
         message->session_close.number = cursor_u8(input);
         message->session_close.claims = input_below(input, 2) != 0;
-        message->session_close.learned = input_run(input, RUN_BYTES_MAX);
+        message->session_close.learned = input_run(input, SPAN_BYTES_MAX);
         break;
     case MESSAGE_SESSION_END:
         message->session_end.verdict = cursor_u8(input);
@@ -256,7 +256,7 @@ static void write_something(struct talk *talk, unsigned at)
     struct space_write write = {.key = slice_of(&key, 1)};
     write.dead = input_below(&talk->input, 4) == 0;
     if (!write.dead)
-        write.value = input_run(&talk->input, RUN_BYTES_MAX);
+        write.value = input_run(&talk->input, SPAN_BYTES_MAX);
     enum err error = space_write(&peer->space, &peer->effects, &write, &written);
     CHECK(error == ERR_OK || error == ERR_NOT_FOUND || error == ERR_TOO_LARGE);
     settle(talk, at);
