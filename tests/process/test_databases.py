@@ -18,6 +18,7 @@ class DatabasesTest(cluster.ClusterTest):
     ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
 
     def connect(self, node: int, database: int, token: str | None = None) -> redis.Redis:
+        assert self.cluster is not None
         client = connect(self.cluster, node, database, token)
         self.addCleanup(client.close)
         return client

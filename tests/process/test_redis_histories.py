@@ -20,7 +20,7 @@ OPERATIONS = 120  # on a pair of keys; then others take its place, so that each 
 STATES_MAX = 2_000_000
 PAUSE_SECONDS = 0.002
 NUMBER_MAX = 2 ** 63 - 1
-NOTHING_DONE = (redis.exceptions.TryAgainError, redis.exceptions.ClusterDownError, redis.exceptions.BusyLoadingError)
+NOTHING_DONE = ("TRYAGAIN ", "CLUSTERDOWN ", "connecting to")  # the client has no exception classes for these
 
 Values = tuple[str | None, ...]
 Command = tuple[str, int, str]  # its name, which of the keys, a value
@@ -140,7 +140,8 @@ class HistoriesTest(cluster.ClusterTest):
                     history.append(Operation(start, time.monotonic(), commands, answers))
                     enough[place] += 1
                 except redis.RedisError as problem:
-                    if not isinstance(problem, NOTHING_DONE) and "connecting to" not in str(problem):
+                    is_loading = isinstance(problem, redis.exceptions.BusyLoadingError)
+                    if not is_loading and not any(text in str(problem) for text in NOTHING_DONE):
                         history.append(Operation(start, None, commands, []))
                 time.sleep(PAUSE_SECONDS)
 

@@ -155,7 +155,9 @@ static void join_message(lua_State *lua, char message[LOG_BYTES_MAX + 1])
     size_t length = 0;
     for (int i = 2; i <= lua_gettop(lua) && length < LOG_BYTES_MAX; i++) {
         struct slice word = stack_slice(lua, i);
-        if (i > 2 && word.bytes != NULL)
+        if (word.bytes == NULL)
+            continue;
+        if (i > 2)
             message[length++] = ' ';
         for (size_t k = 0; k < word.length && length < LOG_BYTES_MAX; k++)
             message[length++] = (char)(word.bytes[k] < ' ' ? ' ' : word.bytes[k]);

@@ -54,7 +54,8 @@ TEST_WITH(test_browser_session__stands_for_the_token, testbed_setup, testbed_tea
     assert_int_equal(ask(t, "GET /v1/session", cookie, ""), 200);
     assert_string_equal(t->body, "{\"status\":\"success\",\"signed_in\":true,"
                                  "\"expires\":\"2020-10-13T12:26:40.000Z\","
-                                 "\"name\":\"default\",\"role\":\"admin\"}");
+                                 "\"name\":\"default\",\"role\":\"admin\","
+                                 "\"roaming\":false,\"guest_node\":false}");
 }
 
 // A session is worth what its token is, and ends with it.
