@@ -36,8 +36,7 @@ static const struct file_type types[] = {
      "use \"Export Bookmarks to HTML\" in Firefox instead", false},
     {0, "bplist0", NULL, "a binary property list",
      "use the export command of the program that wrote it, such as Safari", false},
-    {0, "REDIS00", NULL, "a Redis RDB snapshot",
-     "load it into redis-server, and copy the keys from there with a Redis client", false},
+    {0, "REDIS00", NULL, "a Redis RDB snapshot", "load its keys with 'brusio import'", false},
     {16, "\xed\xda\x0c\xed", NULL, "an etcd snapshot",
      "restore it in etcd, and import the output of: etcdctl get '' --prefix -w json", false},
 };

@@ -2,6 +2,7 @@
 #include "cli/backup/dump_commands.h"
 
 #include "base/utc_time.h"
+#include "base/utf8.h"
 #include "cli/backup/convergence.h"
 #include "cli/client/kv.h"
 #include "cli/client/space.h"
@@ -10,14 +11,16 @@
 #include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
 #include "cli/util/interrupt.h"
+#include "cli/util/omissions.h"
 #include "cli/util/part_file.h"
 #include "json/members.h"
+#include "model/value_type.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
 
-enum { CONVERGENCE_WAIT_MS = 10000 };
+enum { CONVERGENCE_WAIT_MS = 10000, OMISSIONS_NAMED_MAX = 100, NAME_BYTES = 64 };
 
 struct dump {
     struct session *session;
@@ -30,9 +33,24 @@ struct dump {
     bool may_be_stale;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
-    struct buf text; // the current entry, encoded in the output format
-    uint64_t done;   // keys exported or deleted
+    struct buf text;   // the current entry, encoded in the output format
+    uint64_t done;     // keys exported or deleted
+    uint64_t skipped;  // keys that no export format can hold
+    json_t *omissions; // owned; names the first of those keys
 };
+
+// The caller holds the mutex.
+static void skip_key(struct dump *dump, struct slice key, const char *reason)
+{
+    char name[NAME_BYTES] = "";
+    if (dump->skipped++ >= OMISSIONS_NAMED_MAX)
+        return;
+    if (key.length > 0)
+        memcpy(name, key.bytes, utf8_prefix(key, sizeof name - 1));
+    utf8_mend(name);
+    omissions_add(dump->omissions, "key \"%s%s\": %s", name, strlen(name) < key.length ? "..." : "",
+                  reason);
+}
 
 // Submits the collected keys to the worker pool as one job. `job.key` holds the keys, and
 // `job.number` is the index of the endpoint that listed them. `job.value` holds a cursor over the
@@ -60,6 +78,12 @@ static struct cursor remaining_keys(const struct worker_job *job)
 static bool add_key(void *context, struct slice key)
 {
     struct dump *dump = context;
+    if (dump->format != NULL && !key_is_valid(key)) {
+        pthread_mutex_lock(&dump->mutex);
+        skip_key(dump, key, key.length == 0 ? "the key is empty" : "the key exceeds 480 bytes");
+        pthread_mutex_unlock(&dump->mutex);
+        return true;
+    }
     buf_append_counted(&dump->keys, key);
     return ++dump->key_count < dump->keys_per_job || submit_keys(dump);
 }
@@ -99,8 +123,18 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         members_put_number(object, "keys", dump->done);
         if (dump->may_be_stale)
             members_put(object, "converged", json_false());
+        if (dump->skipped > 0) {
+            members_put_number(object, "skipped", dump->skipped);
+            members_put(object, "omissions", json_incref(dump->omissions));
+        }
         output_json(object);
     } else {
+        omissions_print(dump->omissions, "not exported");
+        if (dump->skipped > 0)
+            fprintf(stderr,
+                    "brusio: warning: skipped %" PRIu64
+                    " key%s; 'brusio backup' saves keys of every type and length\n",
+                    dump->skipped, dump->skipped == 1 ? "" : "s");
         if (dump->may_be_stale)
             fprintf(stderr,
                     "brusio: warning: could not confirm that all members agree on this keyspace; "
@@ -115,6 +149,10 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
 
 static enum err write_entry(struct dump *dump, struct snapshot_entry *entry, struct errmsg *detail)
 {
+    if (entry->type != VALUE_STRING) {
+        skip_key(dump, entry->key, "the value is not a string");
+        return ERR_OK;
+    }
     // Cap the expiry time. Redis clients can set times that are too far ahead for the export
     // formats.
     if (entry->expiry_ms > UTC_TIME_MS_MAX)
@@ -194,6 +232,7 @@ enum exit_code export_command(struct session *session)
     if (part_file_is_stdout(path) && session->output.json)
         return session_usage(session, "an export to standard output is JSON already; omit --json");
     interrupt_init();
+    dump.omissions = json_array();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {
         dump.may_be_stale = !await_convergence(session);
@@ -203,7 +242,9 @@ enum exit_code export_command(struct session *session)
         error = part_file_end(&file, work_on_keys(&dump, export_keys, &detail), &detail);
         buf_release(&dump.text);
     }
-    return finish(&dump, "exported", error, &detail);
+    enum exit_code code = finish(&dump, "exported", error, &detail);
+    json_decref(dump.omissions);
+    return code;
 }
 
 // --- delete

@@ -1,8 +1,11 @@
 // `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
-// keys, and the second pass writes. A file with an error therefore changes nothing.
+// keys, and the second pass writes. A file with an error therefore changes nothing. The snapshot of
+// a Redis server is first downloaded to a temporary file.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
+#include "cli/backup/import_databases.h"
+#include "cli/client/redis_snapshot.h"
 #include "cli/keyfile/key_file.h"
 #include "cli/keyfile/repeated_keys.h"
 #include "cli/session/batch.h"
@@ -33,6 +36,9 @@ struct import {
     off_t start;    // the offset at which the second pass begins
     uint64_t bytes; // the size of the input, measured in the first pass
     struct repeated_keys repeated;
+    bool is_snapshot;      // the input is an RDB file
+    int64_t only_database; // the database in a Redis URL, or -1
+    struct import_databases databases;
 
     struct key_reader reader; // reinitialized for each pass
     struct progress progress;
@@ -66,9 +72,25 @@ static FILE *open_temporary(void)
     return file;
 }
 
+static enum err download_input(struct import *import, struct errmsg *detail)
+{
+    const char *url = import->path;
+    import->path = "the snapshot"; // the URL may contain a password
+    import->file = open_temporary();
+    if (import->file == NULL)
+        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    progress_init(&import->progress, &import->session->output, "bytes to download");
+    enum err error = redis_snapshot_download(url, import->file, &import->progress,
+                                             &import->only_database, detail);
+    progress_end(&import->progress);
+    return error;
+}
+
 static enum err open_input(struct import *import, struct errmsg *detail)
 {
     struct stat status;
+    if (redis_snapshot_is_url(import->path))
+        return download_input(import, detail);
     import->file = strcmp(import->path, "-") == 0 ? stdin : fopen(import->path, "re");
     if (import->file == NULL || fstat(fileno(import->file), &status) != 0)
         return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", import->path, strerror(errno));
@@ -92,12 +114,27 @@ static enum err describe_problem(const struct import *import, enum err error, co
                       reader->problem.text, outcome);
 }
 
+static enum err read_input(struct import *import)
+{
+    struct key_reader *reader = &import->reader;
+    import->is_snapshot = rdb_file_is_next(&reader->input);
+    if (import->is_snapshot && import->if_absent)
+        return errmsg_set(&reader->problem, ERR_INVALID,
+                          "--if-absent is not supported for Redis snapshots");
+    return import->is_snapshot ? rdb_file_read(reader) : key_file_read(reader, import->path);
+}
+
 // --- the first pass
 
 static enum err note_key(void *context, struct key_reader *reader,
                          const struct snapshot_entry *entry)
 {
     struct import *import = context;
+    if (import->is_snapshot) { // a snapshot has no repeated keys
+        import->databases.is_wanted[entry->keyspace] =
+            import->only_database < 0 || import->only_database == entry->keyspace;
+        return ERR_OK;
+    }
     if (repeated_keys_add(&import->repeated, entry->key, reader->entry_count) == ERR_OK)
         return ERR_OK;
     return errmsg_set(&reader->problem, ERR_FULL,
@@ -110,7 +147,7 @@ static enum err check_file(struct import *import, struct errmsg *detail)
     struct key_reader *reader = &import->reader;
     key_reader_init(reader, import->file, wall_clock_ms(), note_key, import);
     reader->input.copy = import->copy;
-    enum err error = key_file_read(reader, import->path);
+    enum err error = read_input(import);
     import->bytes = reader->input.bytes_read;
     key_reader_release(reader);
     return error == ERR_OK ? ERR_OK
@@ -124,10 +161,14 @@ static enum err write_batch(void *context, struct client *client, const struct w
 {
     struct import *import = context;
     uint64_t written = 0;
-    enum err error = batch_write(client, session_keyspace(import->session), job, &written, detail);
+    const char *keyspace = import->is_snapshot ? import->databases.keyspaces[job->number]
+                                               : session_keyspace(import->session);
+    enum err error = batch_write(client, keyspace, job, &written, detail);
     if (error == ERR_OK)
         import->written += written;
-    return error;
+    // The node may not have the cluster map with a keyspace that was created for a database yet.
+    bool may_be_new = strcmp(keyspace, session_keyspace(import->session)) != 0;
+    return error == ERR_NOT_FOUND && may_be_new ? ERR_RETRY : error;
 }
 
 static enum err write_if_absent(void *context, struct client *client, const struct worker_job *job,
@@ -162,7 +203,12 @@ static enum err check_absent(void *context, struct client *client, const struct 
 // Returns false if the worker pool has failed.
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
-    import->submitted++;
+    bool ends_key = snapshot_entry_chunk(entry).is_last;
+    if (import->is_snapshot && import->databases.keyspaces[entry->keyspace] == NULL) {
+        key_report_add(&import->reader.report, KEY_WARNING_OTHER_DATABASE, 0, ends_key);
+        return true;
+    }
+    import->submitted += ends_key;
     // Only a dry run checks a key's expiry here. In a real import, the server checks it with its
     // own clock.
     if (import->dry_run && entry->expiry_ms != 0 && entry->expiry_ms <= import->reader.now_ms)
@@ -170,11 +216,11 @@ static bool submit(struct import *import, const struct snapshot_entry *entry)
     if (import->dry_run && import->if_absent)
         return worker_pool_submit_key(import->pool, entry->key);
     if (import->dry_run) {
-        import->written++;
+        import->written += ends_key;
         return true;
     }
     if (!import->if_absent)
-        return batch_add(&import->batch, 0, entry);
+        return batch_add(&import->batch, entry->keyspace, entry);
     struct worker_job job = {.number = import->reader.line};
     buf_init(&job.value, SIZE_MAX);
     snapshot_entry_append(&job.value, entry);
@@ -187,7 +233,8 @@ static enum err import_entry(void *context, struct key_reader *reader,
     struct import *import = context;
     uint64_t read = reader->input.bytes_read;
     progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
-    if (repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
+    if (!import->is_snapshot &&
+        repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
         key_reader_warn(reader, KEY_WARNING_REPEATED);
     else if (interrupt_seen() || !submit(import, entry))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
@@ -211,17 +258,17 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     progress_init(&import->progress, &import->session->output, "bytes");
     batch_init(&import->batch, import->pool);
     key_reader_init(reader, file, wall_clock_ms(), import_entry, import);
-    error = key_file_read(reader, import->path);
+    error = read_input(import);
     key_reader_release(reader);
     batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
-    uint64_t line = 0; // the line whose write failed; 0 for a batch, which spans many lines
+    uint64_t line = 0; // the line whose write failed, or the database of a batch
     enum err write_error = worker_pool_finish(import->pool, &line, &problem);
     progress_end(&import->progress);
     if (write_error != ERR_OK) {
         reader->problem = problem;
-        reader->line = line;
+        reader->line = import->if_absent ? line : 0;
         error = write_error;
     }
     if (error == ERR_OK)
@@ -236,6 +283,16 @@ static enum err write_file(struct import *import, struct errmsg *detail)
 
 // --- the report
 
+static json_t *databases_json(const struct import_databases *databases)
+{
+    json_t *array = json_array();
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (databases->keyspaces[number] != NULL)
+            members_append(array, json_pack("{si,ss}", "database", (int)number, "keyspace",
+                                            databases->keyspaces[number]));
+    return array;
+}
+
 static void print_json(const struct import *import, struct buf *message)
 {
     const struct key_report *report = &import->reader.report;
@@ -245,10 +302,12 @@ static void print_json(const struct import *import, struct buf *message)
         const struct key_warning *warning = &report->warnings[i];
         json_t *item = json_object();
         buf_clear(message);
-        key_warning_append(message, warning);
+        key_warning_append(message, report, warning);
         members_put(item, "code", json_string(key_warning_code(warning)));
         if (warning->kind == KEY_WARNING_IGNORED_FIELD)
             members_put(item, "field", json_string(warning->field));
+        if (warning->names_key)
+            members_put(item, "key", json_string(warning->field));
         members_put_number(item, "count", warning->count);
         if (warning->first_line != 0)
             members_put_number(item, "first_line", warning->first_line);
@@ -260,6 +319,8 @@ static void print_json(const struct import *import, struct buf *message)
     members_put_number(object, "existing", import->existing);
     members_put(object, "dry_run", json_boolean(import->dry_run));
     members_put(object, "warnings", warnings);
+    if (import->is_snapshot)
+        members_put(object, "databases", databases_json(&import->databases));
     output_json(object);
 }
 
@@ -270,7 +331,7 @@ static void print_text(const struct import *import, struct buf *message)
     uint64_t existing = import->existing;
     for (size_t i = 0; i < report->count; i++) {
         buf_clear(message);
-        key_warning_append(message, &report->warnings[i]);
+        key_warning_append(message, report, &report->warnings[i]);
         fputs("brusio: warning: ", stderr);
         output_printable(stderr, buf_slice(message));
         fputc('\n', stderr);
@@ -278,6 +339,9 @@ static void print_text(const struct import *import, struct buf *message)
     if (existing > 0)
         fprintf(stderr, "brusio: skipped %" PRIu64 " existing key%s\n", existing,
                 existing == 1 ? "" : "s");
+    for (unsigned number = 0; number < RDB_DATABASES_MAX; number++)
+        if (import->databases.keyspaces[number] != NULL)
+            printf("database %u -> keyspace '%s'\n", number, import->databases.keyspaces[number]);
     printf("%s %" PRIu64 " key%s\n", import->dry_run ? "would import" : "imported", written,
            written == 1 ? "" : "s");
 }
@@ -310,6 +374,7 @@ enum exit_code import_command(struct session *session)
     struct errmsg detail = {0};
     struct import import = {.session = session,
                             .path = session->words[0],
+                            .only_database = -1,
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
     enum err error = open_input(&import, &detail);
@@ -317,6 +382,8 @@ enum exit_code import_command(struct session *session)
         error = check_keyspace(session, &detail);
     if (error == ERR_OK)
         error = check_file(&import, &detail);
+    if (error == ERR_OK && import.is_snapshot)
+        error = import_databases_prepare(&import.databases, session, &detail);
     if (error == ERR_OK)
         error = write_file(&import, &detail);
     repeated_keys_release(&import.repeated);
@@ -324,5 +391,8 @@ enum exit_code import_command(struct session *session)
         fclose(import.copy);
     if (import.file != NULL && import.file != stdin)
         fclose(import.file);
-    return error == ERR_OK ? print_report(&import) : session_fail(session, error, &detail);
+    enum exit_code code =
+        error == ERR_OK ? print_report(&import) : session_fail(session, error, &detail);
+    import_databases_release(&import.databases);
+    return code;
 }

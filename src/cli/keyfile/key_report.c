@@ -34,6 +34,26 @@ void key_report_add(struct key_report *report, enum key_warning_kind kind, uint6
             (struct key_warning){.kind = kind, .count = count, .first_line = line};
 }
 
+static void add_named(struct key_report *report, struct key_warning warning, struct slice name)
+{
+    if (name.length > 0)
+        memcpy(warning.field, name.bytes, utf8_prefix(name, sizeof warning.field - 1));
+    utf8_mend(warning.field);
+    warning.count = 1;
+    report->field_count++;
+    report->warnings[report->count++] = warning;
+}
+
+void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key)
+{
+    // A `field_hash` of 0 is reserved for the warning that counts the keys that are not named.
+    struct key_warning warning = {.kind = kind, .names_key = true, .field_hash = 1};
+    if (report->field_count < KEY_REPORT_FIELDS_MAX)
+        add_named(report, warning, key);
+    else
+        key_report_add(report, kind, 0, 1);
+}
+
 void key_report_ignored(struct key_report *report, struct slice field, uint64_t line)
 {
     uint64_t hash = hash64(field, 0);
@@ -43,13 +63,9 @@ void key_report_ignored(struct key_report *report, struct slice field, uint64_t 
     } else if (report->field_count == KEY_REPORT_FIELDS_MAX) {
         key_report_add(report, KEY_WARNING_MORE_FIELDS, line, 1);
     } else {
-        report->field_count++;
-        warning = &report->warnings[report->count++];
-        *warning = (struct key_warning){
-            .kind = KEY_WARNING_IGNORED_FIELD, .field_hash = hash, .count = 1, .first_line = line};
-        if (field.length > 0)
-            memcpy(warning->field, field.bytes, utf8_prefix(field, sizeof warning->field - 1));
-        utf8_mend(warning->field);
+        struct key_warning first = {
+            .kind = KEY_WARNING_IGNORED_FIELD, .field_hash = hash, .first_line = line};
+        add_named(report, first, field);
     }
 }
 
@@ -58,10 +74,14 @@ const char *key_warning_code(const struct key_warning *warning)
     return texts[warning->kind].code;
 }
 
-void key_warning_append(struct buf *out, const struct key_warning *warning)
+void key_warning_append(struct buf *out, const struct key_report *report,
+                        const struct key_warning *warning)
 {
-    if (warning->first_line == 0)
-        buf_append_format(out, "%" PRIu64 " row%s: ", warning->count,
+    if (warning->names_key)
+        buf_append_format(out, "key \"%s\": ", warning->field);
+    else if (warning->first_line == 0)
+        buf_append_format(out, "%" PRIu64 " %s%s: ", warning->count,
+                          report->is_of_snapshot ? "record" : "row",
                           warning->count == 1 ? "" : "s");
     else if (warning->count == 1)
         buf_append_format(out, "line %" PRIu64 ": ", warning->first_line);

@@ -32,7 +32,14 @@
     X(GUARD_KEPT, "apostrophe_kept", "a leading apostrophe was kept; it may be a formula guard")   \
     X(QUOTES_REMOVED, "quotes_removed", "the quotes around a tab-separated cell were removed")     \
     X(QUOTES_KEPT, "quotes_kept", "the quotes were kept because text follows the closing one")     \
-    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded")
+    X(BACKSLASH_KEPT, "backslash_kept", "a backslash sequence such as \\n or \\N was not decoded") \
+    X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")    \
+    X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                              \
+    X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")          \
+    X(FIELD_TTL, "field_ttl", "imported without the TTLs of its hash fields")                      \
+    X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")           \
+    X(FUNCTION, "function", "skipped because function libraries are not supported")                \
+    X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
 
 enum key_warning_kind {
 #define X(name, code, message) KEY_WARNING_##name,
@@ -47,6 +54,7 @@ struct key_warning {
     enum key_warning_kind kind;
     // The field's name as valid UTF-8, possibly truncated; "" for a warning about a whole row.
     char field[KEY_WARNING_FIELD_BYTES];
+    bool names_key; // `field` is a key
     uint64_t field_hash;
     uint64_t count;
     uint64_t first_line; // 0 if unknown
@@ -57,6 +65,7 @@ struct key_report {
     struct key_warning warnings[KEY_WARNING_KINDS + KEY_REPORT_FIELDS_MAX];
     size_t count;
     size_t field_count;
+    bool is_of_snapshot; // the input is an RDB file, which has records instead of rows
 };
 
 // Records `count` occurrences of a warning about whole rows.
@@ -66,9 +75,13 @@ void key_report_add(struct key_report *report, enum key_warning_kind kind, uint6
 // Records that a non-empty field was not imported.
 void key_report_ignored(struct key_report *report, struct slice field, uint64_t line);
 
+// Records a warning that names a key. Beyond KEY_REPORT_FIELDS_MAX keys, it is only counted.
+void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key);
+
 const char *key_warning_code(const struct key_warning *warning);
 
 // Appends a sentence such as `line 2 and 4 more: the field "note" was not imported`.
-void key_warning_append(struct buf *out, const struct key_warning *warning);
+void key_warning_append(struct buf *out, const struct key_report *report,
+                        const struct key_warning *warning);
 
 #endif

@@ -1,150 +1,114 @@
 #include "core/command/dump.h"
 
-#include "base/integer.h"
+#include "core/command/dump_stream.h"
+#include "core/tree/sorted_set.h"
+#include "core/tree/staging.h"
+#include "model/rdb_value.h"
 
-enum {
-    TYPE_STRING = 0,
-    VERSION = 9,
-    VERSION_NEWEST = 80, // Valkey's own RDB versions start at 80
-    END_BYTES = 10,
-    // Length encodings, selected by the top two bits of the first byte or by the whole byte.
-    BITS_14 = 1,
-    BYTES_4 = 0x80,
-    BYTES_8 = 0x81,
-    IS_INTEGER_1 = 0xc0,
-    IS_INTEGER_2 = 0xc1,
-    IS_INTEGER_4 = 0xc2,
-    IS_COMPRESSED = 0xc3,
-    LITERALS_MAX = 32,
+// --- DUMP
+
+static void write_elements(struct txn *txn, const struct key *key, struct buf *out)
+{
+    static const uint8_t rdb_types[VALUE_TYPE_COUNT] = {[VALUE_LIST] = RDB_LIST,
+                                                        [VALUE_SET] = RDB_SET,
+                                                        [VALUE_SORTED_SET] = RDB_SORTED_SET,
+                                                        [VALUE_HASH] = RDB_HASH};
+    struct collection collection;
+    struct tree *tree = &collection.trees[0];
+    struct tree_cursor at;
+    collection_open_head(txn, key->type, key->value, &collection);
+    buf_append_u8(out, rdb_types[key->type]);
+    rdb_append_length(out, tree_count(tree));
+    for (bool more = tree_first(tree, &at); more && !out->overflown; more = tree_next(&at)) {
+        if (key->type == VALUE_SORTED_SET) {
+            rdb_append_string(out, sorted_set_member(&at));
+            rdb_append_little_endian(out, rdb_score_to_bits(sorted_set_score(&at)), 8);
+        }
+        if (key->type == VALUE_SET || key->type == VALUE_HASH)
+            rdb_append_string(out, tree_key(&at));
+        if (key->type == VALUE_LIST || key->type == VALUE_HASH)
+            rdb_append_string(out, tree_value(&at));
+    }
+    collection_abandon(&collection);
+}
+
+void dump_write(struct txn *txn, const struct key *key, struct buf *out)
+{
+    if (key->type == VALUE_STRING) {
+        buf_append_u8(out, RDB_STRING);
+        rdb_append_string(out, key->value);
+    } else if (key->type == VALUE_STREAM) {
+        dump_stream(txn, key->text, out);
+    } else if (value_type_is_collection(key->type)) {
+        write_elements(txn, key, out);
+    } else {
+        txn_fail(txn, ERR_TYPE);
+    }
+    rdb_payload_finish(out, key->type == VALUE_STREAM ? RDB_VERSION_REDIS_7 : RDB_VERSION_REDIS_5);
+    if (out->overflown)
+        txn_fail(txn, ERR_TOO_LARGE);
+}
+
+// --- RESTORE
+
+struct restoration {
+    struct txn *txn;
+    struct key *key;
+    uint64_t expiry_ms;
+    struct rdb_value value;
+    uint64_t bytes;
+    struct collection collection;
 };
 
-// A CRC is linear, so only the entries for single bits need the polynomial.
-static void make_table(uint64_t table[256])
+static enum err measure_item(void *context, const struct chunk_item *item)
 {
-    uint64_t entry = 1;
-    table[0] = 0;
-    for (unsigned bit = 128; bit > 0; bit /= 2) {
-        entry = entry >> 1 ^ ((entry & 1) != 0 ? UINT64_C(0x95ac9329ac4bc9b5) : 0);
-        for (unsigned byte = 0; byte < 256; byte += 2 * bit)
-            table[byte + bit] = table[byte] ^ entry;
-    }
+    struct restoration *restoration = context;
+    restoration->bytes += item->key.length + item->value.length;
+    bool fits = restoration->value.item_count <= DUMP_ELEMENTS_MAX &&
+                restoration->bytes <= TXN_WRITTEN_BYTES_MAX;
+    return fits ? ERR_OK : ERR_TOO_LARGE;
 }
 
-// CRC-64/Jones, reflected, with initial value 0.
-static uint64_t crc64(struct slice bytes)
+static enum err store_item(void *context, const struct chunk_item *item)
 {
-    uint64_t table[256];
-    uint64_t sum = 0;
-    make_table(table);
-    for (size_t i = 0; i < bytes.length; i++)
-        sum = table[(uint8_t)sum ^ bytes.bytes[i]] ^ sum >> 8;
-    return sum;
+    struct restoration *restoration = context;
+    struct txn *txn = restoration->txn;
+    if (restoration->value.type == VALUE_STRING)
+        key_put(txn, restoration->key, VALUE_STRING, item->value, restoration->expiry_ms);
+    else if (!staging_add_item(&restoration->collection, item))
+        txn_fail(txn, ERR_INVALID);
+    return txn->error;
 }
 
-static void append_little_endian(struct buf *out, uint64_t value, unsigned bytes)
+static enum err read_payload(struct restoration *restoration, struct slice payload,
+                             rdb_visit *visit)
 {
-    for (unsigned i = 0; i < bytes; i++)
-        buf_append_u8(out, (uint8_t)(value >> 8 * i));
-}
-
-void dump_write(struct buf *out, struct slice value)
-{
-    size_t begin = out->length;
-    buf_append_u8(out, TYPE_STRING);
-    if (value.length < 1 << 6) {
-        buf_append_u8(out, (uint8_t)value.length);
-    } else {
-        buf_append_u8(out, BYTES_4);
-        buf_append_u8(out, (uint8_t)(value.length >> 24));
-        buf_append_u8(out, (uint8_t)(value.length >> 16));
-        buf_append_u8(out, (uint8_t)(value.length >> 8));
-        buf_append_u8(out, (uint8_t)value.length);
-    }
-    buf_append_slice(out, value);
-    append_little_endian(out, VERSION, 2);
-    append_little_endian(out, crc64(slice_of(out->bytes + begin, out->length - begin)), 8);
-}
-
-static uint64_t read_little_endian(struct cursor *in, unsigned bytes)
-{
-    uint64_t value = 0;
-    for (unsigned i = 0; i < bytes; i++)
-        value |= (uint64_t)cursor_u8(in) << 8 * i;
-    return value;
-}
-
-static uint64_t read_length(struct cursor *in, uint8_t first)
-{
-    uint64_t length = first & 0x3f;
-    unsigned more = first >> 6 == BITS_14 ? 1 : first == BYTES_4 ? 4 : first == BYTES_8 ? 8 : 0;
-    if (more > 1)
-        length = 0;
-    for (unsigned i = 0; i < more; i++)
-        length = length << 8 | cursor_u8(in);
-    in->failed |= first > BYTES_8;
-    return length;
-}
-
-static void append_integer(struct buf *value, struct cursor *in, unsigned bytes)
-{
-    char text[INTEGER_TEXT_BYTES_MAX];
-    unsigned shift = 64 - 8 * bytes;
-    int64_t number = (int64_t)(read_little_endian(in, bytes) << shift) >> shift;
-    buf_append(value, text, integer_write(number, text));
-}
-
-// Decompresses LZF, which consists of literal runs and back-references of up to 8 KiB.
-static void append_expanded(struct buf *value, struct cursor *in, uint64_t length)
-{
-    while (cursor_left(in) > 0 && !in->failed && value->length < length && !value->overflown) {
-        unsigned control = cursor_u8(in);
-        if (control < LITERALS_MAX) {
-            buf_append_slice(value, cursor_bytes(in, control + 1));
-            continue;
-        }
-        unsigned count = control >> 5;
-        count += count == 7 ? cursor_u8(in) : 0;
-        size_t distance = ((size_t)(control & 0x1f) << 8 | cursor_u8(in)) + 1;
-        in->failed |= distance > value->length;
-        for (unsigned i = 0; i < count + 2 && !in->failed && !value->overflown; i++)
-            buf_append_u8(value, value->bytes[value->length - distance]);
-    }
-    in->failed |= !value->overflown && value->length != length;
-}
-
-static void append_string(struct buf *value, struct cursor *in)
-{
-    uint8_t first = cursor_u8(in);
-    if (first >= IS_INTEGER_1 && first <= IS_INTEGER_4) {
-        append_integer(value, in, 1u << (first - IS_INTEGER_1));
-    } else if (first == IS_COMPRESSED) {
-        uint64_t bytes = read_length(in, cursor_u8(in));
-        uint64_t length = read_length(in, cursor_u8(in));
-        in->failed |= bytes != cursor_left(in);
-        append_expanded(value, in, length);
-    } else {
-        uint64_t length = read_length(in, first);
-        in->failed |= length != cursor_left(in);
-        buf_append_slice(value, cursor_bytes(in, cursor_left(in)));
-    }
-}
-
-enum err dump_read(struct slice bytes, struct buf *value)
-{
-    if (bytes.length <= END_BYTES)
+    struct rdb_value *value = &restoration->value;
+    struct rdb_reader reader;
+    if (!rdb_payload_open(&reader, payload, restoration->txn->setting.now_ms))
         return ERR_CORRUPT;
-    struct cursor in = cursor_of(slice_of(bytes.bytes, bytes.length - END_BYTES));
-    struct cursor end = cursor_of(slice_of(bytes.bytes + bytes.length - END_BYTES, END_BYTES));
-    uint64_t version = read_little_endian(&end, 2);
-    uint64_t sum = read_little_endian(&end, 8);
-    // Redis writes a checksum of 0 when checksums are disabled.
-    if (version > VERSION_NEWEST ||
-        (sum != 0 && sum != crc64(slice_of(bytes.bytes, bytes.length - 8))))
-        return ERR_CORRUPT;
-    if (cursor_u8(&in) != TYPE_STRING)
-        return ERR_INVALID;
-    append_string(value, &in);
-    if (value->overflown)
+    reader.expansion_left = 2 * (uint64_t)TXN_WRITTEN_BYTES_MAX;
+    *value = (struct rdb_value){.visit = visit, .context = restoration};
+    rdb_value_read(&reader, rdb_read_little_endian(&reader, 1), value);
+    if (reader.error == ERR_TOO_LARGE || (reader.error == ERR_OK && value->is_too_large))
         return ERR_TOO_LARGE;
-    return cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_INVALID;
+    bool is_whole = reader.error == ERR_OK && reader.input.window.length == 0;
+    return is_whole && value->item_count > 0 && !value->has_field_ttls ? ERR_OK : ERR_INVALID;
+}
+
+// The first pass over the payload only checks it, so that an error leaves the key unchanged.
+enum err dump_restore(struct txn *txn, struct key *key, struct slice payload, uint64_t expiry_ms)
+{
+    struct restoration restoration = {.txn = txn, .key = key, .expiry_ms = expiry_ms};
+    enum err error = read_payload(&restoration, payload, measure_item);
+    if (error != ERR_OK)
+        return error;
+    if (restoration.value.type == VALUE_STRING)
+        return read_payload(&restoration, payload, store_item);
+    collection_open_new(txn, key->text, restoration.value.type, &restoration.collection);
+    restoration.collection.expiry_ms = expiry_ms;
+    error = read_payload(&restoration, payload, store_item);
+    (void)collection_close(&restoration.collection);
+    (void)key_stat(txn, key->text, key);
+    return error;
 }

@@ -1,17 +1,22 @@
-// The DUMP format for strings: a type byte, the RDB-encoded value, the RDB version and a checksum.
+// DUMP and RESTORE of values of any type, in the format of Redis (model/rdb.h).
 //
-// Redis 5 and later can restore the output of dump_write. dump_read accepts a string from any Redis
-// version, and is safe on arbitrary bytes.
+// Redis 5 and later can restore the output of dump_write, except that a stream needs Redis 7.
 #ifndef BRUSIO_CORE_COMMAND_DUMP_H
 #define BRUSIO_CORE_COMMAND_DUMP_H
 
-#include "base/buf.h"
+#include "core/txn/keys.h"
 
-void dump_write(struct buf *out, struct slice value);
+// The limit on the elements of a restored value, which bounds how long RESTORE blocks the node.
+#define DUMP_ELEMENTS_MAX (1u << 20)
 
-// Decodes a DUMP payload into `value`, which must be empty. Returns ERR_CORRUPT for a wrong
-// checksum or an unknown RDB version, ERR_INVALID if the payload is not a string, and ERR_TOO_LARGE
-// if the string does not fit in `value`.
-WARN_UNUSED enum err dump_read(struct slice bytes, struct buf *value);
+// Writes the payload of a key that exists into `out`, which must be empty. Fails the transaction
+// with ERR_TOO_LARGE if it does not fit.
+void dump_write(struct txn *txn, const struct key *key, struct buf *out);
+
+// Replaces `key` with the value in a payload, which may be any bytes. Returns ERR_CORRUPT for a
+// wrong checksum or version, ERR_INVALID for a malformed or unsupported value, and ERR_TOO_LARGE if
+// it exceeds a limit; nothing has then been written. A duplicate member fails the transaction.
+WARN_UNUSED enum err dump_restore(struct txn *txn, struct key *key, struct slice payload,
+                                  uint64_t expiry_ms);
 
 #endif

@@ -1,5 +1,6 @@
 // Commands on keys of any type.
 #include "core/command/command.h"
+#include "core/command/dump.h"
 #include "core/command/expiry_time.h"
 #include "core/command/help.h"
 #include "core/command/values.h"
@@ -121,9 +122,7 @@ static void dump(struct call *call)
     if (!open_existing(call, 1, &key))
         return;
     buf_init(&payload, TXN_READ_BYTES_MAX);
-    value_dump(call->txn, &key, &payload);
-    if (payload.overflown)
-        txn_fail(call->txn, ERR_TOO_LARGE);
+    dump_write(call->txn, &key, &payload);
     writer_bytes(call->out, buf_slice(&payload));
     buf_release(&payload);
 }
@@ -159,7 +158,7 @@ static bool parse_restore_options(struct call *call, bool *replaces, enum time_f
 static void restore_value(struct call *call, struct key *key, uint64_t expiry_ms)
 {
     bool existed = key->exists;
-    enum err error = value_restore(call->txn, key, call_argument(call, 3), expiry_ms);
+    enum err error = dump_restore(call->txn, key, call_argument(call, 3), expiry_ms);
     if (error == ERR_CORRUPT) {
         call_error(call, "DUMP payload version or checksum are wrong");
     } else if (error == ERR_INVALID) {

@@ -1,7 +1,6 @@
 #include "core/command/values.h"
 
 #include "base/integer.h"
-#include "core/command/dump.h"
 #include "core/tree/collection.h"
 
 enum { EMBEDDED_BYTES_MAX = 44 };
@@ -45,22 +44,4 @@ const char *value_encoding(struct txn *txn, const struct key *key)
 uint64_t value_bytes(struct txn *txn, const struct key *key)
 {
     return is_collection(txn, key) ? collection_size(txn, key) : key->value.length;
-}
-
-void value_dump(struct txn *txn, const struct key *key, struct buf *out)
-{
-    if (key->type != VALUE_STRING)
-        txn_fail(txn, ERR_TYPE);
-    dump_write(out, key->value);
-}
-
-enum err value_restore(struct txn *txn, struct key *key, struct slice payload, uint64_t expiry_ms)
-{
-    struct buf value;
-    buf_init(&value, VALUE_BYTES_MAX);
-    enum err error = dump_read(payload, &value);
-    if (error == ERR_OK)
-        key_put(txn, key, VALUE_STRING, buf_slice(&value), expiry_ms);
-    buf_release(&value);
-    return error;
 }

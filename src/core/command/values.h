@@ -1,4 +1,4 @@
-// Operations on the value of a key of any type, for RENAME, COPY, OBJECT, MEMORY, DUMP and RESTORE.
+// Operations on the value of a key of any type, for RENAME, COPY, OBJECT and MEMORY.
 //
 // All keys have been opened with key_open. A source exists, and differs from its target.
 #ifndef BRUSIO_CORE_COMMAND_VALUES_H
@@ -15,12 +15,5 @@ void values_copy(struct txn *txn, const struct key *source, struct key *target);
 const char *value_encoding(struct txn *txn, const struct key *key);
 // Returns the approximate number of bytes that the value occupies.
 uint64_t value_bytes(struct txn *txn, const struct key *key);
-
-// Appends the value in the format of DUMP.
-void value_dump(struct txn *txn, const struct key *key, struct buf *out);
-// Replaces `key` with the value in a DUMP payload. Returns the errors of dump_read (dump.h), and
-// has then written nothing.
-WARN_UNUSED enum err value_restore(struct txn *txn, struct key *key, struct slice payload,
-                                   uint64_t expiry_ms);
 
 #endif

@@ -3,7 +3,6 @@
 #include "base/hash.h"
 #include "base/score.h"
 #include "core/tree/sorted_set.h"
-#include "model/chunk.h"
 
 bool staging_decode(struct slice value, struct staging *out)
 {
@@ -78,8 +77,7 @@ static bool add_scored(struct collection *set, const struct chunk_item *item)
     return true;
 }
 
-// Returns false if the item is not valid in this collection.
-static bool add_item(struct collection *collection, const struct chunk_item *item)
+bool staging_add_item(struct collection *collection, const struct chunk_item *item)
 {
     if (collection->type == VALUE_STREAM && item->part == CHUNK_METADATA &&
         item->value.length <= COLLECTION_METADATA_BYTES_MAX) {
@@ -105,7 +103,7 @@ static uint64_t add_items(struct collection *collection, struct cursor *in)
     struct chunk_item item;
     uint64_t count = 0;
     for (; !pager_has_failed(&collection->pager) && chunk_next_item(in, &item); count++)
-        in->failed = !add_item(collection, &item);
+        in->failed = !staging_add_item(collection, &item);
     if (in->failed)
         txn_fail(collection->pager.txn, ERR_INVALID);
     return count;

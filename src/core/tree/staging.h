@@ -9,6 +9,7 @@
 #define BRUSIO_CORE_TREE_STAGING_H
 
 #include "core/tree/collection.h"
+#include "model/chunk.h"
 
 #define STAGING_PATIENCE_MS (10 * 60 * 1000)
 
@@ -26,6 +27,10 @@ bool staging_decode(struct slice value, struct staging *out);
 // the chunk is malformed, and with ERR_MISMATCH if an earlier chunk is missing.
 void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64_t expiry_ms,
                  struct slice chunk);
+
+// Adds one item to an open collection. Returns false if the item is a duplicate or is not valid for
+// the collection's type.
+bool staging_add_item(struct collection *collection, const struct chunk_item *item);
 
 // Removes the staging record `name` and its pages.
 void staging_discard(struct txn *txn, struct slice name);

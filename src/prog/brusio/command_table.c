@@ -149,7 +149,8 @@ static const struct command files[] = {
      .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in\n"
                "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
                "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Expiry times are\n"
-               "included.\n"
+               "included. Collections, and keys that are empty or longer than 480 bytes, are\n"
+               "skipped and named in a warning.\n"
                "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
                "'brusio backup' for a consistent copy.",
      .examples = "brusio export keys.jsonl\n"
@@ -160,16 +161,21 @@ static const struct command files[] = {
      .connects = true,
      .run = export_command},
     {.name = "import",
-     .operands = "FILE|-",
-     .summary = "import keys and values from a file",
+     .operands = "FILE|URL|-",
+     .summary = "import keys from a file or a Redis server",
      .detail = "Reads JSON objects or a CSV or TSV table with the fields 'key' and 'value',\n"
                "Redis SET commands, or the output of 'brusio export', 'consul kv export' or\n"
                "'etcdctl get -w json'. An optional field 'expires' (a time) or 'ttl' (seconds)\n"
                "sets the key's expiry. The whole file is checked first, so a file with an\n"
                "error changes nothing. Each row or field that is not imported gets a warning.\n"
                "If a key occurs twice, the later row wins. With --if-absent, existing keys are\n"
-               "not overwritten. An interrupted import is safe to repeat.",
-     .examples = "brusio import keys.csv --dry-run\n"
+               "not overwritten. An interrupted import is safe to repeat.\n"
+               "It also reads a Redis snapshot: an RDB file, or the running server at the URL\n"
+               "redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. Each database keeps its\n"
+               "number. With --keyspace, only the first database is imported.",
+     .examples = "brusio import dump.rdb\n"
+                 "brusio import redis://localhost:6379\n"
+                 "brusio import keys.csv --dry-run\n"
                  "brusio import keys.jsonl --if-absent\n"
                  "consul kv export app/ | brusio import -",
      .options =

@@ -1,7 +1,8 @@
 // GET /v1/values/<keyspace>?key=a&key=b reads many keys in one request, for exports.
 //
 // Each key is a separate read, so the result is not a snapshot. The reads run one at a time,
-// because the reply to a read does not say which key was read.
+// because the reply to a read does not say which key was read. A key that holds a collection
+// is returned with the type TYPE_COLLECTION and no value.
 #include "base/check.h"
 #include "base/percent.h"
 #include "front/http/server/handlers.h"
@@ -13,6 +14,7 @@
 // No further key is read once the response has reached FULL_BYTES, or after BUDGET_US. The time
 // budget keeps reads from distant replicas within the request timeout.
 enum { KEYS_MAX = 128, FULL_BYTES = 256 << 10, BUDGET_US = 500 * 1000 };
+enum { TYPE_COLLECTION = 255 };
 
 struct work {
     struct request request; // the read request for the current key
@@ -38,7 +40,10 @@ static void read_more(struct exchange *exchange);
 static void respond_read(struct exchange *exchange, const struct reply *reply)
 {
     struct work *work = exchange->work;
-    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
+    if (reply->error == ERR_TYPE) {
+        const struct snapshot_entry entry = {.type = TYPE_COLLECTION, .key = work->request.key};
+        snapshot_entry_append(&work->response, &entry);
+    } else if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
         exchange_fail_reply(exchange, reply);
         return;
     }

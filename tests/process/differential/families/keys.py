@@ -34,9 +34,7 @@ FAMILY = Family(
         Command("PTTL <key>", normalize=sign),
         Command("EXPIRETIME <key>", normalize=sign),
         Command("PEXPIRETIME <key>", normalize=sign),
-        # Brusio can dump only strings.
-        Command("SET dumped <value>", 0.3),
-        Command("DUMP dumped", 0.5, normalize=shape, may_mutate=False),
+        Command("DUMP <key>", 0.5, normalize=shape, may_mutate=False),
         Command("RESTORE <key> (0 | -1 | <milliseconds>) <value> [REPLACE] [ABSTTL] [IDLETIME <count> | FREQ <count>]"),
     ],
     differences=[

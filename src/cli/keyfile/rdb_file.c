@@ -1,0 +1,267 @@
+#include "cli/keyfile/rdb_file.h"
+
+#include "base/text.h"
+#include "model/rdb_value.h"
+#include "model/request.h"
+
+#include <inttypes.h>
+
+enum opcode {
+    OPCODE_SLOT_INFO = 244,
+    OPCODE_FUNCTION = 245,
+    OPCODE_MODULE_DATA = 247,
+    OPCODE_IDLE_TIME = 248,
+    OPCODE_FREQUENCY = 249,
+    OPCODE_PROPERTY = 250,
+    OPCODE_DATABASE_SIZE = 251,
+    OPCODE_EXPIRY_MS = 252,
+    OPCODE_EXPIRY_S = 253,
+    OPCODE_DATABASE = 254,
+    OPCODE_END = 255,
+};
+
+enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5 };
+
+// Members arrive in no useful order, so each may change a different page. These limits keep the
+// changes of one chunk well within a transaction's size.
+enum { CHUNK_ITEMS = 1024, CHUNK_BYTES = 256 << 10 };
+
+struct parser {
+    struct key_reader *reader;
+    struct rdb_reader rdb;
+    uint64_t opcode;
+    bool has_problem; // reader->problem describes the error
+
+    struct snapshot_entry entry; // the current key
+    struct buf key;
+    struct rdb_value value;
+    struct buf items; // of the next chunk
+    uint64_t position;
+    uint64_t item_count;
+    struct buf chunk;
+};
+
+// Returns the version in a header such as "REDIS0011" or "VALKEY080", or 0 for any other bytes.
+static uint64_t version_of(struct slice header)
+{
+    size_t at = slice_begins(header, slice_of_text("REDIS0"))   ? strlen("REDIS")
+                : slice_begins(header, slice_of_text("VALKEY")) ? strlen("VALKEY")
+                                                                : 0;
+    uint64_t version = 0;
+    if (at == 0 || header.length < HEADER_BYTES)
+        return 0;
+    for (; at < HEADER_BYTES && text_is_digit(header.bytes[at]); at++)
+        version = version * 10 + (uint64_t)(header.bytes[at] - '0');
+    return at == HEADER_BYTES ? version : 0;
+}
+
+bool rdb_file_is_next(struct input *input)
+{
+    return version_of(input_peek(input, HEADER_BYTES)) != 0;
+}
+
+static void refuse(struct parser *parser, const char *problem)
+{
+    if (parser->rdb.error != ERR_OK)
+        return;
+    rdb_fail(&parser->rdb, errmsg_set(&parser->reader->problem, ERR_INVALID, "%s", problem));
+    parser->has_problem = true;
+}
+
+// --- keys
+
+static enum err visit(struct parser *parser, struct slice value)
+{
+    struct key_reader *reader = parser->reader;
+    parser->entry.type = (uint8_t)parser->value.type;
+    parser->entry.value = value;
+    reader->input.bytes_read = parser->rdb.offset;
+    enum err error = reader->visit(reader->context, reader, &parser->entry);
+    parser->has_problem = error != ERR_OK;
+    reader->entry_count++;
+    return error;
+}
+
+static enum err visit_chunk(struct parser *parser, bool is_last)
+{
+    buf_clear(&parser->chunk);
+    chunk_append_header(&parser->chunk, &(struct chunk_header){.is_last = is_last,
+                                                               .position = parser->position,
+                                                               .series = parser->reader->now_ms});
+    buf_append_slice(&parser->chunk, buf_slice(&parser->items));
+    buf_clear(&parser->items);
+    parser->position += parser->item_count;
+    parser->item_count = 0;
+    return visit(parser, buf_slice(&parser->chunk));
+}
+
+static enum err take_item(void *context, const struct chunk_item *item)
+{
+    struct parser *parser = context;
+    if (parser->value.type == VALUE_STRING)
+        return visit(parser, item->value);
+    bool is_full = parser->item_count == CHUNK_ITEMS ||
+                   parser->items.length + item->key.length + item->value.length > CHUNK_BYTES;
+    enum err error = is_full && parser->item_count > 0 ? visit_chunk(parser, false) : ERR_OK;
+    chunk_append_item(&parser->items, item);
+    parser->item_count++;
+    return error;
+}
+
+static void warn_of_key(struct parser *parser, enum key_warning_kind kind)
+{
+    key_report_key(&parser->reader->report, kind, parser->entry.key);
+}
+
+static void finish_key(struct parser *parser)
+{
+    const struct rdb_value *value = &parser->value;
+    if (parser->key.overflown) {
+        key_reader_warn(parser->reader, KEY_WARNING_LONG_KEY);
+    } else if (value->is_module) {
+        warn_of_key(parser, KEY_WARNING_MODULE_VALUE);
+    } else if (value->is_too_large) {
+        warn_of_key(parser, KEY_WARNING_TOO_LARGE);
+    } else if (value->item_count == 0) {
+        key_reader_warn(parser->reader, KEY_WARNING_EXPIRED); // all fields of a hash have expired
+    } else if (value->type != VALUE_STRING) {
+        if (value->has_field_ttls)
+            warn_of_key(parser, KEY_WARNING_FIELD_TTL);
+        rdb_fail(&parser->rdb, visit_chunk(parser, true));
+    }
+}
+
+static void read_key(struct parser *parser)
+{
+    rdb_read_string(&parser->rdb, &parser->key);
+    parser->entry.key = buf_slice(&parser->key);
+    parser->value.visit = parser->key.overflown ? NULL : take_item;
+    parser->position = parser->item_count = 0;
+    buf_clear(&parser->items);
+    rdb_value_read(&parser->rdb, parser->opcode, &parser->value);
+    if (parser->rdb.error == ERR_OK)
+        finish_key(parser);
+    parser->entry.expiry_ms = 0;
+}
+
+// --- the other records
+
+static void set_expiry(struct parser *parser, uint64_t time_ms)
+{
+    // An `expiry_ms` of 0 means that the key never expires.
+    parser->entry.expiry_ms = (int64_t)time_ms <= 0             ? 1
+                              : time_ms > REQUEST_EXPIRY_MS_MAX ? REQUEST_EXPIRY_MS_MAX
+                                                                : time_ms;
+}
+
+static void select_database(struct parser *parser, uint64_t number)
+{
+    if (number < RDB_DATABASES_MAX)
+        parser->entry.keyspace = (uint32_t)number;
+    else
+        refuse(parser, "the RDB file has a database number above 1023, which is the limit");
+}
+
+static void skip_lengths(struct rdb_reader *rdb, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        (void)rdb_read_length(rdb);
+}
+
+static void read_end(struct parser *parser)
+{
+    struct rdb_reader *rdb = &parser->rdb;
+    uint64_t expected = rdb->checksum;
+    uint64_t stored =
+        rdb->version >= FIRST_VERSION_WITH_CHECKSUM ? rdb_read_little_endian(rdb, 8) : 0;
+    // Redis writes a checksum of 0 when checksums are disabled.
+    if (stored != 0 && stored != expected)
+        refuse(parser, "the RDB file is damaged: its checksum is wrong");
+    else if (input_peek(&rdb->input, 1).length > 0)
+        refuse(parser, "other data follows the RDB snapshot; if this is an append-only file, load "
+                       "it into Redis and import the result of SAVE");
+}
+
+static void read_record(struct parser *parser)
+{
+    struct rdb_reader *rdb = &parser->rdb;
+    switch (parser->opcode) {
+    case OPCODE_SLOT_INFO:
+        skip_lengths(rdb, 3);
+        break;
+    case OPCODE_DATABASE_SIZE:
+        skip_lengths(rdb, 2);
+        break;
+    case OPCODE_IDLE_TIME:
+        skip_lengths(rdb, 1);
+        break;
+    case OPCODE_FREQUENCY:
+        (void)rdb_read_bytes(rdb, 1);
+        break;
+    case OPCODE_PROPERTY:
+        rdb_skip_string(rdb);
+        rdb_skip_string(rdb);
+        break;
+    case OPCODE_FUNCTION:
+        rdb_skip_string(rdb);
+        key_reader_warn(parser->reader, KEY_WARNING_FUNCTION);
+        break;
+    case OPCODE_MODULE_DATA:
+        rdb_skip_module(rdb);
+        key_reader_warn(parser->reader, KEY_WARNING_MODULE_DATA);
+        break;
+    case OPCODE_EXPIRY_MS:
+        set_expiry(parser, rdb_read_little_endian(rdb, 8));
+        break;
+    case OPCODE_EXPIRY_S:
+        set_expiry(parser, rdb_read_little_endian(rdb, 4) * 1000);
+        break;
+    case OPCODE_DATABASE:
+        select_database(parser, rdb_read_length(rdb));
+        break;
+    case OPCODE_END:
+        read_end(parser);
+        break;
+    default:
+        read_key(parser);
+    }
+}
+
+static enum err describe_error(const struct parser *parser)
+{
+    const struct rdb_reader *rdb = &parser->rdb;
+    struct errmsg *problem = &parser->reader->problem;
+    if (rdb->input.error != ERR_OK) {
+        *problem = rdb->input.problem;
+        return rdb->input.error;
+    }
+    if (rdb->error == ERR_OK || parser->has_problem)
+        return rdb->error;
+    if (rdb->error == ERR_VERSION)
+        return errmsg_set(problem, ERR_INVALID,
+                          "the RDB file (version %" PRIu64 ") has the unknown record type %" PRIu64
+                          " near byte %" PRIu64 "; it is damaged, or uses a newer Redis feature",
+                          rdb->version, parser->opcode, rdb->offset);
+    return errmsg_set(problem, ERR_INVALID, "the RDB file is %s near byte %" PRIu64,
+                      rdb->is_truncated ? "truncated or damaged" : "damaged", rdb->offset);
+}
+
+enum err rdb_file_read(struct key_reader *reader)
+{
+    struct parser parser = {.reader = reader, .value.context = &parser};
+    buf_init(&parser.key, LONG_KEY_BYTES_MAX);
+    buf_init(&parser.items, CHUNK_BYTES_MAX);
+    buf_init(&parser.chunk, CHUNK_BYTES_MAX);
+    reader->report.is_of_snapshot = true;
+    rdb_reader_init(&parser.rdb, reader->input, reader->now_ms);
+    parser.rdb.version = version_of(rdb_read_bytes(&parser.rdb, HEADER_BYTES));
+    while (parser.rdb.error == ERR_OK && parser.opcode != OPCODE_END) {
+        parser.opcode = rdb_read_little_endian(&parser.rdb, 1);
+        read_record(&parser);
+    }
+    reader->input = parser.rdb.input;
+    buf_release(&parser.key);
+    buf_release(&parser.items);
+    buf_release(&parser.chunk);
+    return describe_error(&parser);
+}

@@ -1,0 +1,23 @@
+// Reads an RDB file, the snapshot of a Redis 6 to 8 or Valkey server, as a series of entries.
+//
+// The `keyspace` of an entry is its database number, and a collection becomes consecutive entries
+// whose values are chunks (model/chunk.h). Every key is visited or counted in a warning. If a
+// collection has an oversized element, its first chunks may be visited, but its last one is not.
+//
+// The reader is safe on any bytes, and its memory does not grow with the size of the file.
+#ifndef BRUSIO_CLI_KEYFILE_RDB_FILE_H
+#define BRUSIO_CLI_KEYFILE_RDB_FILE_H
+
+#include "cli/keyfile/key_reader.h"
+
+// Database numbers must be below this limit.
+#define RDB_DATABASES_MAX 1024u
+
+// Returns true if the input starts like an RDB file. Consumes nothing.
+bool rdb_file_is_next(struct input *input);
+
+// Reads an input that rdb_file_is_next has accepted. On an error, sets `reader->problem`. The
+// checksum is verified only after the last entry has been visited.
+WARN_UNUSED enum err rdb_file_read(struct key_reader *reader);
+
+#endif

@@ -1,0 +1,83 @@
+// The basic encodings of Redis' RDB format, which snapshot files and DUMP payloads share: lengths,
+// strings (plain, integer or LZF-compressed) and the checksum. rdb_value.h reads whole values.
+//
+// The reader is safe on any bytes. Its errors are sticky: after one, every read returns 0 or
+// nothing.
+#ifndef BRUSIO_MODEL_RDB_H
+#define BRUSIO_MODEL_RDB_H
+
+#include "base/input.h"
+
+// The byte that precedes a value and selects its encoding.
+enum rdb_type {
+    RDB_STRING = 0,
+    RDB_LIST = 1,
+    RDB_SET = 2,
+    RDB_SORTED_SET_TEXT = 3,
+    RDB_HASH = 4,
+    RDB_SORTED_SET = 5,
+    RDB_MODULE = 7,
+    RDB_LIST_ZIPLIST = 10,
+    RDB_SET_INTSET = 11,
+    RDB_SORTED_SET_ZIPLIST = 12,
+    RDB_HASH_ZIPLIST = 13,
+    RDB_LIST_ZIPLISTS = 14,
+    RDB_STREAM_1 = 15,
+    RDB_HASH_LISTPACK = 16,
+    RDB_SORTED_SET_LISTPACK = 17,
+    RDB_LIST_LISTPACKS = 18,
+    RDB_STREAM_2 = 19,
+    RDB_SET_LISTPACK = 20,
+    RDB_STREAM_3 = 21,
+    RDB_VALKEY_HASH_TTL = 22,
+    RDB_HASH_TTL = 24,
+    RDB_HASH_LISTPACK_TTL = 25,
+};
+
+enum { RDB_VERSION_REDIS_5 = 9, RDB_VERSION_REDIS_7 = 10, RDB_VERSION_VALKEY_9 = 80 };
+
+struct rdb_reader {
+    struct input input;
+    uint64_t version;
+    uint64_t now_ms;         // hash fields that have expired by this time are left out
+    uint64_t expansion_left; // how many more bytes decompression may produce
+    uint64_t offset;         // the number of bytes read
+    uint64_t checksum;       // of the bytes read
+    enum err error;          // ERR_INVALID for malformed or truncated input
+    bool is_truncated;
+    uint64_t checksum_table[256];
+};
+
+// The reader takes over `input`, which the caller releases as `reader->input`.
+void rdb_reader_init(struct rdb_reader *reader, struct input input, uint64_t now_ms);
+
+// Records an error, unless there is one already.
+void rdb_fail(struct rdb_reader *reader, enum err error);
+// Fails with ERR_INVALID unless the condition holds. Returns true if the reader has no error.
+bool rdb_require(struct rdb_reader *reader, bool condition);
+
+// The result is valid until the next read.
+struct slice rdb_read_bytes(struct rdb_reader *reader, size_t length);
+uint64_t rdb_read_little_endian(struct rdb_reader *reader, unsigned bytes);
+uint64_t rdb_read_length(struct rdb_reader *reader);
+// Replaces the contents of `out`. A string that does not fit is skipped, and `out` has overflown.
+void rdb_read_string(struct rdb_reader *reader, struct buf *out);
+void rdb_skip_string(struct rdb_reader *reader);
+
+// Converts between a score (base/score.h) and the bits of an IEEE 754 double.
+uint64_t rdb_score_from_bits(uint64_t bits);
+uint64_t rdb_score_to_bits(uint64_t score);
+
+void rdb_append_little_endian(struct buf *out, uint64_t value, unsigned bytes);
+void rdb_append_length(struct buf *out, uint64_t length);
+void rdb_append_string(struct buf *out, struct slice string);
+
+// A DUMP payload is a type, a value, the RDB version and a checksum.
+
+// Appends the version and the checksum to a buffer that holds only a type and a value.
+void rdb_payload_finish(struct buf *out, uint64_t version);
+// Initializes a reader of the payload's type and value, which owns no memory. Returns false for a
+// wrong checksum or an unknown version.
+WARN_UNUSED bool rdb_payload_open(struct rdb_reader *reader, struct slice payload, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,41 @@
+// Redis' packed arrays: ziplists, listpacks and intsets. An RDB file stores each as one string.
+//
+// The decoder is safe on any bytes. It reads only forwards, and ignores the back-links.
+#ifndef BRUSIO_MODEL_RDB_PACKED_H
+#define BRUSIO_MODEL_RDB_PACKED_H
+
+#include "base/buf.h"
+#include "base/integer.h"
+
+// The size of the largest packed array that is read.
+#define PACKED_BYTES_MAX (64u << 20)
+
+enum packing { PACKING_NONE, PACKING_ZIPLIST, PACKING_LISTPACK, PACKING_INTSET };
+
+struct packed {
+    enum packing packing;
+    struct cursor in; // the remaining elements; `failed` is set if the array is malformed
+    unsigned width;   // of the integers in an intset
+    char digits[INTEGER_TEXT_BYTES_MAX];
+};
+
+// Borrows `bytes`.
+struct packed packed_open(enum packing packing, struct slice bytes);
+
+static inline bool packed_has_more(const struct packed *packed)
+{
+    return cursor_left(&packed->in) > 0;
+}
+
+// Returns the next element, with integers as text. The result is valid until the next call.
+struct slice packed_next(struct packed *packed);
+// Fails if the next element is not an integer.
+int64_t packed_next_integer(struct packed *packed);
+
+// These append one element to the elements of a listpack.
+void listpack_append_string(struct buf *elements, struct slice string);
+void listpack_append_integer(struct buf *elements, int64_t number);
+// Appends the listpack that has these elements, as an RDB string.
+void listpack_write(struct buf *out, struct slice elements);
+
+#endif

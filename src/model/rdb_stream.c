@@ -1,0 +1,235 @@
+#include "model/rdb_stream.h"
+
+#include <stdlib.h>
+
+// The trees of a stream, as chunks number them.
+enum { ENTRIES, GROUPS, CONSUMERS, PENDING, CONSUMER_PENDING };
+
+struct id {
+    uint64_t ms;
+    uint64_t sequence;
+};
+
+struct delivery {
+    struct id id;
+    uint64_t time_ms;
+    uint64_t count;
+};
+
+struct stream_reader {
+    struct rdb_items *items;
+    struct rdb_reader *reader;
+    uint64_t rdb_type;
+    struct id top_id; // of the last entry read
+    uint64_t length;
+    uint64_t next_number;  // for the next group or consumer
+    struct buf deliveries; // the pending entries of the current group, in the order of their ids
+    struct buf name;       // of the current consumer
+};
+
+// Also compares structs that start with an id.
+static int compare_ids(const void *left, const void *right)
+{
+    const struct id *a = left;
+    const struct id *b = right;
+    if (a->ms != b->ms)
+        return a->ms < b->ms ? -1 : 1;
+    return (a->sequence > b->sequence) - (a->sequence < b->sequence);
+}
+
+static struct id decode_id(struct rdb_reader *reader, struct slice bytes)
+{
+    struct cursor in = cursor_of(bytes);
+    struct id id = {.ms = cursor_u64_be(&in)};
+    id.sequence = cursor_u64_be(&in);
+    (void)rdb_require(reader, cursor_finish(&in) == ERR_OK);
+    return id;
+}
+
+static struct id read_id(struct rdb_reader *reader)
+{
+    struct id id = {.ms = rdb_read_length(reader)};
+    id.sequence = rdb_read_length(reader);
+    return id;
+}
+
+static void append_key_id(struct buf *key, struct id id)
+{
+    buf_append_u64_be(key, id.ms);
+    buf_append_u64_be(key, id.sequence);
+}
+
+static void append_value_id(struct buf *value, struct id id)
+{
+    buf_append_varint(value, id.ms);
+    buf_append_varint(value, id.sequence);
+}
+
+// --- entries
+
+// `header` is positioned at the node's number of fields.
+static void read_entry(struct stream_reader *stream, struct id id, struct packed header,
+                       struct packed *node)
+{
+    struct rdb_items *items = stream->items;
+    uint64_t flags = (uint64_t)packed_next_integer(node);
+    bool is_live = (flags & RDB_ENTRY_DELETED) == 0;
+    struct packed *fields = (flags & RDB_ENTRY_SAME_FIELDS) != 0 ? &header : node;
+    id.ms += (uint64_t)packed_next_integer(node);
+    id.sequence += (uint64_t)packed_next_integer(node);
+    int64_t count = packed_next_integer(fields);
+    for (int64_t i = 0; i < count && !node->in.failed; i++) {
+        struct slice field = packed_next(fields);
+        if (is_live)
+            buf_append_counted(&items->content, field);
+        struct slice value = packed_next(node);
+        if (is_live)
+            buf_append_counted(&items->content, value);
+    }
+    (void)packed_next_integer(node);
+    if (!rdb_require(stream->reader, count > 0 && !node->in.failed) || !is_live)
+        return;
+    (void)rdb_require(stream->reader, compare_ids(&id, &stream->top_id) > 0);
+    stream->top_id = id;
+    stream->length++;
+    append_key_id(&items->key, id);
+    rdb_items_emit(items, ENTRIES);
+}
+
+static void read_node(struct stream_reader *stream)
+{
+    rdb_read_string(stream->reader, &stream->name);
+    struct id base = decode_id(stream->reader, buf_slice(&stream->name));
+    struct packed node = rdb_items_read_packed(stream->items, PACKING_LISTPACK);
+    if (stream->items->value->is_too_large)
+        return;
+    (void)packed_next_integer(&node);
+    (void)packed_next_integer(&node);
+    struct packed header = node;
+    for (int64_t left = packed_next_integer(&node); left > 0 && !node.in.failed; left--)
+        (void)packed_next(&node);
+    (void)packed_next_integer(&node);
+    while (rdb_require(stream->reader, !node.in.failed) && packed_has_more(&node))
+        read_entry(stream, base, header, &node);
+}
+
+// --- consumer groups
+
+static size_t count_deliveries(const struct stream_reader *stream)
+{
+    return stream->deliveries.length / sizeof(struct delivery);
+}
+
+static void read_deliveries(struct stream_reader *stream)
+{
+    struct rdb_reader *reader = stream->reader;
+    buf_clear(&stream->deliveries);
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--) {
+        struct delivery delivery;
+        delivery.id = decode_id(reader, rdb_read_bytes(reader, RDB_STREAM_ID_BYTES));
+        delivery.time_ms = rdb_read_little_endian(reader, 8);
+        delivery.count = rdb_read_length(reader);
+        buf_append(&stream->deliveries, &delivery, sizeof delivery);
+    }
+    if (count_deliveries(stream) > 1)
+        qsort(stream->deliveries.bytes, count_deliveries(stream), sizeof(struct delivery),
+              compare_ids);
+}
+
+static void read_pending(struct stream_reader *stream, uint64_t group, uint64_t consumer)
+{
+    struct rdb_items *items = stream->items;
+    struct id id = decode_id(stream->reader, rdb_read_bytes(stream->reader, RDB_STREAM_ID_BYTES));
+    const struct delivery *delivery =
+        count_deliveries(stream) == 0
+            ? NULL
+            : bsearch(&id, stream->deliveries.bytes, count_deliveries(stream), sizeof *delivery,
+                      compare_ids);
+    if (delivery == NULL) {
+        rdb_fail(stream->reader, ERR_INVALID);
+        return;
+    }
+    buf_append_u64_be(&items->key, group);
+    append_key_id(&items->key, id);
+    buf_append_varint(&items->content, consumer);
+    buf_append_varint(&items->content, delivery->time_ms);
+    buf_append_varint(&items->content, delivery->count);
+    buf_append_slice(&items->content, buf_slice(&stream->name));
+    rdb_items_emit(items, PENDING);
+    buf_append_u64_be(&items->key, group);
+    buf_append_u64_be(&items->key, consumer);
+    append_key_id(&items->key, id);
+    rdb_items_emit(items, CONSUMER_PENDING);
+}
+
+// Returns the number of the consumer's pending entries.
+static uint64_t read_consumer(struct stream_reader *stream, uint64_t group)
+{
+    struct rdb_items *items = stream->items;
+    struct rdb_reader *reader = stream->reader;
+    uint64_t number = stream->next_number++;
+    rdb_read_string(reader, &stream->name);
+    items->value->is_too_large |= stream->name.overflown;
+    uint64_t seen_ms = rdb_read_little_endian(reader, 8);
+    uint64_t active_ms =
+        stream->rdb_type == RDB_STREAM_3 ? rdb_read_little_endian(reader, 8) : seen_ms;
+    buf_append_u64_be(&items->key, group);
+    buf_append_slice(&items->key, buf_slice(&stream->name));
+    buf_append_varint(&items->content, number);
+    buf_append_varint(&items->content, seen_ms);
+    buf_append_varint(&items->content, active_ms == UINT64_MAX ? 0 : active_ms);
+    rdb_items_emit(items, CONSUMERS);
+    uint64_t count = rdb_read_length(reader);
+    for (uint64_t i = 0; i < count && reader->error == ERR_OK; i++)
+        read_pending(stream, group, number);
+    return count;
+}
+
+static void read_group(struct stream_reader *stream)
+{
+    struct rdb_items *items = stream->items;
+    struct rdb_reader *reader = stream->reader;
+    uint64_t number = stream->next_number++;
+    uint64_t pending = 0;
+    rdb_read_string(reader, &items->key);
+    buf_append_varint(&items->content, number);
+    append_value_id(&items->content, read_id(reader));
+    // Redis stores an unknown number of entries read as -1.
+    uint64_t entries_read = stream->rdb_type == RDB_STREAM_1 ? UINT64_MAX : rdb_read_length(reader);
+    buf_append_varint(&items->content, entries_read + 1);
+    rdb_items_emit(items, GROUPS);
+    read_deliveries(stream);
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--)
+        pending += read_consumer(stream, number);
+    (void)rdb_require(reader, pending == count_deliveries(stream));
+}
+
+void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct rdb_reader *reader = items->reader;
+    struct stream_reader stream = {.items = items, .reader = reader, .rdb_type = rdb_type};
+    struct id max_deleted_id = {0};
+    buf_init(&stream.deliveries, SIZE_MAX);
+    buf_init(&stream.name, VALUE_BYTES_MAX);
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--)
+        read_node(&stream);
+    uint64_t length = rdb_read_length(reader);
+    uint64_t entries_added = length;
+    struct id last_id = read_id(reader);
+    if (rdb_type != RDB_STREAM_1) {
+        (void)read_id(reader); // the first id
+        max_deleted_id = read_id(reader);
+        entries_added = rdb_read_length(reader);
+    }
+    (void)rdb_require(reader, (length == stream.length || items->value->is_too_large) &&
+                                  compare_ids(&stream.top_id, &last_id) <= 0);
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--)
+        read_group(&stream);
+    append_value_id(&items->content, last_id);
+    append_value_id(&items->content, max_deleted_id);
+    buf_append_varint(&items->content, entries_added);
+    buf_append_varint(&items->content, stream.next_number);
+    rdb_items_emit(items, CHUNK_METADATA);
+    buf_release(&stream.deliveries);
+    buf_release(&stream.name);
+}

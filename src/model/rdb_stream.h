@@ -1,0 +1,19 @@
+// Reads a stream from the RDB format. Its items have the layout that core/tree/stream.h describes,
+// and satisfy the invariants there unless two of them have the same key.
+//
+// Redis stores the entries in nodes. A node is a base id and a listpack with these elements:
+//
+//   header  live entries, deleted entries, number of fields, field..., 0
+//   entry   flags, id.ms - base.ms, id.sequence - base.sequence,
+//           value... (with RDB_ENTRY_SAME_FIELDS) or number of fields, (field, value)...,
+//           number of preceding elements in the entry
+#ifndef BRUSIO_MODEL_RDB_STREAM_H
+#define BRUSIO_MODEL_RDB_STREAM_H
+
+#include "model/rdb_items.h"
+
+enum { RDB_ENTRY_DELETED = 1, RDB_ENTRY_SAME_FIELDS = 2, RDB_STREAM_ID_BYTES = 16 };
+
+void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type);
+
+#endif

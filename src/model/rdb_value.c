@@ -1,0 +1,216 @@
+#include "model/rdb_value.h"
+
+#include "base/score.h"
+#include "model/rdb_stream.h"
+
+enum { NODE_PLAIN = 1, NODE_PACKED = 2 };
+enum { TEXT_SCORE_INFINITY = 254, TEXT_SCORE_MINUS_INFINITY = 255 };
+enum { MODULE_END, MODULE_SIGNED, MODULE_UNSIGNED, MODULE_FLOAT, MODULE_DOUBLE, MODULE_STRING };
+
+struct encoding {
+    void (*read)(struct rdb_items *items, uint64_t rdb_type);
+    enum value_type type;
+    enum packing packing;
+};
+
+static const struct encoding *encoding_of(uint64_t rdb_type);
+
+// Visits the member in `content` as an entry of a sorted set.
+static void emit_scored(struct rdb_items *items, uint64_t score)
+{
+    (void)rdb_require(items->reader, score_is_valid(score));
+    items->value->is_too_large |= items->content.overflown;
+    buf_append_u64_be(&items->key, score);
+    buf_append_slice(&items->key, buf_slice(&items->content));
+    buf_clear(&items->content);
+    rdb_items_emit(items, 0);
+}
+
+// Visits a hash field unless it has expired. An `expiry_ms` of 0 means that it has no TTL.
+static void emit_field(struct rdb_items *items, uint64_t expiry_ms)
+{
+    if (expiry_ms != 0 && expiry_ms <= items->reader->now_ms) {
+        buf_clear(&items->key);
+        buf_clear(&items->content);
+        return;
+    }
+    items->value->has_field_ttls |= expiry_ms != 0;
+    rdb_items_emit(items, 0);
+}
+
+static uint64_t parse_score(struct rdb_reader *reader, struct slice text)
+{
+    uint64_t score = SCORE_ZERO;
+    (void)rdb_require(reader, text.length > 0 && score_parse_bound(text, &score));
+    return score;
+}
+
+// --- values whose elements are separate strings
+
+static void read_string(struct rdb_items *items, uint64_t rdb_type)
+{
+    rdb_read_string(items->reader, rdb_type == RDB_SET ? &items->key : &items->content);
+    rdb_items_emit(items, 0);
+}
+
+static void read_strings(struct rdb_items *items, uint64_t rdb_type)
+{
+    for (uint64_t left = rdb_read_length(items->reader); left > 0 && items->reader->error == ERR_OK;
+         left--)
+        read_string(items, rdb_type);
+}
+
+static uint64_t read_score(struct rdb_reader *reader, uint64_t rdb_type)
+{
+    if (rdb_type == RDB_SORTED_SET)
+        return rdb_score_from_bits(rdb_read_little_endian(reader, 8));
+    uint64_t length = rdb_read_little_endian(reader, 1);
+    if (length >= TEXT_SCORE_INFINITY)
+        return length == TEXT_SCORE_MINUS_INFINITY ? SCORE_MINUS_INFINITY : SCORE_INFINITY;
+    return parse_score(reader, rdb_read_bytes(reader, length));
+}
+
+static void read_sorted_set(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct rdb_reader *reader = items->reader;
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--) {
+        rdb_read_string(reader, &items->content);
+        emit_scored(items, read_score(reader, rdb_type));
+    }
+}
+
+// Redis stores a field's expiry time before the field, as 1 plus its distance from the earliest
+// one. Valkey stores it after the value, with -1 for none.
+static void read_hash(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct rdb_reader *reader = items->reader;
+    uint64_t earliest_ms = rdb_type == RDB_HASH_TTL ? rdb_read_little_endian(reader, 8) : 0;
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--) {
+        uint64_t distance = rdb_type == RDB_HASH_TTL ? rdb_read_length(reader) : 0;
+        uint64_t expiry_ms = distance == 0 ? 0 : earliest_ms + distance - 1;
+        rdb_read_string(reader, &items->key);
+        rdb_read_string(reader, &items->content);
+        if (rdb_type == RDB_VALKEY_HASH_TTL)
+            expiry_ms = rdb_read_little_endian(reader, 8);
+        emit_field(items, expiry_ms == UINT64_MAX ? 0 : expiry_ms);
+    }
+}
+
+// --- values in packed arrays
+
+static void read_packed_item(struct rdb_items *items, uint64_t rdb_type, struct packed *packed)
+{
+    enum value_type type = items->value->type;
+    uint64_t expiry_ms = 0;
+    if (type == VALUE_SET || type == VALUE_HASH)
+        buf_append_slice(&items->key, packed_next(packed));
+    if (type != VALUE_SET)
+        buf_append_slice(&items->content, packed_next(packed));
+    if (rdb_type == RDB_HASH_LISTPACK_TTL)
+        expiry_ms = (uint64_t)packed_next_integer(packed);
+    uint64_t score = type == VALUE_SORTED_SET ? parse_score(items->reader, packed_next(packed)) : 0;
+    if (!rdb_require(items->reader, !packed->in.failed))
+        return;
+    if (type == VALUE_SORTED_SET)
+        emit_scored(items, score);
+    else if (type == VALUE_HASH)
+        emit_field(items, expiry_ms);
+    else
+        rdb_items_emit(items, 0);
+}
+
+static void read_packed(struct rdb_items *items, uint64_t rdb_type)
+{
+    if (rdb_type == RDB_HASH_LISTPACK_TTL)
+        (void)rdb_read_bytes(items->reader, 8); // the earliest expiry time
+    struct packed packed = rdb_items_read_packed(items, encoding_of(rdb_type)->packing);
+    while (rdb_require(items->reader, !packed.in.failed) && packed_has_more(&packed))
+        read_packed_item(items, rdb_type, &packed);
+}
+
+static void read_quicklist(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct rdb_reader *reader = items->reader;
+    for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--) {
+        uint64_t node = rdb_type == RDB_LIST_LISTPACKS ? rdb_read_length(reader) : NODE_PACKED;
+        if (node == NODE_PLAIN)
+            read_string(items, rdb_type);
+        else if (rdb_require(reader, node == NODE_PACKED))
+            read_packed(items, rdb_type);
+    }
+}
+
+// --- modules
+
+void rdb_skip_module(struct rdb_reader *reader)
+{
+    (void)rdb_read_length(reader);
+    for (uint64_t kind; (kind = rdb_read_length(reader)) != MODULE_END;) {
+        if (kind == MODULE_SIGNED || kind == MODULE_UNSIGNED)
+            (void)rdb_read_length(reader);
+        else if (kind == MODULE_FLOAT || kind == MODULE_DOUBLE)
+            (void)rdb_read_bytes(reader, kind == MODULE_FLOAT ? 4 : 8);
+        else if (rdb_require(reader, kind == MODULE_STRING))
+            rdb_skip_string(reader);
+    }
+}
+
+static void read_module(struct rdb_items *items, uint64_t rdb_type)
+{
+    (void)rdb_type;
+    items->value->is_module = true;
+    rdb_skip_module(items->reader);
+}
+
+// Returns NULL for an unknown encoding.
+static const struct encoding *encoding_of(uint64_t rdb_type)
+{
+    static const struct encoding encodings[] = {
+        [RDB_STRING] = {read_string, VALUE_STRING, PACKING_NONE},
+        [RDB_MODULE] = {read_module, VALUE_STRING, PACKING_NONE},
+        [RDB_LIST] = {read_strings, VALUE_LIST, PACKING_NONE},
+        [RDB_LIST_ZIPLIST] = {read_packed, VALUE_LIST, PACKING_ZIPLIST},
+        [RDB_LIST_ZIPLISTS] = {read_quicklist, VALUE_LIST, PACKING_ZIPLIST},
+        [RDB_LIST_LISTPACKS] = {read_quicklist, VALUE_LIST, PACKING_LISTPACK},
+        [RDB_SET] = {read_strings, VALUE_SET, PACKING_NONE},
+        [RDB_SET_INTSET] = {read_packed, VALUE_SET, PACKING_INTSET},
+        [RDB_SET_LISTPACK] = {read_packed, VALUE_SET, PACKING_LISTPACK},
+        [RDB_SORTED_SET_TEXT] = {read_sorted_set, VALUE_SORTED_SET, PACKING_NONE},
+        [RDB_SORTED_SET] = {read_sorted_set, VALUE_SORTED_SET, PACKING_NONE},
+        [RDB_SORTED_SET_ZIPLIST] = {read_packed, VALUE_SORTED_SET, PACKING_ZIPLIST},
+        [RDB_SORTED_SET_LISTPACK] = {read_packed, VALUE_SORTED_SET, PACKING_LISTPACK},
+        [RDB_HASH] = {read_hash, VALUE_HASH, PACKING_NONE},
+        [RDB_HASH_TTL] = {read_hash, VALUE_HASH, PACKING_NONE},
+        [RDB_VALKEY_HASH_TTL] = {read_hash, VALUE_HASH, PACKING_NONE},
+        [RDB_HASH_ZIPLIST] = {read_packed, VALUE_HASH, PACKING_ZIPLIST},
+        [RDB_HASH_LISTPACK] = {read_packed, VALUE_HASH, PACKING_LISTPACK},
+        [RDB_HASH_LISTPACK_TTL] = {read_packed, VALUE_HASH, PACKING_LISTPACK},
+        [RDB_STREAM_1] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+        [RDB_STREAM_2] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+        [RDB_STREAM_3] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+    };
+    bool is_known =
+        rdb_type < sizeof encodings / sizeof *encodings && encodings[rdb_type].read != NULL;
+    return is_known ? &encodings[rdb_type] : NULL;
+}
+
+void rdb_value_read(struct rdb_reader *reader, uint64_t rdb_type, struct rdb_value *value)
+{
+    const struct encoding *encoding = encoding_of(rdb_type);
+    struct rdb_items items = {.reader = reader, .value = value};
+    *value = (struct rdb_value){.visit = value->visit, .context = value->context};
+    // Release candidates of Redis 7.4 used Valkey's number for a different encoding.
+    if (encoding == NULL ||
+        (rdb_type == RDB_VALKEY_HASH_TTL && reader->version < RDB_VERSION_VALKEY_9)) {
+        rdb_fail(reader, ERR_VERSION);
+        return;
+    }
+    value->type = encoding->type;
+    buf_init(&items.key, VALUE_BYTES_MAX + sizeof(uint64_t)); // a score precedes a member
+    buf_init(&items.content, VALUE_BYTES_MAX);
+    buf_init(&items.array, PACKED_BYTES_MAX);
+    encoding->read(&items, rdb_type);
+    buf_release(&items.key);
+    buf_release(&items.content);
+    buf_release(&items.array);
+}

@@ -1,0 +1,196 @@
+"""Moving data between a real Redis server and Brusio: DUMP, RESTORE, RDB files and redis:// URLs."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import typing
+
+import redis  # type: ignore[import]
+
+import cluster
+import ports
+import test_redis
+
+PASSWORD = "p@ss"
+LARGE = 2500  # more than two chunks
+EXPIRY_MS = 4_000_000_000_123
+ELEMENTS = [0, 127, 128, -1, 4095, -4096, 30000, -8_000_000, 2**31 - 1, -(2**63), b"", b"007", b"\0\xff",
+            b"a" * 63, b"b" * 64, b"c" * 4096, b"d" * 16378]
+
+
+def fill_stream(client: redis.Redis, size: int) -> None:
+    pipeline = client.pipeline(transaction=False)
+    for number in range(1, size):
+        pipeline.xadd("stream", {"n": str(number)} if number % 5 else {"a": "x" * 70, "b": ""}, id=f"{number}-{number % 3}")
+    pipeline.xdel("stream", "2-2")
+    for group in ("busy", "idle"):
+        pipeline.xgroup_create("stream", group, id="0")
+    for consumer in ("one", "two"):
+        pipeline.xreadgroup("busy", consumer, {"stream": ">"}, count=3)
+    pipeline.xack("stream", "busy", "3-0")
+    pipeline.xgroup_create("empty stream", "group", mkstream=True)
+    pipeline.execute()
+
+
+def fill(client: redis.Redis, size: int) -> None:
+    """Creates each type in its compact and in its general encoding."""
+    client.mset({"number": -70000, "compressed": "ab" * 500, "": "empty key", "k" * 5000: "long key"})
+    client.rpush("list", *ELEMENTS, *range(size))
+    client.sadd("set", *ELEMENTS, *range(size))
+    client.sadd("small set", "a", 1)
+    for bits in (8, 20, 40):
+        client.sadd(f"integers {bits}", -(2**bits), 1)
+    client.hset("small hash", mapping={"a": 1, "": "", 5: "b"})
+    client.hset("hash", mapping={number: ELEMENTS[number % 14] for number in range(size)})
+    client.zadd("small zset", {"a": -1.5, "b": 3, "c": float("inf"), 7: 0.1})
+    client.zadd("zset", {"m" * 70: float("-inf"), **{str(number): number / 7 - 9 for number in range(size)}})
+    fill_stream(client, size)
+    for key in ("number", "zset"):
+        client.pexpireat(key, EXPIRY_MS)
+
+
+def read_stream(client: redis.Redis, key: bytes) -> typing.Any:
+    groups = [(group["name"], group["last-delivered-id"], group["consumers"],
+               [(pending["message_id"], pending["consumer"], pending["times_delivered"])
+                for pending in client.xpending_range(key, group["name"], "-", "+", 100)])
+              for group in client.xinfo_groups(key)]
+    info = client.xinfo_stream(key)
+    return client.xrange(key), groups, info["last-generated-id"], info["entries-added"], info["max-deleted-entry-id"]
+
+
+def contents(client: redis.Redis) -> dict[bytes, typing.Any]:
+    readers: dict[bytes, typing.Callable[[bytes], typing.Any]] = {
+        b"string": client.get, b"list": lambda key: client.lrange(key, 0, -1), b"set": client.smembers,
+        b"hash": client.hgetall, b"zset": lambda key: client.zrange(key, 0, -1, withscores=True),
+        b"stream": lambda key: read_stream(client, key)}
+    return {key: (readers[client.type(key)](key), client.execute_command("PEXPIRETIME", key)) for key in client.keys()}
+
+
+def copy_keys(source: redis.Redis, target: redis.Redis) -> None:
+    for key in source.keys():
+        expiry_ms = max(source.execute_command("PEXPIRETIME", key), 0)
+        target.restore(key, expiry_ms, source.dump(key), replace=True, absttl=True)
+
+
+def unchecked(value: bytes) -> bytes:
+    """Returns a DUMP payload without a checksum."""
+    return value + b"\x09" + bytes(9)
+
+
+class MigrationTest(test_redis.RedisTest):
+    NODES = 1
+    cluster: cluster.Cluster
+
+    def setUp(self) -> None:
+        # One binary acts according to the name that it is run as. Debian's redis-tools has it under the second name.
+        program = shutil.which("redis-server") or shutil.which("redis-check-rdb")
+        if program is None:
+            self.skipTest("Redis is not installed: run tools/install-deps test")
+        self.source_port = ports.free(1)[0]
+        self.scratch = tempfile.mkdtemp(prefix="brusio-redis-")
+        self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
+        server = subprocess.Popen(["redis-server", "--port", str(self.source_port), "--bind", "127.0.0.1",
+                                   "--save", "", "--dir", self.scratch, "--requirepass", PASSWORD,
+                                   "--repl-diskless-sync-delay", "0", "--sanitize-dump-payload", "yes"],
+                                  executable=program, stdout=subprocess.DEVNULL)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        cluster.wait_for("redis-server listens", lambda: not ports.is_free(self.source_port))
+        self.url = f"redis://:p%40ss@127.0.0.1:{self.source_port}"
+        self.source, self.target = self.clients(0)
+        self.target.flushall()
+
+    def clients(self, database: int) -> tuple[redis.Redis, redis.Redis]:
+        source = redis.Redis(port=self.source_port, password=PASSWORD, db=database)
+        target = redis.Redis(port=self.port(1), password=self.cluster.token, db=database)
+        self.addCleanup(source.close)
+        self.addCleanup(target.close)
+        return source, target
+
+    def save(self) -> str:
+        self.source.save()
+        return os.path.join(self.scratch, "dump.rdb")
+
+    def test_dump_and_restore_work_in_both_directions(self) -> None:
+        fill(self.source, 600)
+        expected = contents(self.source)
+        copy_keys(self.source, self.target)
+        self.assertEqual(contents(self.target), expected)
+        self.source.flushall()
+        copy_keys(self.target, self.source)
+        self.assertEqual(contents(self.source), expected)
+
+    def test_a_refused_restore_changes_nothing(self) -> None:
+        self.target.set("key", "old")
+        self.source.rpush("large", *[b"x" * (7 << 20)] * 5)
+        for payload in (unchecked(b"\x01\x02\x01a"), unchecked(b"\x02\x00"), unchecked(b"\x02\x02\x01a\x01a"),
+                        self.source.dump("large")):
+            with self.assertRaises(redis.ResponseError):
+                self.target.restore("key", 0, payload, replace=True)
+            self.assertEqual(self.target.get("key"), b"old")
+
+    def test_an_rdb_file_is_imported_with_its_databases(self) -> None:
+        fill(self.source, LARGE)
+        source, target = self.clients(3)
+        source.rpush("list", "third")
+        path, count = self.save(), self.source.dbsize() + 1
+        self.assertIn(f"would import {count} keys", self.cluster.succeed("import", path, "--dry-run").output)
+        self.assertEqual(self.target.dbsize(), 0)
+        report = self.cluster.succeed("--json", "import", path).json()
+        self.assertEqual((report["keys"], report["warnings"]), (count, []))
+        self.assertEqual(report["databases"][1], {"database": 3, "keyspace": "db3"})
+        self.assertEqual(contents(self.target), contents(self.source))
+        self.assertEqual(contents(target), contents(source))
+
+    def test_an_import_names_what_it_skips(self) -> None:
+        self.source.mset({"kept": 1, "huge": b"x" * (9 << 20), "k" * 70000: 1})
+        self.source.rpush("huge element", *range(LARGE), b"x" * (9 << 20))
+        self.source.execute_command("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)")
+        self.clients(2)[0].set("elsewhere", 1)
+        report = self.cluster.succeed("--json", "import", "-", "--keyspace", "default",
+                                      standard_input=pathlib.Path(self.save()).read_bytes()).json()
+        self.assertEqual(sorted((warning["code"], warning.get("key", "")) for warning in report["warnings"]),
+                         [("function", ""), ("long_key", ""), ("other_database", ""), ("too_large", "huge"),
+                          ("too_large", "huge element")])
+        self.assertEqual((report["keys"], self.target.keys()), (1, [b"kept"]))
+
+    def test_a_damaged_file_changes_nothing(self) -> None:
+        self.source.mset({"a": "value", "b": "other"})
+        saved = pathlib.Path(self.save()).read_bytes()
+        for damaged, message in ((saved[:-12], "truncated"), (saved.replace(b"value", b"valve"), "checksum"),
+                                 (saved + b"*1\r\n", "append-only file")):
+            ran = self.cluster.command("import", "-", standard_input=damaged)
+            self.assertEqual((ran.status != 0, message in ran.errors, self.target.dbsize()), (True, True, 0), ran)
+
+    def test_a_running_server_is_imported(self) -> None:
+        fill(self.source, 20)
+        for diskless in ("yes", "no"):
+            self.source.config_set("repl-diskless-sync", diskless)
+            self.target.flushall()
+            self.cluster.succeed("import", self.url)
+            self.assertEqual(contents(self.target), contents(self.source))
+
+    def test_a_url_selects_a_database(self) -> None:
+        self.source.set("zero", 0)
+        self.clients(5)[0].set("five", 5)
+        self.cluster.succeed("import", f"redis://127.0.0.1:{self.source_port}/5", "--keyspace", "default",
+                             environment={"REDISCLI_AUTH": PASSWORD})
+        self.assertEqual(self.target.keys(), [b"five"])
+
+    def test_a_refusal_by_the_server_is_explained(self) -> None:
+        self.source.execute_command("ACL", "SETUSER", "reader", "on", ">secret", "+@read")
+        for login, message in (("", "needs a password"), (":secret@", "rejected"), ("reader:secret@", "RDB files")):
+            ran = self.cluster.command("import", f"redis://{login}127.0.0.1:{self.source_port}",
+                                       environment={"REDISCLI_AUTH": ""})
+            self.assertEqual((ran.status != 0, message in ran.errors, "secret" in ran.errors), (True, True, False), ran)
+
+    def test_an_export_names_what_it_skips(self) -> None:
+        self.target.mset({"kept": 1, "": 1, "k" * 5000: 1})
+        self.target.rpush("queue", "job")
+        ran = self.cluster.succeed("export", "-")
+        self.assertEqual(ran.output, '{"key":"kept","value":"1"}\n')
+        for message in ('"queue": the value is not a string', "the key is empty", 'k...": the key exceeds',
+                        "skipped 3 keys"):
+            self.assertIn(message, ran.errors)
