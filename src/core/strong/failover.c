@@ -7,10 +7,12 @@
 
 enum { ASK_AGAIN_US = 30 * 1000 };
 
-#define FOR_EACH_SHARD(shard, strong)                                                              \
-    for (struct shard *shard = LIST_ITEM((strong)->shards.all.next, struct shard, link);           \
-         &shard->link != &(strong)->shards.all;                                                    \
-         shard = LIST_ITEM(shard->link.next, struct shard, link))
+// Returns the shard after `shard`, or the first one if `shard` is NULL. Returns NULL at the end.
+static struct shard *next_shard(const struct strong *strong, const struct shard *shard)
+{
+    struct list *link = shard != NULL ? shard->link.next : strong->shards.all.next;
+    return link != &strong->shards.all ? LIST_ITEM(link, struct shard, link) : NULL;
+}
 
 static void start_batches(struct strong *strong, struct effects *effects, struct shard *shard)
 {
@@ -29,9 +31,9 @@ static void start_batches(struct strong *strong, struct effects *effects, struct
 
 static void finish(struct strong *strong, struct effects *effects)
 {
-    FOR_EACH_SHARD(shard, strong)
-    if (shard->is_primary)
-        start_batches(strong, effects, shard);
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;)
+        if (shard->is_primary)
+            start_batches(strong, effects, shard);
     strong->ready = true;
     strong->wants_changed = true;
     strong->waiting.may_proceed = true;
@@ -69,17 +71,17 @@ void failover_on_tail_want(struct strong *strong, struct effects *effects, node_
         parcels_has_kind(effects->parcels, strong_store(strong, from), MESSAGE_TAIL))
         return;
     struct buf *bytes = strong_scratch(strong);
-    FOR_EACH_SHARD(shard, strong)
-    for (struct list *link = shard->receipts.next;
-         shard->set->primary == from && link != &shard->receipts; link = link->next)
-        receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;)
+        for (struct list *link = shard->receipts.next;
+             shard->set->primary == from && link != &shard->receipts; link = link->next)
+            receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
     size_t split = bytes->length;
-    FOR_EACH_SHARD(shard, strong)
-    for (struct list *link = shard->entries.next;
-         shard->set->primary == from && link != &shard->entries; link = link->next) {
-        const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
-        tail_encode_write(bytes, &entry->write, entry->encoded);
-    }
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;)
+        for (struct list *link = shard->entries.next;
+             shard->set->primary == from && link != &shard->entries; link = link->next) {
+            const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+            tail_encode_write(bytes, &entry->write, entry->encoded);
+        }
     struct cursor parts = cursor_of(buf_slice(bytes));
     struct message message = {.kind = MESSAGE_TAIL, .tail.receipts = cursor_bytes(&parts, split)};
     message.tail.writes = cursor_bytes(&parts, cursor_left(&parts));
@@ -129,10 +131,10 @@ static void merge_receipts(struct strong *strong, struct effects *effects, struc
         if (shard != NULL)
             strong_add_receipt(strong, shard, &data, 1);
     }
-    FOR_EACH_SHARD(shard, strong)
-    if (shard->is_primary)
-        receipts_persist(&strong->intents, effects, strong_gateway(strong), &shard->receipts,
-                         shard->receipts.next);
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;)
+        if (shard->is_primary)
+            receipts_persist(&strong->intents, effects, strong_gateway(strong), &shard->receipts,
+                             shard->receipts.next);
 }
 
 void failover_on_tail(struct strong *strong, struct effects *effects, node_id from,
@@ -145,9 +147,9 @@ void failover_on_tail(struct strong *strong, struct effects *effects, node_id fr
     while (cursor_left(&in) > 0 && tail_decode_write(&in, &write))
         merge_write(strong, effects, &write);
     merge_receipts(strong, effects, tail->receipts);
-    FOR_EACH_SHARD(shard, strong)
-    if (shard->intent.length > 0)
-        shard_finish_batch(strong, effects, shard, 1, false, &shard->receipts);
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;)
+        if (shard->intent.length > 0)
+            shard_finish_batch(strong, effects, shard, 1, false, &shard->receipts);
     strong->takeover_wanted &= ~node_bit(from);
     if (strong->takeover_wanted == 0)
         finish(strong, effects);
@@ -165,8 +167,7 @@ static node_set uninformed_followers(const struct shard *shard)
 bool failover_is_drained(struct strong *strong, struct effects *effects, bool may_ask)
 {
     bool is_drained = strong->ready && strong->tail.uncommitted == 0;
-    FOR_EACH_SHARD(shard, strong)
-    {
+    for (struct shard *shard = NULL; (shard = next_shard(strong, shard)) != NULL;) {
         node_set uninformed = shard->is_primary && strong->ready ? uninformed_followers(shard) : 0;
         is_drained = is_drained && uninformed == 0;
         if (may_ask && uninformed != 0)
