@@ -17,9 +17,9 @@ foreach(name bench_cluster bench_growth)
 endforeach()
 
 # What report.py has servers of several makes do.
-add_executable(drive drive.c answers.c load.c measure.c workload.c)
+add_executable(drive drive.c answers.c batch.c load.c measure.c workload.c)
 set_target_properties(drive PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
-target_link_libraries(drive PRIVATE base)
+target_link_libraries(drive PRIVATE base m)
 add_dependencies(benches drive)
 
 add_executable(bare_http bare_http.c)

@@ -23,17 +23,41 @@ def side(name: str, load: str, reads: bool = False, depth: int = 1) -> servers.S
 
 INTERVAL = "brusio, interval"
 COMMIT = "brusio, commit"
+ZIPF = 0
+
+
+def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsync: bool = False,
+          connections: int = servers.CONNECTIONS) -> Case:
+    """Returns a case from batch.c. Redis gets one WAIT per pipeline."""
+    pair = (COMMIT, "Redis, synced") if fsync else (INTERVAL, "Redis")
+    return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{waits}", commands=commands,
+                                    connections=connections) for waits, group in enumerate(pair)])
+
+
 CASES = [
     Case("read", [side(INTERVAL, "redis-get", True), side("Redis", "redis-get", True)]),
     Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side("Redis", "redis-get", True, 16)]),
     Case("replicated write", [side(INTERVAL, "redis-set"), side("Redis", "redis-set-wait")]),
-    Case("replicated write, pipeline of 16",
-         [side(INTERVAL, "redis-set", False, 16), side("Redis", "redis-set-wait", False, 16)]),
+    batch("replicated write, pipeline of 16", "set", 16),
+    batch("pipeline of 16, Zipf keys", "set", 16, ZIPF),
+    batch("pipeline of 16, 10 keys", "set", 16, 10),
+    batch("pipeline of 16, half reads", "half", 16),
     Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("Redis, synced", "redis-set-wait")]),
     Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
+    batch("fsync, pipeline of 16, Zipf keys", "set", 16, ZIPF, fsync=True),
+    batch("fsync, one client", "set", fsync=True, connections=1),
+    batch("fsync, one client, 100 mixed", "half", 100, fsync=True, connections=1),
     Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side("Redis", "redis-mixed")]),
     Case("linearizable read", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)]),
     Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")]),
+    batch("LPUSH and LPOP, one key", "list"),
+    batch("HSET, one key", "hset"),
+    batch("SADD, one key", "sadd"),
+    batch("XADD, one key", "xadd"),
+    batch("ZADD, one key", "zadd"),
+    batch("rate-limiter script", "limit"),
+    batch("write of 16 KB", "wide", keys=5000),
+    batch("small writes beside 8 MB ones", "large"),
 ]
 
 
@@ -42,7 +66,7 @@ def run_case(bench: servers.Bench, case: Case, rounds: int, seconds: float) -> l
     results: list[list[Result]] = [[] for _ in case.sides]
     counts = [0] * len(case.sides)
     for place, each in enumerate(case.sides):
-        trial = bench.drive(bench.servers(each.servers), each, 2000 * each.depth)
+        trial = bench.drive(bench.servers(each.servers), each, 2000 * each.depth * min(each.commands, 16))
         counts[place] = max(2000, int(trial["per_second"] * seconds))
     for _ in range(rounds):
         for place, each in enumerate(case.sides):

@@ -2,9 +2,11 @@
 //
 //   drive WHAT PORTS CONNECTIONS DEPTH OPERATIONS KEYS VALUE_BYTES PER_SECOND [TOKEN]
 //
-// WHAT names a workload in the table below. PORTS is a comma-separated list. DEPTH is the pipeline
-// depth per connection. A PER_SECOND of 0 means no rate limit. TOKEN authenticates the requests.
+// WHAT names a workload in the table below or in batch.h. PORTS is a comma-separated list. DEPTH is
+// the pipeline depth per connection. A PER_SECOND of 0 means no rate limit. TOKEN authenticates the
+// requests.
 #include "base/check.h"
+#include "batch.h"
 #include "load.h"
 #include "measure.h"
 #include "workload.h"
@@ -75,7 +77,13 @@ int main(int argc, char **argv)
     static struct load load;
     static struct workload workload;
     uint16_t ports[PORTS_MAX];
+    struct batch batch;
+    struct sort batched = {.next = batch_next, .read = answer_read_resp};
     const struct sort *sort = argc >= ARGUMENTS ? sort_of(argv[1]) : NULL;
+    if (argc >= ARGUMENTS && batch_init(&batch, &workload, argv[1])) {
+        batched.answers = batch.commands + batch.waits;
+        sort = &batched;
+    }
     size_t port_count = sort != NULL ? read_ports(argv[2], ports) : 0;
     if (port_count == 0) {
         fprintf(stderr, "usage: drive WHAT PORTS CONNECTIONS DEPTH OPERATIONS KEYS VALUE_BYTES "
@@ -92,7 +100,7 @@ int main(int argc, char **argv)
     struct load_plan plan = {.operations = strtoull(argv[5], NULL, 10),
                              .per_second = strtod(argv[8], NULL),
                              .next = sort->next,
-                             .context = &workload};
+                             .context = sort == &batched ? (void *)&batch : &workload};
     struct load_result result;
     struct errmsg detail = {""};
     workload_init(&workload, now_ns(), strtoull(argv[6], NULL, 10), token);

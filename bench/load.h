@@ -20,7 +20,7 @@
 enum {
     LOAD_CONNECTIONS_MAX = 256,
     LOAD_DEPTH_MAX = 64,
-    LOAD_REQUEST_BYTES_MAX = (1 << 20) + 2048,
+    LOAD_REQUEST_BYTES_MAX = (8 << 20) + 2048,
     LOAD_ANSWER_BYTES_MAX = 32 << 10, // for all pending replies of a connection
 };
 

@@ -58,6 +58,8 @@ class Side:
     load: str
     reads: bool = False  # requests may go to any server of the group
     depth: int = 1
+    commands: int = 1  # per operation
+    connections: int = CONNECTIONS
 
 
 def free_ports(count: int) -> list[int]:
@@ -228,10 +230,12 @@ class Bench:
               per_second: float = 0) -> dict[str, float]:
         ports = servers.ports[side.load.partition("-")[0]]
         command = [self.drive_path, side.load, ",".join(map(str, ports if side.reads else ports[:1])),
-                   str(CONNECTIONS), str(side.depth), str(operations), str(KEYS), str(value_bytes), str(per_second)]
+                   str(side.connections), str(side.depth), str(max(1, operations // side.commands)), str(KEYS),
+                   str(value_bytes), str(per_second)]
         worked = servers.cpu_seconds()
         output = subprocess.run(on_processors(LOADING, command + ([servers.token] if servers.token else [])),
                                 check=True, stdout=subprocess.PIPE).stdout
         result: dict[str, float] = json.loads(output)
+        result["per_second"] *= side.commands
         result["cpu_us"] = (servers.cpu_seconds() - worked) * 1e6 / operations
         return result

@@ -1,0 +1,175 @@
+#include "batch.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdlib.h>
+
+enum {
+    WIDE_BYTES = 16000,
+    LARGE_BYTES = 8 * 1000 * 1000,
+    LARGE_ONE_IN = 10000,
+    FRACTION_STEPS = 1 << 30,
+    COMMANDS_MAX = 100
+};
+
+struct batch_kind {
+    const char *name;
+    void (*append)(struct batch *batch, struct buf *out);
+};
+
+// The logarithm of a Zipf-distributed rank with exponent 1 is close to uniform.
+static uint64_t choose(struct batch *batch)
+{
+    struct workload *workload = batch->workload;
+    if (batch->keys != 0)
+        return rng_below(&workload->rng, batch->keys);
+    double fraction = (double)rng_below(&workload->rng, FRACTION_STEPS) / FRACTION_STEPS;
+    return (uint64_t)pow((double)workload->keys, fraction) - 1;
+}
+
+// Appends an array header and the first arguments, which are separated by spaces in `words`.
+static void begin(struct buf *out, unsigned count, const char *words)
+{
+    buf_append_format(out, "*%u\r\n", count);
+    while (*words != '\0') {
+        size_t length = strcspn(words, " ");
+        buf_append_format(out, "$%zu\r\n%.*s\r\n", length, (int)length, words);
+        words += length + (words[length] == ' ');
+    }
+}
+
+static void add_name(struct batch *batch, struct buf *out, const char *prefix)
+{
+    buf_append_format(out, "$%zu\r\n%s%08" PRIu64 "\r\n", strlen(prefix) + 8, prefix,
+                      choose(batch));
+}
+
+static void add_value(const struct batch *batch, struct buf *out, size_t length)
+{
+    buf_append_format(out, "$%zu\r\n", length);
+    while (length > 0) {
+        size_t part = length < WORKLOAD_VALUE_BYTES_MAX ? length : WORKLOAD_VALUE_BYTES_MAX;
+        buf_append_slice(out, slice_of(batch->workload->value, part));
+        length -= part;
+    }
+    buf_append_slice(out, slice_of_text("\r\n"));
+}
+
+static void set(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "SET");
+    add_name(batch, out, "key-");
+    add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void half_reads(struct batch *batch, struct buf *out)
+{
+    if (rng_below(&batch->workload->rng, 2) == 0) {
+        set(batch, out);
+        return;
+    }
+    begin(out, 2, "GET");
+    add_name(batch, out, "key-");
+}
+
+static void set_wide(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "SET");
+    add_name(batch, out, "wide-");
+    add_value(batch, out, WIDE_BYTES);
+}
+
+static void set_beside_large(struct batch *batch, struct buf *out)
+{
+    if (batch->sent % LARGE_ONE_IN != 0) {
+        set(batch, out);
+        return;
+    }
+    begin(out, 3, "SET large");
+    add_value(batch, out, LARGE_BYTES);
+}
+
+static void push_or_pop(struct batch *batch, struct buf *out)
+{
+    if (batch->sent % 2 == 1) {
+        begin(out, 2, "LPOP list");
+        return;
+    }
+    begin(out, 3, "LPUSH list");
+    add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void hset(struct batch *batch, struct buf *out)
+{
+    begin(out, 4, "HSET hash");
+    add_name(batch, out, "field-");
+    add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void sadd(struct batch *batch, struct buf *out)
+{
+    begin(out, 3, "SADD set");
+    add_name(batch, out, "member-");
+}
+
+static void xadd(struct batch *batch, struct buf *out)
+{
+    begin(out, 5, "XADD stream * field");
+    add_value(batch, out, WORKLOAD_VALUE_BYTES);
+}
+
+static void zadd(struct batch *batch, struct buf *out)
+{
+    begin(out, 4, "ZADD scores");
+    add_name(batch, out, "");
+    add_name(batch, out, "member-");
+}
+
+static void limit_rate(struct batch *batch, struct buf *out)
+{
+    static const char SCRIPT[] = "local n = redis.call('INCR', KEYS[1]) "
+                                 "if n == 1 then redis.call('EXPIRE', KEYS[1], 60) end return n";
+    begin(out, 4, "EVAL");
+    buf_append_format(out, "$%zu\r\n%s\r\n$1\r\n1\r\n", strlen(SCRIPT), SCRIPT);
+    add_name(batch, out, "limit-");
+}
+
+static const struct batch_kind KINDS[] = {
+    {"set", set},          {"half", half_reads}, {"wide", set_wide}, {"large", set_beside_large},
+    {"list", push_or_pop}, {"hset", hset},       {"sadd", sadd},     {"xadd", xadd},
+    {"zadd", zadd},        {"limit", limit_rate}};
+
+bool batch_init(struct batch *batch, struct workload *workload, const char *name)
+{
+    if (strncmp(name, BATCH_PREFIX, strlen(BATCH_PREFIX)) != 0)
+        return false;
+    name += strlen(BATCH_PREFIX);
+    size_t length = strcspn(name, ":");
+    uint64_t numbers[3];
+    const char *rest = name + length;
+    for (size_t i = 0; i < 3; i++) {
+        char *end;
+        if (*rest != ':')
+            return false;
+        numbers[i] = strtoull(rest + 1, &end, 10);
+        rest = end;
+    }
+    *batch = (struct batch){.workload = workload,
+                            .commands = (unsigned)numbers[0],
+                            .keys = numbers[1],
+                            .waits = numbers[2] != 0};
+    for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++)
+        if (slice_equal(slice_of(name, length), slice_of_text(KINDS[i].name)))
+            batch->kind = &KINDS[i];
+    return batch->kind != NULL && *rest == '\0' && numbers[0] > 0 && numbers[0] <= COMMANDS_MAX &&
+           batch->keys <= WORKLOAD_KEYS_MAX;
+}
+
+void batch_next(void *context, struct buf *out)
+{
+    struct batch *batch = context;
+    for (unsigned i = 0; i < batch->commands; i++, batch->sent++)
+        batch->kind->append(batch, out);
+    if (batch->waits)
+        begin(out, 3, "WAIT 2 0");
+}

@@ -1,0 +1,27 @@
+// Redis workloads in which one operation is a whole pipeline. A replicated Redis then needs only
+// one WAIT per pipeline, which is the cheapest way to get acknowledged replication from it.
+#ifndef BRUSIO_BENCH_BATCH_H
+#define BRUSIO_BENCH_BATCH_H
+
+#include "workload.h"
+
+#define BATCH_PREFIX "redis-batch:"
+
+struct batch_kind;
+
+struct batch {
+    struct workload *workload;
+    const struct batch_kind *kind;
+    unsigned commands; // per pipeline
+    uint64_t keys;     // chosen uniformly; 0 means all keys, with a Zipf distribution
+    bool waits;
+    uint64_t sent;
+};
+
+// Parses BATCH_PREFIX "KIND:COMMANDS:KEYS:WAITS". Returns false if `name` has another form.
+bool batch_init(struct batch *batch, struct workload *workload, const char *name);
+
+// A load_next with a batch as its context. It causes `commands` replies, and one more if `waits`.
+void batch_next(void *context, struct buf *out);
+
+#endif
