@@ -23,7 +23,8 @@ ELEMENTS = [0, 127, 128, -1, 4095, -4096, 30000, -8_000_000, 2**31 - 1, -(2**63)
 def fill_stream(client: redis.Redis, size: int) -> None:
     pipeline = client.pipeline(transaction=False)
     for number in range(1, size):
-        pipeline.xadd("stream", {"n": str(number)} if number % 5 else {"a": "x" * 70, "b": ""}, id=f"{number}-{number % 3}")
+        fields = {"n": str(number)} if number % 5 else {"a": "x" * 70, "b": ""}
+        pipeline.xadd("stream", fields, id=f"{number}-{number % 3}")
     pipeline.xdel("stream", "2-2")
     for group in ("busy", "idle"):
         pipeline.xgroup_create("stream", group, id="0")
