@@ -1,4 +1,4 @@
-// Replication of one shard in ordered batches. The server does not implement this protocol yet.
+// Replication of one shard in ordered batches.
 //
 // A shard is the set of slots that share a replica set in one epoch. A node's tail is the newest
 // record of each key that the node does not know to be committed. The protocol has these rules:

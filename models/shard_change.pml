@@ -1,5 +1,5 @@
 // Two slots whose shards change: they part, they rejoin, or they are upgraded from per-key
-// replication. The server does not implement this protocol yet.
+// replication.
 //
 // Slots form one shard in an epoch if they have the same in-sync set and the same primary. Each
 // shard follows rules A to G of shard.pml. A transaction may span both slots only while they are

@@ -1,5 +1,4 @@
-// Stored replies: a gateway retries or cancels a pop across failovers. The server does not implement
-// this protocol yet.
+// Stored replies: a gateway retries or cancels a pop across failovers.
 //
 // One shard follows rules A to G of shard.pml. That model shows that a store is always the state
 // after some transaction, so a store is a single value here. The model adds these rules:
