@@ -102,6 +102,18 @@ static bool is_placed(const struct keyspace *keyspace, const struct change *chan
            (!change->sets_primaries || keyspace->primaries == change->primaries);
 }
 
+// A change of strategy is complete only when the slots have parted (rule 43). Until then, other
+// changes wait, unless they restore the single primary. Two pending changes would otherwise replace
+// each other in every map, and no epoch would last long enough for the primary to let the slots
+// part.
+static bool awaits_parting(const struct keyspace *keyspace, const struct change *change)
+{
+    enum primaries primaries = change->sets_primaries ? change->primaries : keyspace->primaries;
+    return change->kind == CHANGE_STRATEGY && keyspace->together &&
+           !keyspace_has_one_primary(keyspace) &&
+           (change->strategy != STRATEGY_FULL || primaries != PRIMARIES_ONE);
+}
+
 static void set_options(struct cluster_map *map, const struct change *change,
                         struct progress *progress)
 {
@@ -109,7 +121,8 @@ static void set_options(struct cluster_map *map, const struct change *change,
     struct keyspace *keyspace = &map->keyspaces[index].keyspace;
     bool is_set = change->kind == CHANGE_MIN_IN_SYNC ? keyspace->min_in_sync == change->min_in_sync
                                                      : is_placed(keyspace, change);
-    if (is_set || (progress->changed_keyspaces >> index & 1) != 0)
+    if (is_set || awaits_parting(keyspace, change) ||
+        (progress->changed_keyspaces >> index & 1) != 0)
         return;
     progress->changed_keyspaces |= UINT64_C(1) << index;
     progress->changed = true;

@@ -352,6 +352,39 @@ TEST_WITH(test_next_map__one_primary_moves_with_all_slots, map_walk_open, map_wa
     assert_int_equal(only_primary(walk), NODE_NONE);
 }
 
+TEST_WITH(test_next_map__competing_strategies_wait_until_the_slots_have_parted, map_walk_open,
+          map_walk_close)
+{
+    struct map_walk *walk = *state;
+    const struct keyspace *keyspace = &walk->map.keyspaces[0].keyspace;
+    const struct change one = {.kind = CHANGE_STRATEGY,
+                               .strategy = STRATEGY_FULL,
+                               .sets_primaries = true,
+                               .primaries = PRIMARIES_ONE};
+    const struct change first = {
+        .kind = CHANGE_STRATEGY, .strategy = STRATEGY_CONSISTENT, .replication_factor = 1};
+    const struct change second = {
+        .kind = CHANGE_STRATEGY, .strategy = STRATEGY_CONSISTENT, .replication_factor = 2};
+    map_walk_first(walk, STRATEGY_FULL, 1);
+    map_walk_grow(walk, 3);
+    for (unsigned i = 0; i < walk->map.node_count; i++)
+        walk->map.nodes[i].level = LEVEL_TRANSACTIONS;
+    change(walk, one);
+    map_walk_to_rest(walk);
+    change(walk, first);
+    assert_false(map_walk_change(walk, &second));
+    // A return to a single primary does not wait.
+    change(walk, one);
+    assert_true(next_map_satisfies(&walk->map, &one));
+    change(walk, first);
+    wants_clear(&walk->wants);
+    wants_add_part(&walk->wants, keyspace->id);
+    assert_true(map_walk_step(walk));
+    assert_true(next_map_satisfies(&walk->map, &first));
+    change(walk, second);
+    assert_true(next_map_satisfies(&walk->map, &second));
+}
+
 TEST_WITH(test_next_map__slots_that_are_together_part_when_they_may, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
