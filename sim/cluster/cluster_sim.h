@@ -27,6 +27,7 @@ struct cluster_sim {
     // The first node runs a release before LEVEL_SHARDS until it restarts.
     bool upgrades;
     uint32_t sync_range_items; // 0: the default
+    uint32_t page_entries_max; // of collections; 0: the default
     struct delay sync;
     int32_t rate_ppm_max;      // how far new clocks run fast or slow
     bool steady;               // data stores are of durability `interval`

@@ -313,6 +313,7 @@ static enum err open_host(struct sim_node *node)
         .primaries = cluster->primaries,
         .level_max = first && cluster->upgrades ? LEVEL_RESTORES : 0,
         .sync_range_items = cluster->sync_range_items,
+        .page_entries_max = cluster->page_entries_max,
         .repair_delay_ms = cluster->repair_delay_ms,
         .claim = store_sim_is_suspect(node->data) ? CLAIM_SUSPECT : CLAIM_WHOLE,
         .seed = rng_u64(&cluster->rng),

@@ -152,6 +152,7 @@ static const struct sim_command strong_command = {
     .usage =
         "Usage: brusio-sim strong --seeds A..B [--jobs J] [--coverage] [--verbose]\n"
         "       brusio-sim strong --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "       brusio-sim commands      (see brusio-sim commands --help)\n"
         "       brusio-sim optimistic    (see brusio-sim optimistic --help)\n"
         "       brusio-sim check FILE    (see brusio-sim check --help)\n"
         "       brusio-sim liveness      (see brusio-sim liveness --help)\n"
@@ -168,6 +169,22 @@ static const struct sim_command strong_command = {
         "transactions must be strictly serializable.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed, or --coverage found an event that\n"
              "never occurred; 2 usage error.\n",
+    .options = specs,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command commands_command = {
+    .name = "commands",
+    .usage =
+        "Usage: brusio-sim commands --seeds A..B [--jobs J] [--verbose]\n"
+        "       brusio-sim commands --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
+        "\n"
+        "Runs clusters like `brusio-sim strong`, with the same faults, but clients send Redis\n"
+        "commands: transactions and pipelines on all data types, Lua scripts, FLUSHDB and blocking\n"
+        "pops. The transactions must be strictly serializable, take effect at most once, and return\n"
+        "the replies of a naive model. At the end, all replicas must be equal and well formed.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,
     .take = take,
@@ -193,6 +210,13 @@ static const struct sim_command optimistic_command = {
     .option_count = OPTION_COUNT,
     .take = take,
 };
+
+static const struct sim_command *command_of(const struct strong_run_setting *setting)
+{
+    if (setting->optimistic)
+        return &optimistic_command;
+    return setting->commands ? &commands_command : &strong_command;
+}
 
 // --- what is printed
 
@@ -230,7 +254,7 @@ static void print_only(uint64_t kinds)
 
 static void print_command(const struct strong_run_setting *setting, uint64_t seed)
 {
-    printf("brusio-sim %s --seeds %" PRIu64, setting->optimistic ? "optimistic" : "strong", seed);
+    printf("brusio-sim %s --seeds %" PRIu64, command_of(setting)->name, seed);
     if (setting->nodes > 0)
         printf(" --nodes %u", setting->nodes);
     if (setting->steps != STRONG_RUN_STEPS_DEFAULT)
@@ -329,8 +353,9 @@ static enum sim_reading read_options(int count, char **arguments, struct options
                                       [OPTION_STEPS] = STRONG_RUN_STEPS_DEFAULT,
                                       [OPTION_ROUNDS] = FAULT_ROUNDS_MAX};
     bool optimistic = strcmp(arguments[0], optimistic_command.name) == 0;
-    const struct sim_command *command = optimistic ? &optimistic_command : &strong_command;
-    *out = (struct options){.setting = {.seed = 1, .optimistic = optimistic}};
+    bool commands = strcmp(arguments[0], commands_command.name) == 0;
+    *out = (struct options){.setting = {.seed = 1, .optimistic = optimistic, .commands = commands}};
+    const struct sim_command *command = command_of(&out->setting);
     enum sim_reading reading = sim_command_read(command, count, arguments, numbers, out);
     if (reading != SIM_READ)
         return reading;
@@ -351,6 +376,8 @@ static enum sim_reading read_options(int count, char **arguments, struct options
     if (optimistic && (out->coverage || out->setting.nodes > MEMBERS_MOST))
         return sim_command_refuse(command,
                                   "optimistic runs allow at most 12 nodes and no --coverage");
+    if (commands && out->coverage)
+        return sim_command_refuse(command, "--coverage applies only to `brusio-sim strong`");
     return SIM_READ;
 }
 
@@ -372,10 +399,10 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         int (*run)(int count, char **arguments); // the name is the first argument
-    } commands[] = {{"strong", run_cluster}, {"optimistic", run_cluster},
-                    {"--help", run_cluster}, {"check", sim_check},
-                    {"sync", sim_sync},      {"epidemic", sim_epidemic},
-                    {"guests", sim_guests},  {"liveness", sim_liveness}};
+    } commands[] = {
+        {"strong", run_cluster}, {"optimistic", run_cluster}, {"--help", run_cluster},
+        {"check", sim_check},    {"sync", sim_sync},          {"epidemic", sim_epidemic},
+        {"guests", sim_guests},  {"liveness", sim_liveness},  {"commands", run_cluster}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

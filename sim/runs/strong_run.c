@@ -1,6 +1,7 @@
 #include "sim/runs/strong_run.h"
 
 #include "base/check.h"
+#include "sim/runs/command_load.h"
 #include "sim/runs/end_checks.h"
 #include "sim/faults/faults.h"
 #include "sim/runs/optimistic_load.h"
@@ -33,6 +34,8 @@ enum {
     MEMBERS_MOST = 5,
     CHURN_ACTS = 25,     // about as many things happen to it in a round
     STEPS_PER_BURST = 3, // a run has one burst of transaction clients for this many --steps
+    STEPS_PER_COMMAND_BURST = 4,
+    PAGE_ENTRIES_MAX = 3, // small pages give deep trees
     ABSENCE_US_MAX = 30 * SECOND_US,
     SPREADING_US_MAX = 200 * SECOND_US,
     SESSIONS_TO_SPREAD = 60
@@ -44,6 +47,7 @@ struct run {
     struct transaction_load *transactions; // beside it, in some runs; owned
     struct keyspace_churn churn;           // and a keyspace that comes and goes, in others
     struct optimistic_load *optimistic;    // or of an optimistic one; owned
+    struct command_load *commands;         // replaces the strong workloads, or is NULL; owned
     struct scene scene;
     struct fault_plan plan;
     struct faults faults;
@@ -113,14 +117,19 @@ static void draw_workload(struct run *run)
     run->workload.reader_think_us_max = scene->reader_think_us_max;
 }
 
+// A long run simulates hours of idle time, and costs as much as dozens of other runs.
+static bool is_long(const struct scene *scene)
+{
+    return scene->kind == SCENE_MIXED && scene->pace == SCENE_PACE_LONG;
+}
+
 // Few in a long run, whose cost is that of the quiet hours: messages grow with the square of nodes.
 static unsigned draw_nodes(const struct strong_run_setting *setting, const struct scene *scene,
                            struct rng *rng)
 {
-    bool is_long = scene->kind == SCENE_MIXED && scene->pace == SCENE_PACE_LONG;
-    bool few = is_long && !rng_one_in(rng, 4);
-    unsigned drawn =
-        (unsigned)draw_between(rng, NODES_LEAST, is_long ? NODES_LEAST + 1 : scene->nodes_most);
+    bool few = is_long(scene) && !rng_one_in(rng, 4);
+    unsigned drawn = (unsigned)draw_between(rng, NODES_LEAST,
+                                            is_long(scene) ? NODES_LEAST + 1 : scene->nodes_most);
     return setting->nodes > 0 ? setting->nodes : few ? NODES_LEAST : drawn;
 }
 
@@ -139,9 +148,12 @@ static bool is_steady(const struct strong_run_setting *setting)
     return setting->seed % 4 == 3;
 }
 
-// In one run in four, the keyspace starts with a single primary.
+// In one run in four, the keyspace starts with a single primary. With Redis commands, it does so in
+// every second run.
 static bool has_one_primary(const struct strong_run_setting *setting)
 {
+    if (setting->commands)
+        return setting->seed % 2 == 0;
     return setting->seed % 4 == 2 && !setting->optimistic;
 }
 
@@ -221,10 +233,10 @@ static void draw_strong_plan(const struct strong_run_setting *setting, struct ru
     run->only = setting->only;
     rng_init(&run->rng, setting->seed);
     scene_draw(&run->scene, &run->rng);
-    if (run->only != 0)
-        scene_draw_mixed(&run->scene, &run->rng);
-    else if (has_failovers(setting))
+    if (run->only == 0 && has_failovers(setting))
         scene_set_failovers(&run->scene);
+    else if (run->only != 0 || (setting->commands && is_long(&run->scene)))
+        scene_draw_mixed(&run->scene, &run->rng);
     run->node_count = draw_nodes(setting, &run->scene, &run->rng);
     if (run->only != 0)
         fault_plan_draw_only(&run->plan, &run->rng, &run->scene, run->only);
@@ -293,8 +305,12 @@ static void begin(const struct strong_run_setting *setting, struct run *run)
         run->cluster.strategy = STRATEGY_FULL;
         run->cluster.primaries = PRIMARIES_ONE;
     }
-    if (has_transactions(setting))
+    if (setting->commands) {
+        run->cluster.page_entries_max = PAGE_ENTRIES_MAX;
+        run->commands = command_load_new(&run->cluster, setting->seed);
+    } else if (has_transactions(setting)) {
         run->transactions = transaction_load_new(&run->cluster, setting->seed);
+    }
     faults_init(&run->faults, &run->cluster, &run->plan, &net, run->node_count);
     if (setting->seed % 8 == 5 && !setting->optimistic)
         keyspace_churn_init(&run->churn, &run->faults, setting->seed);
@@ -325,6 +341,10 @@ static bool wait_until_whole(struct run *run, uint64_t us_max, unsigned nodes)
 static void start_clients(struct run *run, unsigned round)
 {
     unsigned share = run->steps / run->plan.rounds;
+    if (run->commands != NULL) {
+        command_load_start(run->commands, &run->plan, round, share / STEPS_PER_COMMAND_BURST + 1);
+        return;
+    }
     unsigned usual = STRONG_RUN_STEPS_DEFAULT / FAULT_ROUNDS_MAX;
     uint64_t spread = 2 * run->plan.round_us[round] * run->workload.client_count;
     run->workload.think_us_max = THINK_US_LEAST + spread / (share > usual ? share : usual);
@@ -339,6 +359,7 @@ static void start_clients(struct run *run, unsigned round)
 static bool clients_ended(const struct run *run)
 {
     return workload_ended(&run->workload) &&
+           (run->commands == NULL || command_load_ended(run->commands)) &&
            (run->transactions == NULL || transaction_load_ended(run->transactions));
 }
 
@@ -444,7 +465,7 @@ static void check_service(struct run *run)
 // Clients act under faults; then faults pause, and what was begun must end.
 static void run_round(struct run *run, unsigned round)
 {
-    if (run->transactions != NULL)
+    if (run->transactions != NULL || run->commands != NULL)
         draw_min_in_sync(run);
     faults_begin(&run->faults, round);
     if (run->scene.homed)
@@ -462,6 +483,8 @@ static void run_round(struct run *run, unsigned round)
     faults_stop(&run->faults);
     if (run->transactions != NULL)
         transaction_load_stop(run->transactions);
+    if (run->commands != NULL)
+        command_load_stop(run->commands);
     await_answers(run);
     check_service(run);
     bool rests = comes_to_rest(run);
@@ -577,9 +600,13 @@ static void run_strong_phases(struct run *run)
         heal(run);
     if (run->transactions != NULL && is_well(run))
         transaction_load_check(run->transactions, run->cluster.tracing ? stdout : NULL);
+    if (run->commands != NULL && is_well(run))
+        command_load_check(run->commands);
     if (has_churn(run) && is_well(run))
         keyspace_churn_check(&run->churn);
-    end_checks(&run->workload);
+    // The command workload has deleted all of its keys, so no record at all may remain.
+    struct workload_sim no_keys = {.cluster = &run->cluster};
+    end_checks(run->commands != NULL ? &no_keys : &run->workload);
     workload_check(&run->workload, run->cluster.tracing ? stdout : NULL);
 }
 
@@ -606,6 +633,8 @@ static void report(const struct run *run, struct strong_run_result *out)
                           : run->workload.done + run->workload.unsure + run->workload.refused;
     if (run->transactions != NULL)
         out->operations += transaction_load_requests(run->transactions);
+    if (run->commands != NULL)
+        out->operations += command_load_transactions(run->commands);
     out->epochs = run->cluster.newest.epoch;
     out->messages = net_sim_count(run->cluster.net, NET_SIM_DELIVERED);
     out->events = timeline_steps(run->cluster.timeline);
@@ -629,6 +658,8 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
     free(run.optimistic);
     if (run.transactions != NULL)
         transaction_load_free(run.transactions);
+    if (run.commands != NULL)
+        command_load_free(run.commands);
 }
 
 unsigned strong_run_faults(const struct strong_run_setting *setting)

@@ -21,6 +21,7 @@ struct strong_run_setting {
     unsigned rounds;                 // of faults: 1 to FAULT_ROUNDS_MAX
     uint64_t only;                   // kinds of faults, as FAULT_KIND_BIT; 0: each seed's own mix
     bool optimistic;                 // the keyspace; `nodes` are its members, 3 to 5
+    bool commands;                   // clients send Redis commands (command_load.h)
     bool trace;                      // print every event
     uint8_t without[FAULTS_MAX + 1]; // faults that are left out, by number
 };

@@ -1,6 +1,7 @@
 #include "sim/runs/transaction_load.h"
 
 #include "base/check.h"
+#include "sim/runs/bursts.h"
 #include "sim/runs/transaction_call.h"
 
 #include <stdlib.h>
@@ -10,7 +11,6 @@ enum {
     APPENDS_PER_LIST = 12,
     RECENT_TEMPORARIES = 3,
     BURST_CLIENTS_MAX = 5,
-    BURST_LEAD_US_MAX = 10 * 1000,
     BURST_SPREAD_US_MAX = 20 * 1000,
     CLIENT_REQUESTS_MAX = 8,
     CHASER_REQUESTS = 4,
@@ -318,41 +318,11 @@ static void schedule_burst(struct transaction_load *load, uint64_t at_us)
     }
 }
 
-// Returns a random fault from this round of the fault plan, or NULL. Prefers faults that matter
-// only while transactions are being sent. Skipped faults (`left_out`) are candidates too, so that
-// skipping a fault does not change when the bursts of clients start.
-static const struct fault *draw_fault(struct transaction_load *load, const struct fault_plan *plan,
-                                      unsigned round)
-{
-    const struct fault *candidates[FAULTS_MAX];
-    unsigned count = 0;
-    for (unsigned i = 0; i < plan->count; i++)
-        if (plan->faults[i].round == round && plan->faults[i].needs_clients)
-            candidates[count++] = &plan->faults[i];
-    bool takes_any = count == 0;
-    for (unsigned i = 0; i < plan->count && takes_any; i++)
-        if (plan->faults[i].round == round)
-            candidates[count++] = &plan->faults[i];
-    return count > 0 ? candidates[rng_below(&load->rng, count)] : NULL;
-}
-
-// Returns when a burst of clients starts, relative to the start of the fault plan's round. The time
-// is usually just before a fault.
-static uint64_t draw_burst_us(struct transaction_load *load, const struct fault_plan *plan,
-                              unsigned round)
-{
-    const struct fault *fault = rng_one_in(&load->rng, 4) ? NULL : draw_fault(load, plan, round);
-    uint64_t lead_us = rng_below(&load->rng, BURST_LEAD_US_MAX);
-    if (fault == NULL)
-        return rng_below(&load->rng, plan->round_us[round] + 1);
-    return fault->at_us > lead_us ? fault->at_us - lead_us : 0;
-}
-
 void transaction_load_start(struct transaction_load *load, const struct fault_plan *plan,
                             unsigned round, unsigned burst_count)
 {
     for (unsigned i = 0; i < burst_count; i++)
-        schedule_burst(load, now_us(load) + draw_burst_us(load, plan, round));
+        schedule_burst(load, now_us(load) + bursts_draw_start_us(&load->rng, plan, round));
 }
 
 void transaction_load_stop(struct transaction_load *load)

@@ -13,6 +13,13 @@ class Strong(seeds.SeedsTest):
         self.run_all(seeds.CHECKED, 5, 10)
 
 
+class Commands(seeds.SeedsTest):
+    command = ["commands"]
+
+    def test_some_seeds(self) -> None:
+        self.run_all(seeds.CHECKED, 1, 6)
+
+
 class Optimistic(seeds.SeedsTest):
     command = ["optimistic"]
 

@@ -173,6 +173,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     node->strong.executor = executor_open();
     if (config->sync_range_items != 0)
         node->strong.sync_range_items = config->sync_range_items;
+    node->strong.txn.page_entries_max = config->page_entries_max;
     executor_scripts(&node->strong.executor)->engine = config->script_engine;
     set_script_budget(node);
     node->strong.answer = router_answer;

@@ -44,10 +44,11 @@ struct node_config {
     uint64_t sync_bytes_per_s; // what this node fetches to come in sync, at most; 0: no bound
     uint64_t repair_delay_ms;  // how long a node is down before others take its place
     uint32_t lease_ms;         // of a new cluster, at init; 0: the usual length
-    // For the simulator: the highest cluster version that the node offers, and the number of
-    // records in a range of catch-up. 0 selects the default.
+    // For the simulator: the highest cluster version that the node offers, the number of records in
+    // a range of catch-up, and the number of entries in a collection's page. 0 selects the default.
     uint32_t level_max;
     uint32_t sync_range_items;
+    uint32_t page_entries_max;
     uint64_t seed; // random; of everything that this run draws
     // Runs Lua scripts; borrowed. If it is zeroed, the node refuses scripts.
     struct script_engine script_engine;

@@ -1,0 +1,290 @@
+#include "sim/runs/command_call.h"
+
+#include "base/check.h"
+#include "core/command/program.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { ARGUMENTS_MAX = MODEL_FIELDS + 2, TEXT_BYTES_MAX = 1 << 16 };
+
+// A blocking pop cannot be part of a MULTI, so its journal entry is the next transaction of the
+// same request. A pop succeeds on a full disk, where APPEND would fail, so this script appends the
+// entry.
+static const char journal_script[] = "#!lua flags=allow-oom\n"
+                                     "return redis.call('append', KEYS[1], ARGV[1])";
+
+static bool is_blocking(const struct command_transaction *transaction)
+{
+    return transaction->steps[0].operation->access == MODEL_BLOCKS;
+}
+
+// --- the request
+
+struct encoder {
+    struct cluster_sim *cluster;
+    struct buf attachments;
+    struct buf commands; // the encoded commands of the current transaction
+    size_t command_count;
+    struct buf words; // the arguments of the current command, each followed by a zero byte
+    struct buf trace; // the current transaction as text
+};
+
+static void add_word(struct encoder *encoder, const char *word)
+{
+    buf_append(&encoder->words, word, strlen(word) + 1);
+    buf_append_format(&encoder->trace, " %s", word);
+}
+
+static void add_number(struct encoder *encoder, unsigned number)
+{
+    char word[sizeof "4294967295"];
+    snprintf(word, sizeof word, "%u", number);
+    add_word(encoder, word);
+}
+
+static void add_key(struct encoder *encoder, enum model_family family, unsigned key)
+{
+    char name[MODEL_KEY_BYTES];
+    model_key_name(family, key, name);
+    add_word(encoder, name);
+}
+
+// The empty attachment tells the primary that the gateway has stored the script.
+static void add_script(struct encoder *encoder, const char *script)
+{
+    buf_append(&encoder->words, script, strlen(script) + 1);
+    buf_append_counted(&encoder->attachments, slice_of_text(script));
+    buf_append_counted(&encoder->attachments, slice_of(NULL, 0));
+}
+
+// Encodes the current command. If `last` is not empty, it becomes the last argument.
+static void end_command(struct encoder *encoder, struct slice last)
+{
+    struct slice items[ARGUMENTS_MAX + 1];
+    size_t count = 0;
+    for (size_t at = 0; at < encoder->words.length; at += items[count++].length + 1) {
+        CHECK(count < ARGUMENTS_MAX);
+        items[count] = slice_of_text((const char *)encoder->words.bytes + at);
+    }
+    if (last.length > 0)
+        items[count++] = last;
+    program_append_command(&encoder->commands, (struct arguments){items, count});
+    encoder->command_count++;
+    buf_clear(&encoder->words);
+    buf_append_u8(&encoder->trace, ';');
+}
+
+// Adds one word of an operation's commands, and replaces it if it is a placeholder.
+static void expand(struct encoder *encoder, const struct model_step *step, const char *word)
+{
+    if (strcmp(word, ";") == 0)
+        end_command(encoder, slice_of(NULL, 0));
+    else if (strcmp(word, "KEY") == 0)
+        add_key(encoder, step->family, step->key);
+    else if (strcmp(word, "OTHER") == 0)
+        add_key(encoder, step->family, step->other);
+    else if (strcmp(word, "JOURNAL") == 0)
+        add_word(encoder, COMMAND_JOURNAL_KEY);
+    else if (strcmp(word, "VALUE") == 0)
+        add_number(encoder, step->value);
+    else if (strcmp(word, "SCRIPT") == 0)
+        add_script(encoder, step->operation->script);
+    else if (strcmp(word, "FIELDS") == 0)
+        for (unsigned field = 0; field < MODEL_FIELDS; field++)
+            add_number(encoder, MODEL_FIELD_FIRST + field);
+    else if (word[0] == 'F')
+        add_number(encoder, MODEL_FIELD_FIRST + step->fields[word[1] - '0']);
+    else
+        add_word(encoder, word);
+}
+
+static void add_step(struct encoder *encoder, const struct model_step *step)
+{
+    char *text = memory_copy(step->operation->commands, strlen(step->operation->commands) + 1);
+    for (char *rest = text; rest != NULL;)
+        expand(encoder, step, strsep(&rest, " "));
+    end_command(encoder, slice_of(NULL, 0));
+    free(text);
+}
+
+// Adds the command that returns the journal's length, after appending `number` if there is a write.
+static void add_journal_command(struct encoder *encoder,
+                                const struct command_transaction *transaction, uint32_t number)
+{
+    struct buf entry;
+    buf_init(&entry, COMMAND_JOURNAL_ENTRY_BYTES);
+    if (transaction->writes)
+        buf_append_u32_be(&entry, number);
+    if (is_blocking(transaction)) {
+        add_word(encoder, "eval");
+        add_script(encoder, journal_script);
+        add_number(encoder, 1);
+    } else {
+        add_word(encoder, transaction->writes ? "append" : "strlen");
+    }
+    add_word(encoder, COMMAND_JOURNAL_KEY);
+    end_command(encoder, buf_slice(&entry));
+    buf_release(&entry);
+}
+
+static void add_transaction(struct encoder *encoder, const struct command_transaction *transaction,
+                            uint32_t number, struct buf *out)
+{
+    for (unsigned i = 0; i < transaction->step_count; i++)
+        add_step(encoder, &transaction->steps[i]);
+    add_journal_command(encoder, transaction, number);
+    if (!is_blocking(transaction))
+        program_append_multi(out, slice_of(NULL, 0), encoder->command_count);
+    buf_append_slice(out, buf_slice(&encoder->commands));
+    cluster_sim_trace(encoder->cluster, "T%u begins:%.*s", number, (int)encoder->trace.length,
+                      (const char *)encoder->trace.bytes);
+    encoder->command_count = 0;
+    buf_clear(&encoder->commands);
+    buf_clear(&encoder->trace);
+}
+
+static void encode(const struct command_call *call, struct buf *program)
+{
+    struct encoder encoder = {.cluster = call->cluster};
+    struct buf body;
+    struct buf *const buffers[] = {&encoder.attachments, &encoder.commands, &encoder.words,
+                                   &encoder.trace, &body};
+    const size_t buffer_count = sizeof buffers / sizeof(struct buf *);
+    for (size_t i = 0; i < buffer_count; i++)
+        buf_init(buffers[i], TEXT_BYTES_MAX);
+    for (unsigned i = 0; i < call->transaction_count; i++)
+        add_transaction(&encoder, &call->transactions[i], call->first_number + i, &body);
+    program_append_header(
+        program,
+        &(struct program_header){.version = RESP2,
+                                 .caller = {.name = slice_of_text("default"), .role = ROLE_ADMIN},
+                                 .attachments = buf_slice(&encoder.attachments)});
+    buf_append_slice(program, buf_slice(&body));
+    for (size_t i = 0; i < buffer_count; i++)
+        buf_release(buffers[i]);
+}
+
+// --- the reply
+
+// Appends one RESP2 reply in the format of the model's predictions. Every string that the workload
+// reads is a single word, so it does not matter which line holds it.
+static void flatten(struct slice reply, struct buf *out)
+{
+    struct cursor in = cursor_of(reply);
+    while (cursor_left(&in) > 0) {
+        const uint8_t *end = memchr(in.next, '\r', cursor_left(&in));
+        CHECK(end != NULL);
+        struct slice line = cursor_bytes(&in, (size_t)(end - in.next) + 2);
+        const char *text = (const char *)line.bytes;
+        bool is_first = line.bytes == reply.bytes;
+        if (text[0] == '$' || text[0] == '*') {
+            buf_append_format(out, "%s", text[1] == '-' ? "nil " : "");
+            continue;
+        }
+        // Only the first line can be an error. In other lines, a minus is the sign of a number.
+        size_t start = text[0] == ':' || (is_first && (text[0] == '+' || text[0] == '-'));
+        size_t length = 0;
+        while (text[start + length] != ' ' && text[start + length] != '\r')
+            length++;
+        buf_append_format(out, "%.*s ", (int)length, text + start);
+    }
+}
+
+// Reads the results of one transaction. Returns false if the transaction did not run. Otherwise,
+// appends the replies of its steps, and sets `last` to the reply of the journal's command.
+static bool read_results(const struct command_transaction *transaction, struct cursor *in,
+                         struct buf *replies, struct slice *last)
+{
+    struct result result;
+    if (!result_next(in, &result) ||
+        result.kind != (is_blocking(transaction) ? RESULT_REPLY : RESULT_REPLIES))
+        return false;
+    if (is_blocking(transaction)) {
+        flatten(result.body, replies);
+        CHECK(result_next(in, &result));
+        *last = result.body;
+        return true;
+    }
+    struct cursor body = cursor_of(result.body);
+    for (*last = result_next_reply(&body); cursor_left(&body) > 0; *last = result_next_reply(&body))
+        flatten(*last, replies);
+    return true;
+}
+
+// Records the transactions that ran, and returns their number.
+static unsigned record_commits(const struct command_call *call, struct slice results)
+{
+    struct cursor in = cursor_of(results);
+    struct buf replies;
+    struct slice last;
+    unsigned count = 0;
+    uint32_t previous = 0;
+    buf_init(&replies, TEXT_BYTES_MAX);
+    for (; count < call->transaction_count &&
+           read_results(&call->transactions[count], &in, &replies, &last);
+         count++) {
+        uint32_t number = call->first_number + count;
+        CHECK(last.length > 0 && last.bytes[0] == ':');
+        uint32_t position = (uint32_t)(strtoul((const char *)last.bytes + 1, NULL, 10) /
+                                       COMMAND_JOURNAL_ENTRY_BYTES);
+        if (position < previous + call->transactions[count].writes)
+            cluster_sim_violation(call->cluster, "T%u ran out of order in its pipeline", number);
+        previous = position;
+        command_history_commit(call->history, number, position, buf_slice(&replies));
+        cluster_sim_trace(call->cluster, "T%u commits at position %u: %.*s", number, position,
+                          (int)replies.length,
+                          replies.length > 0 ? (const char *)replies.bytes : "");
+        buf_clear(&replies);
+    }
+    buf_release(&replies);
+    return count;
+}
+
+static bool promises_no_effect(enum err error)
+{
+    return error == ERR_BUSY || error == ERR_CUT_OFF || error == ERR_FULL || error == ERR_ILLEGAL ||
+           error == ERR_NETWORK || error == ERR_NOT_YET || error == ERR_RETRY ||
+           error == ERR_TIMEOUT || error == ERR_UNAVAILABLE;
+}
+
+static void on_reply(void *context, const struct reply *reply)
+{
+    struct command_call *call = context;
+    uint64_t *outcomes = call->cluster->coverage.kinds;
+    unsigned committed = reply->error == ERR_OK ? record_commits(call, reply->value) : 0;
+    bool is_known = reply->error == ERR_OK || promises_no_effect(reply->error);
+    for (unsigned i = committed; i < call->transaction_count; i++) {
+        cluster_sim_trace(call->cluster, "T%u ends: %s", call->first_number + i,
+                          reply->error == ERR_OK ? "not run" : err_name(reply->error));
+        if (is_known)
+            command_history_refuse(call->history, call->first_number + i);
+        outcomes[is_known ? COVERAGE_OUTCOME_REFUSED : COVERAGE_OUTCOME_UNKNOWN]++;
+    }
+    outcomes[COVERAGE_OUTCOME_DONE] += committed;
+    // The first watched slot is the journal's. Faults must not destroy all of its copies.
+    if (committed > 0)
+        cluster_sim_told(call->cluster, 0);
+    call->on_end(call->context, committed);
+}
+
+void command_call_send(struct command_call *call, struct sim_node *node)
+{
+    struct request request = {.kind = REQUEST_RUN,
+                              .slot = slot_of_key(slice_of_text(COMMAND_JOURNAL_KEY))};
+    struct buf program;
+    for (unsigned i = 0; i < call->transaction_count; i++) {
+        call->first_number = command_history_begin(call->history, &call->transactions[i]) - i;
+        request.for_primary |= call->transactions[i].writes;
+    }
+    if (is_blocking(&call->transactions[0])) {
+        request.wait_ms = call->wait_ms;
+        request.wait_since_ms = sim_node_wall_ms(node);
+    }
+    buf_init(&program, RUN_BYTES_MAX);
+    encode(call, &program);
+    request.value = buf_slice(&program);
+    cluster_sim_trace(call->cluster, "T%u goes to node %u", call->first_number, node->index + 1);
+    cluster_sim_request(node, &request, on_reply, call);
+    buf_release(&program);
+}

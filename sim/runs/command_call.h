@@ -1,0 +1,27 @@
+// Sends a pipeline of Redis transactions to a node as one REQUEST_RUN, as the Redis front does, and
+// records the outcome of each transaction in a history.
+#ifndef BRUSIO_SIM_RUNS_COMMAND_CALL_H
+#define BRUSIO_SIM_RUNS_COMMAND_CALL_H
+
+#include "sim/check/command_history.h"
+#include "sim/cluster/cluster_sim.h"
+
+enum { COMMAND_PIPELINE_MAX = 3 };
+
+struct command_call {
+    struct cluster_sim *cluster;
+    struct command_history *history;
+    // Each is sent as a MULTI. A blocking step must be the only step of the first transaction.
+    struct command_transaction transactions[COMMAND_PIPELINE_MAX];
+    unsigned transaction_count;
+    uint32_t wait_ms; // how long a blocking step may wait
+    // Receives the number of transactions that are known to have committed. It may free the call.
+    void (*on_end)(void *context, unsigned committed);
+    void *context;
+    uint32_t first_number; // of the first transaction in the history; set by command_call_send
+};
+
+// The call must stay valid until `on_end` runs, which can happen before this function returns.
+void command_call_send(struct command_call *call, struct sim_node *node);
+
+#endif

@@ -1,0 +1,132 @@
+#include "sim/runs/replica_checks.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "core/tree/verify.h"
+
+#include <stdlib.h>
+
+enum { PAUSE_US = 200 * 1000, ATTEMPTS_MAX = 100 };
+
+// The records of the slots for which one node is an in-sync replica. The node may still hold
+// leftovers of other slots, which it removes in no particular order.
+struct node_records {
+    const struct tail *tail;
+    const struct map_keyspace *keyspace;
+    node_id self;
+    txn_visit *visit; // of the current scan
+    void *context;
+};
+
+static bool has_slot(const struct node_records *replica, uint16_t slot)
+{
+    return node_set_has(map_keyspace_slot(replica->keyspace, slot)->in_sync, replica->self);
+}
+
+static enum err replica_get(void *source, struct slice name, struct record *out)
+{
+    const struct node_records *replica = source;
+    return tail_read(replica->tail, tail_find(replica->tail, name), name, out);
+}
+
+static bool visit_own(void *source, struct slice name, const struct record *record)
+{
+    const struct node_records *replica = source;
+    return !has_slot(replica, store_key_slot(name)) ||
+           replica->visit(replica->context, name, record);
+}
+
+static enum err replica_scan(void *source, struct slice first, struct slice end, txn_visit *visit,
+                             void *context)
+{
+    struct node_records *replica = source;
+    replica->visit = visit;
+    replica->context = context;
+    return tail_scan(replica->tail, first, end, visit_own, replica);
+}
+
+// Flushed collections must stay well formed until they are removed, so the check ignores flushes.
+static struct stamp never_flushed(void *source)
+{
+    (void)source;
+    return (struct stamp){0};
+}
+
+static const char *check_collections(struct node_records *replica, uint32_t page_entries_max)
+{
+    static const struct txn_source_ops ops = {
+        .get = replica_get, .scan = replica_scan, .flushed = never_flushed};
+    struct txn txn;
+    txn_init(&txn);
+    txn.page_entries_max = page_entries_max;
+    txn_begin(&txn, &(struct txn_setting){.ops = &ops, .source = replica, .reach = TXN_ALL_SLOTS});
+    const char *violation = verify_collections(&txn);
+    txn_release(&txn);
+    return violation;
+}
+
+static bool add_to_digest(void *context, struct slice name, const struct record *record)
+{
+    uint64_t *digest = (uint64_t *)context + store_key_slot(name);
+    *digest = hash64(name, *digest ^ record->stamp.counter);
+    *digest = hash64(record->value, *digest ^ record->expiry_ms ^ record->type);
+    return true;
+}
+
+// Compares a replica with those before it. `digests` has the digest of each slot for which `is_set`
+// is true, and receives those of the replica's other slots.
+static const char *compare_records(struct node_records *replica, uint64_t *digests, bool *is_set)
+{
+    uint64_t *own = memory_zeroed(SLOTS, sizeof *own);
+    const char *violation = NULL;
+    struct store_key first;
+    struct store_key end;
+    store_key_of(&first, 0, RECORD_KEY, 0, slice_of(NULL, 0));
+    store_key_of(&end, 0, RECORD_SYSTEM, SLOTS, slice_of(NULL, 0));
+    if (replica_scan(replica, store_key_slice(&first), store_key_slice(&end), add_to_digest, own) !=
+        ERR_OK)
+        violation = "its records cannot be read";
+    for (unsigned slot = 0; slot < SLOTS && violation == NULL; slot++) {
+        if (!has_slot(replica, (uint16_t)slot))
+            continue;
+        if (is_set[slot] && digests[slot] != own[slot])
+            violation = "its records differ from those of another replica";
+        digests[slot] = own[slot];
+        is_set[slot] = true;
+    }
+    free(own);
+    return violation;
+}
+
+// Returns NULL, or the first violation and the index of its node.
+static const char *find_violation(const struct cluster_sim *cluster, unsigned *index)
+{
+    uint64_t *digests = memory_zeroed(SLOTS, sizeof *digests);
+    bool *is_set = memory_zeroed(SLOTS, sizeof *is_set);
+    const char *violation = NULL;
+    for (unsigned i = 0; i < cluster->node_count && violation == NULL; i++) {
+        struct node_records replica = {.tail = &host_strong(cluster->nodes[i].host)->tail,
+                                       .keyspace = &cluster_sim_map(cluster)->keyspaces[0],
+                                       .self = sim_node_status(&cluster->nodes[i]).self};
+        *index = i;
+        violation = compare_records(&replica, digests, is_set);
+        if (violation == NULL)
+            violation = check_collections(&replica, cluster->page_entries_max);
+    }
+    free(is_set);
+    free(digests);
+    return violation;
+}
+
+void replica_checks(struct cluster_sim *cluster)
+{
+    const char *violation = NULL;
+    unsigned index = 0;
+    for (unsigned attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+        violation = find_violation(cluster, &index);
+        if (violation == NULL)
+            return;
+        timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + PAUSE_US);
+    }
+    cluster_sim_violation(cluster, "the replica on node %u is invalid: %s", index + 1, violation);
+}

@@ -1,0 +1,44 @@
+"""Runs Redis commands in the simulator over many seeds, and checks that their checker detects broken rules."""
+
+import re
+import unittest
+
+import seeds
+
+
+class Commands(seeds.SeedsTest):
+    command = ["commands"]
+
+
+class Seeds(Commands):
+    def test_many_seeds(self) -> None:
+        self.run_all(seeds.FAST, 1, 60)
+
+
+class Repeatability(Commands, seeds.RepeatabilityTest):
+    trace_lines_least = 1000
+
+
+@seeds.needs_mutants
+class BrokenRules(Commands):
+    def expect_anomaly(self, rule: str, anomaly: str) -> None:
+        """The history checker must find the broken rule. Seeds 6, 12, 18 and so on consist of failovers."""
+        for seed in range(6, 200, 6):
+            run = self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule)
+            if re.search(rf"not strictly serializable: T\d+ {anomaly}", run.stdout):
+                self.run_all(seeds.FAST, seed, seed)
+                return
+        self.fail(f"no seed detects that {rule} is broken")
+
+    def test_retries_that_ignore_receipts(self) -> None:
+        self.expect_anomaly("done-once", "took effect twice")
+
+    def test_replies_that_do_not_wait_for_what_they_read(self) -> None:
+        self.expect_anomaly("hold-reads", "(is a stale read|saw a state that never committed)")
+
+    def test_takeover_left_out(self) -> None:
+        self.expect_anomaly("takeover", "(is a stale read|precedes a transaction)")
+
+
+if __name__ == "__main__":
+    unittest.main()
