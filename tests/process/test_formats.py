@@ -3,6 +3,9 @@
 tests/formats holds one archive for each store format: small clusters of three nodes, killed while node 3 was failed
 by a drill, one for each durability. Their log is of another boot of the machine, so that nodes with durability
 `interval` come back as after a loss of power. An archive is never made again: it is what that release wrote.
+
+format-3-in-flight.tar.xz is a cluster of commit 27053bd that was killed during a transaction. Nodes 1 (the primary) and
+2 had logged the transaction, node 3 had not received it, and the client had no reply.
 """
 
 import os
@@ -79,6 +82,15 @@ class OldDirectories(cluster.ClusterTest):
 
     def test_format_3_with_durability_interval_opens_whole(self) -> None:
         self.expect_format("format-3.tar.xz", "interval", late="in the log", longest="y" * (3 << 20))
+
+    def test_a_transaction_that_was_in_flight_commits_whole(self) -> None:
+        """The transaction moves 30 from `left` to `right`, deletes `ticket` and creates `receipt`."""
+        self.open_archive("format-3-in-flight.tar.xz", "commit")
+        self.nodes.settle()
+        self.expect_values({"left": "70", "right": "30", "ticket": None, "receipt": "paid", "other": "untouched"},
+                           self.nodes)
+        self.write_all({"left": "new", "ticket": "new too"}, self.nodes)
+        self.expect_values({"left": "new", "right": "30", "ticket": "new too"}, self.nodes)
 
 
 if __name__ == "__main__":
