@@ -181,9 +181,10 @@ static const struct sim_command commands_command = {
         "       brusio-sim commands --seeds A [--shrink | --trace | --plan] [--without 3,7-12]\n"
         "\n"
         "Runs clusters like `brusio-sim strong`, with the same faults, but clients send Redis\n"
-        "commands: transactions and pipelines on all data types, Lua scripts, FLUSHDB and blocking\n"
-        "pops. The transactions must be strictly serializable, take effect at most once, and return\n"
-        "the replies of a naive model. At the end, all replicas must be equal and well formed.\n",
+        "commands: transactions and pipelines on all data types, Lua scripts, FLUSHDB and\n"
+        "blocking pops. The transactions must be strictly serializable, take effect at most once,\n"
+        "and return the replies of a naive model. At the end, all replicas must be equal and\n"
+        "well formed.\n",
     .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
     .options = specs,
     .option_count = OPTION_COUNT,

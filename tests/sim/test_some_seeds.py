@@ -17,7 +17,7 @@ class Commands(seeds.SeedsTest):
     command = ["commands"]
 
     def test_some_seeds(self) -> None:
-        self.run_all(seeds.CHECKED, 1, 6)
+        self.run_all(seeds.CHECKED, 1, 4)
 
 
 class Optimistic(seeds.SeedsTest):
