@@ -67,7 +67,7 @@ struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin
     relay->request.prefix = slice_copy_to(&at, request->prefix);
     relay->request.comparand = slice_copy_to(&at, request->comparand);
     buf_init(&relay->entries, LIST_BYTES_MAX);
-    buf_init(&relay->cursor_key, KEY_BYTES_MAX);
+    buf_init(&relay->cursor_key, LONG_NAME_BYTES);
     buf_append_slice(&relay->cursor_key, request->cursor.key);
     relay->request.cursor.key = buf_slice(&relay->cursor_key);
     list_init(&relay->link);
