@@ -1,6 +1,8 @@
 #include "core/command/executor.h"
 
 #include "base/check.h"
+#include "core/command/collection_page.h"
+#include "core/command/conditional.h"
 #include "core/command/families.h"
 #include "core/command/load.h"
 #include "core/command/long_key.h"
@@ -13,6 +15,18 @@
 
 #include <stdlib.h>
 
+// Runs a REQUEST_RUN whose reply is `txn->output`.
+static enum err run_value(void *context, struct txn *txn, const struct request *request)
+{
+    if (load_is_request(request))
+        return load_run(txn, request);
+    if (conditional_is_request(request))
+        return conditional_run(txn, request);
+    if (collection_page_is_request(request))
+        return collection_page_run(txn, request);
+    return runner_run(context, txn, request->value);
+}
+
 static void run(void *context, struct txn *txn, const struct request *request, struct reply *reply)
 {
     if (request->kind != REQUEST_RUN) {
@@ -24,9 +38,7 @@ static void run(void *context, struct txn *txn, const struct request *request, s
         requests_run(txn, &inner, reply);
         return;
     }
-    *reply = (struct reply){.error = load_is_request(request)
-                                         ? load_run(txn, request)
-                                         : runner_run(context, txn, request->value)};
+    *reply = (struct reply){.error = run_value(context, txn, request)};
     if (reply->error == ERR_OK)
         reply->value = buf_slice(&txn->output);
 }
@@ -42,6 +54,8 @@ static void run_task(void *context, struct txn *txn, struct slice name)
         relocation_step(txn, name);
     else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
         staging_discard(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_DONE)
+        txn_remove(txn, name, slice_of(NULL, 0));
     else
         txn_fail(txn, ERR_INVALID);
 }

@@ -1,14 +1,13 @@
 #include "core/command/load.h"
 
+#include "core/command/markers.h"
 #include "core/tree/staging.h"
-
-enum { LOAD_MARK = 0 };
 
 struct request load_request(uint32_t keyspace, const struct snapshot_entry *entry,
                             struct buf *value)
 {
     buf_init(value, RUN_BYTES_MAX);
-    buf_append_u8(value, LOAD_MARK);
+    buf_append_u8(value, MARKER_LOAD);
     snapshot_entry_append(value, entry);
     return (struct request){.kind = REQUEST_RUN,
                             .keyspace = keyspace,
@@ -19,8 +18,7 @@ struct request load_request(uint32_t keyspace, const struct snapshot_entry *entr
 
 bool load_is_request(const struct request *request)
 {
-    return request->kind == REQUEST_RUN && request->value.length > 0 &&
-           request->value.bytes[0] == LOAD_MARK;
+    return request_has_marker(request, MARKER_LOAD);
 }
 
 enum err load_run(struct txn *txn, const struct request *request)

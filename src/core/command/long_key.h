@@ -1,6 +1,7 @@
-// Carries a REQUEST_READ or REQUEST_DELETE of a long key (model/store_key.h) inside a REQUEST_RUN,
-// because those requests take only keys of 1 to KEY_BYTES_MAX bytes. The reply is that of the inner
-// request. The gateway checks the token's scope.
+// Carries a read, put or delete of a long key (model/store_key.h) inside a REQUEST_RUN, because
+// those requests take only keys of 1 to KEY_BYTES_MAX bytes. The inner request may have a TTL, an
+// idempotency key, and a condition on the key's existence or version. The reply is that of the
+// inner request. The gateway checks the token's scope.
 #ifndef BRUSIO_CORE_COMMAND_LONG_KEY_H
 #define BRUSIO_CORE_COMMAND_LONG_KEY_H
 

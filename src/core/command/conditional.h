@@ -1,0 +1,71 @@
+// A conditional transaction, as POST /v1/txn submits it inside a REQUEST_RUN.
+//
+// A request is a list of steps: conditions, the operations that run if all conditions hold, and
+// after STEP_ELSE the operations that run otherwise. The gateway checks the token's role and scope.
+//
+//   request  marker, idempotency key (16 bytes), step...
+//   step     kind, key, value, version, TTL
+//   reply    0, or 1 + the index of the first condition that failed; step result...
+//
+// If a request with an idempotency key runs a put or a delete, its reply is stored in a SYSTEM_DONE
+// record for CONDITIONAL_REMEMBER_MS, and a retry returns that reply. The decoders accept any
+// bytes.
+#ifndef BRUSIO_CORE_COMMAND_CONDITIONAL_H
+#define BRUSIO_CORE_COMMAND_CONDITIONAL_H
+
+#include "core/txn/txn.h"
+
+#define CONDITIONAL_REPLY_BYTES_MAX (16u << 20)
+#define CONDITIONAL_REMEMBER_MS (UINT64_C(10) * 60 * 1000)
+
+enum step_kind {
+    STEP_IF_ABSENT,
+    STEP_IF_EXISTS,
+    STEP_IF_VERSION,
+    STEP_IF_VALUE,
+    STEP_GET,
+    STEP_PUT,
+    STEP_DELETE,
+    STEP_ELSE // has no key
+};
+
+struct conditional_step {
+    enum step_kind kind;
+    struct slice key;
+    struct slice value; // of STEP_IF_VALUE and STEP_PUT
+    struct stamp stamp; // of STEP_IF_VERSION
+    uint64_t ttl_ms;    // of STEP_PUT; 0 if the key never expires
+};
+
+static inline bool step_writes(enum step_kind kind)
+{
+    return kind == STEP_PUT || kind == STEP_DELETE;
+}
+
+// The result of STEP_GET, STEP_PUT or STEP_DELETE. The last four fields describe the key after the
+// step.
+struct step_result {
+    enum step_kind kind;
+    struct slice key;
+    bool existed; // before the step
+    uint8_t type;
+    struct stamp stamp;
+    uint64_t expiry_ms;
+    struct slice value; // only of a STEP_GET that found a string
+};
+
+// Initializes the request's value, which the caller releases. `operation` may be zero.
+void conditional_begin(struct buf *value, struct operation_id operation);
+void conditional_append(struct buf *value, const struct conditional_step *step);
+// Returns the REQUEST_RUN, which borrows `value`. The first step's key determines its slot.
+struct request conditional_request(uint32_t keyspace, struct slice value);
+
+// Returns false at the end, or if the bytes are malformed.
+bool step_result_next(struct cursor *in, struct step_result *out);
+
+bool conditional_is_request(const struct request *request);
+// Runs and commits the transaction, and writes the reply to `txn->output`. Returns ERR_EXISTS if
+// the idempotency key belongs to a different request.
+enum err conditional_run(struct txn *txn, const struct request *request);
+
+#endif
