@@ -74,13 +74,11 @@ class BadInput(cluster.ClusterTest):
         for length in (KEY_BYTES_MAX + 1, KEY_BYTES_MAX + 1000, 5000):
             key = "k" * length
             self.refused_fields("POST", "/write", {"key": key, "value": "b"})
-            self.refused("PUT", f"/v1/kv/default/{key}", b"b")
-            for method, path in (("GET", "/read/"), ("DELETE", "/delete/"), ("GET", "/nodes_for_key/"),
-                                 ("GET", "/v1/kv/default/"), ("DELETE", "/v1/kv/default/")):
+            for method, path in (("GET", "/read/"), ("DELETE", "/delete/"), ("GET", "/nodes_for_key/")):
                 self.refused(method, path + key)
         # Bytes count, not characters.
         self.refused_fields("POST", "/write", {"key": "\u00e9" * (KEY_BYTES_MAX // 2 + 1), "value": "b"})
-        self.refused("PUT", "/v1/kv/default/" + "%00" * (KEY_BYTES_MAX + 1), b"b")
+        self.refused("GET", "/read/" + "%00" * (KEY_BYTES_MAX + 1))
 
     def test_keys_that_are_empty_or_badly_encoded(self):
         for key in ("", "%", "%4", "%zz", "a%", "a%0", "%%41"):

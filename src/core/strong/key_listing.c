@@ -5,6 +5,7 @@
 #include "core/strong/primary.h"
 #include "core/strong/strong_parts.h"
 #include "core/txn/keys.h"
+#include "model/listed_size.h"
 
 #include <stdlib.h>
 
@@ -30,7 +31,7 @@ static bool visit(void *context, struct slice name, const struct record *record)
         (page->request->only_type == 0 || page->request->only_type == record->type + 1) &&
         store_key_unpack(name, record, &entry.key, &value) &&
         slice_begins(entry.key, page->request->prefix)) {
-        entry.value_bytes = value.length;
+        entry.value_bytes = listed_size_pack(record->type, value.length);
         list_entry_append(&page->entries, &entry);
         page->count++;
     }

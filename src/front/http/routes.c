@@ -64,6 +64,13 @@ static const struct route own[] = {
                   [METHOD_HEAD] = handle_kv_get,
                   [METHOD_PUT] = handle_kv_put,
                   [METHOD_DELETE] = handle_kv_delete}},
+    {.path = "/v1/txn",
+     .changer = ROLE_READ, // the handler requires ROLE_WRITE if the transaction writes
+     .untagged = true,
+     .body = BODY_RECORD,
+     .allow = "POST",
+     .handlers = {[METHOD_POST] = handle_txn}},
+    {.path = "/v1/collections/", .allow = "GET", .handlers = {[METHOD_GET] = handle_collection}},
     {.path = "/v1/values/", .allow = "GET", .handlers = {[METHOD_GET] = handle_values}},
     {.path = "/v1/nodes",
      .allow = "GET, HEAD",

@@ -1,30 +1,17 @@
 // Keys and values as raw bytes, in every keyspace.
-#include "base/check.h"
+#include "front/http/keys/key_path.h"
 #include "front/http/server/conditions.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/lifetime.h"
-#include "front/http/server/target.h"
-
-// Splits `<keyspace>/<key>` at the first slash.
-static void split(struct slice rest, struct slice *keyspace, struct slice *key)
-{
-    const uint8_t *slash = memchr(rest.bytes, '/', rest.length);
-    CHECK(slash != NULL); // or router.c had found another route
-    *keyspace = slice_of(rest.bytes, (size_t)(slash - rest.bytes));
-    *key = slice_of(slash + 1, rest.length - keyspace->length - 1);
-}
 
 // Sets the request's keyspace and key from the path.
-static bool name_record(struct exchange *exchange, struct request *request, struct named *named)
+static bool name_record(struct exchange *exchange, struct request *request,
+                        const struct key_path *path)
 {
-    struct slice name;
-    struct slice key;
-    split(exchange->rest, &name, &key);
-    if (!target_key(exchange, key, false) || !target_holder(exchange, name, named))
-        return false;
+    const struct named *named = &path->named;
     struct clock clock = exchange->front->clock;
     request->now_ms = clock.ops->wall_ms(clock.self);
-    request->key = exchange->key;
+    request->key = path->key;
     request->channel = named->channel;
     request->keyspace = named->strong != NULL ? named->strong->keyspace.id : named->optimistic->id;
     // A channel comes to be by the first put.
@@ -36,6 +23,9 @@ static void respond_get(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_NOT_FOUND)
         exchange_fail(exchange, 404, "not_found", "no such key");
+    else if (reply->error == ERR_TYPE)
+        exchange_fail(exchange, 409, "type",
+                      "the key holds a collection: read it from /v1/collections/<keyspace>/<key>");
     else if (reply->error != ERR_OK)
         exchange_fail_reply(exchange, reply);
     else if (conditions_check_read(exchange, reply->stamp, 0))
@@ -74,13 +64,12 @@ static bool refuse_view(struct exchange *exchange)
     return false;
 }
 
-void handle_kv_get(struct exchange *exchange)
+static void ask_read(struct exchange *exchange, const struct key_path *path)
 {
-    struct named named;
     struct request request = {.kind = REQUEST_READ};
-    if (!name_record(exchange, &request, &named) || !conditions_take(exchange))
+    if (!name_record(exchange, &request, path) || !conditions_take(exchange))
         return;
-    if (named.optimistic != NULL) {
+    if (path->named.optimistic != NULL) {
         ask_optimistic_get(exchange, &request);
         return;
     }
@@ -90,16 +79,26 @@ void handle_kv_get(struct exchange *exchange)
     exchange_ask(exchange, &request, local ? respond_get_local : respond_get);
 }
 
+void handle_kv_get(struct exchange *exchange)
+{
+    struct key_path path;
+    if (key_path_take(exchange, &path))
+        ask_read(exchange, &path);
+    buf_release(&path.room);
+}
+
 static void ask_write(struct exchange *exchange, struct request *request, exchange_respond *respond)
 {
-    struct named named;
-    if (!name_record(exchange, request, &named) || !conditions_take(exchange))
-        return;
-    if (named.optimistic != NULL)
-        ask_optimistic_write(exchange, request);
-    else if (lifetime_take(exchange, request, &request->ttl_ms) &&
-             target_operation(exchange, &request->operation))
-        conditions_ask(exchange, request, respond);
+    struct key_path path;
+    if (key_path_take(exchange, &path) && name_record(exchange, request, &path) &&
+        conditions_take(exchange)) {
+        if (path.named.optimistic != NULL)
+            ask_optimistic_write(exchange, request);
+        else if (lifetime_take(exchange, request, &request->ttl_ms) &&
+                 target_operation(exchange, &request->operation))
+            conditions_ask(exchange, request, respond);
+    }
+    buf_release(&path.room);
 }
 
 static void respond_put(struct exchange *exchange, const struct reply *reply)

@@ -5,10 +5,12 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/target.h"
+#include "model/listed_size.h"
+#include "model/value_type.h"
 
 #include <inttypes.h>
 
-enum { CURSOR_BYTES_MAX = 2 + KEY_BYTES_MAX };
+enum { CURSOR_BYTES_MAX = 2 + LONG_NAME_BYTES };
 
 // A cursor is the slot in two bytes, then the key, as base64 for URLs. `bytes` holds the key.
 static bool take_cursor(struct exchange *exchange, uint8_t bytes[CURSOR_BYTES_MAX],
@@ -53,7 +55,9 @@ static void append_entry(struct buf *out, const struct list_entry *entry)
     json_append_bytes(out, "key", entry->key);
     json_append_raw(out, ",\"etag\":");
     json_append_string(out, slice_of_text(tag));
-    buf_append_format(out, ",\"size\":%" PRIu64 "}", entry->value_bytes);
+    buf_append_format(out, ",\"type\":\"%s\",\"size\":%" PRIu64 "}",
+                      value_type_name(listed_size_type(entry->value_bytes)),
+                      listed_size_bytes(entry->value_bytes));
 }
 
 static void append_cursor(struct buf *out, const struct list_cursor *cursor)
@@ -63,7 +67,7 @@ static void append_cursor(struct buf *out, const struct list_cursor *cursor)
         return;
     }
     uint8_t bytes[CURSOR_BYTES_MAX] = {(uint8_t)(cursor->slot >> 8), (uint8_t)cursor->slot};
-    size_t key_bytes = cursor->key.length < KEY_BYTES_MAX ? cursor->key.length : KEY_BYTES_MAX;
+    size_t key_bytes = cursor->key.length < LONG_NAME_BYTES ? cursor->key.length : LONG_NAME_BYTES;
     if (key_bytes > 0)
         memcpy(bytes + 2, cursor->key.bytes, key_bytes);
     json_append_raw(out, "\"");

@@ -104,6 +104,7 @@ struct checked_write {
     struct request request;
     exchange_respond *respond;
     unsigned tries;
+    uint8_t key[]; // the request's key, which the handler does not keep
 };
 
 static void read_key(struct exchange *exchange);
@@ -138,12 +139,13 @@ static void refuse(struct exchange *exchange, struct stamp present)
 static void on_read(struct exchange *exchange, const struct reply *reply)
 {
     struct checked_write *checked_write = exchange->work;
-    if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
+    bool exists = reply->error == ERR_OK || reply->error == ERR_TYPE;
+    if (!exists && reply->error != ERR_NOT_FOUND) {
         checked_write->respond(exchange, reply);
         return;
     }
     const struct entity_tag version = {.is_ours = true, .stamp = reply->stamp};
-    const struct entity_tag *present = reply->error == ERR_OK ? &version : NULL;
+    const struct entity_tag *present = exists ? &version : NULL;
     struct condition_header match = find(exchange, IF_MATCH, present, true);
     if ((match.is_there && !match.found) || find(exchange, IF_NONE_MATCH, present, true).found) {
         refuse(exchange, present == NULL ? (struct stamp){0} : version.stamp);
@@ -182,8 +184,12 @@ bool conditions_ask(struct exchange *exchange, const struct request *request,
         simple.condition = CONDITION_STAMP;
         simple.expected = match.first.stamp;
     } else if (match.is_there || none.is_there) {
-        struct checked_write *checked_write = memory_zeroed(1, sizeof *checked_write);
-        *checked_write = (struct checked_write){.request = *request, .respond = respond};
+        struct checked_write *checked_write =
+            memory_zeroed(1, sizeof *checked_write + request->key.length);
+        checked_write->request = *request;
+        checked_write->respond = respond;
+        memcpy(checked_write->key, request->key.bytes, request->key.length);
+        checked_write->request.key.bytes = checked_write->key;
         CHECK(exchange->work == NULL);
         exchange->work = checked_write;
         exchange->end_work = free;

@@ -79,6 +79,12 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request);
 // listing.c: the keys of a keyspace.
 void handle_kv_list(struct exchange *exchange);
 
+// txn.c: conditions, reads and writes in one transaction.
+void handle_txn(struct exchange *exchange);
+
+// collections.c: one page of a list, set, sorted set, hash or stream.
+void handle_collection(struct exchange *exchange);
+
 // values.c: the values of many keys in one request.
 void handle_values(struct exchange *exchange);
 

@@ -14,7 +14,8 @@ TEST_WITH(test_listing__shows_keys, testbed_setup, testbed_teardown)
     stamp_format(t->host.records[0].stamp, stamp);
     assert_non_null(strstr(t->body, "{\"key\":\"a\\\"\",\"etag\":\"\\\""));
     assert_non_null(strstr(t->body, stamp));
-    assert_non_null(strstr(t->body, "\\\"\",\"size\":3},{\"key_base64\":\"/w==\",\"etag\""));
+    assert_non_null(strstr(
+        t->body, "\\\"\",\"type\":\"string\",\"size\":3},{\"key_base64\":\"/w==\",\"etag\""));
 }
 
 TEST_WITH(test_listing__goes_on_at_the_cursor, testbed_setup, testbed_teardown)

@@ -1,0 +1,165 @@
+// POST /v1/txn checks conditions and then reads and writes keys, as one transaction.
+#include "core/command/conditional.h"
+#include "front/http/keys/txn_body.h"
+#include "front/http/server/entity_tag.h"
+#include "front/http/server/handlers.h"
+#include "front/http/server/json_text.h"
+#include "front/http/server/lifetime.h"
+#include "front/http/server/offload.h"
+#include "front/http/server/target.h"
+#include "json/members.h"
+#include "model/value_type.h"
+
+#include <inttypes.h>
+
+static void append_result(struct buf *out, const struct step_result *result)
+{
+    bool reads = result->kind == STEP_GET;
+    const char *op = result->kind == STEP_PUT ? "put" : "delete";
+    buf_append_format(out, "{\"op\":\"%s\",", reads ? "get" : op);
+    json_append_bytes(out, "key", result->key);
+    buf_append_format(out, ",\"existed\":%s", result->existed ? "true" : "false");
+    if (!stamp_is_zero(result->stamp)) {
+        char tag[ENTITY_TAG_BYTES];
+        entity_tag_format(result->stamp, 0, tag);
+        json_append_raw(out, ",\"etag\":");
+        json_append_string(out, slice_of_text(tag));
+    }
+    lifetime_append_member(out, result->expiry_ms);
+    if (reads && result->existed) {
+        buf_append_format(out, ",\"type\":\"%s\"", value_type_name(result->type));
+        if (result->type == VALUE_STRING) {
+            json_append_raw(out, ",");
+            json_append_bytes(out, "value", result->value);
+        }
+    }
+    json_append_raw(out, "}");
+}
+
+static void render(struct buf *out, struct slice key, const struct reply *reply)
+{
+    struct cursor in = cursor_of(reply->value);
+    struct step_result result;
+    uint64_t failure = cursor_varint(&in);
+    (void)key;
+    buf_append_format(out, "{\"status\":\"success\",\"succeeded\":%s",
+                      failure == 0 ? "true" : "false");
+    if (failure != 0)
+        buf_append_format(out, ",\"failed_condition\":%" PRIu64, failure - 1);
+    json_append_raw(out, ",\"results\":[");
+    for (bool is_first = true; step_result_next(&in, &result); is_first = false) {
+        if (!is_first)
+            json_append_raw(out, ",");
+        append_result(out, &result);
+    }
+    json_append_raw(out, "]}");
+}
+
+static void fail_transaction(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error == ERR_ILLEGAL)
+        exchange_fail(exchange, 409, "illegal",
+                      "the keys are in different slots, and this keyspace has several primaries; "
+                      "nothing was done: give all keys the same hash tag, as in {user1}:name, or "
+                      "use a keyspace with one primary");
+    else if (reply->error == ERR_TOO_LARGE)
+        exchange_fail(exchange, 413, "too_large",
+                      "the transaction is too large, and nothing was done: it may write %u MiB and "
+                      "return %u MiB, or return %u MiB with an Idempotency-Key",
+                      TXN_WRITTEN_BYTES_MAX >> 20, CONDITIONAL_REPLY_BYTES_MAX >> 20,
+                      VALUE_BYTES_MAX >> 20);
+    else
+        exchange_fail_put(exchange, reply);
+}
+
+static void respond_read(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK)
+        fail_transaction(exchange, reply);
+    else
+        offload_answer(exchange, reply, render);
+}
+
+// Offloading can fail with "busy", which must not be the response to a committed write.
+static void respond_write(struct exchange *exchange, const struct reply *reply)
+{
+    if (reply->error != ERR_OK)
+        fail_transaction(exchange, reply);
+    else
+        render(exchange_json(exchange, 200, reply->value.length), exchange->key, reply);
+}
+
+static bool find_keyspace(struct exchange *exchange, const json_t *body, uint32_t *out)
+{
+    struct slice name = slice_of_text("default");
+    struct errmsg problem;
+    struct named named;
+    if (members_have(body, "keyspace") &&
+        members_text(body, "keyspace", &name, &problem) != ERR_OK) {
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+        return false;
+    }
+    if (!target_named(exchange, name, &named))
+        return false;
+    if (named.strong == NULL) {
+        exchange_fail(exchange, 400, "invalid",
+                      "\"%s\" is an optimistic keyspace: transactions require a strong one",
+                      exchange->keyspace_path);
+        return false;
+    }
+    *out = named.strong->keyspace.id;
+    return true;
+}
+
+// The route admits the role "read", because a transaction may consist of reads only.
+static void submit(struct exchange *exchange, const struct request *request)
+{
+    const struct access *access = &exchange->access;
+    if (!request->for_primary) {
+        exchange_ask(exchange, request, respond_read);
+    } else if (role_includes(access->permit.role, ROLE_WRITE)) {
+        exchange_ask(exchange, request, respond_write);
+    } else {
+        exchange_log_refusal(exchange, access_name(access),
+                             "a transaction that writes requires the role write");
+        exchange_fail(exchange, 403, "forbidden",
+                      "a transaction with a put or a delete requires a token with the role write, "
+                      "but \"%s\" has the role %s",
+                      access_name(access), role_name(access->permit.role));
+    }
+}
+
+static void run_body(struct exchange *exchange, const json_t *body)
+{
+    struct txn_limits limits = {.access = &exchange->access,
+                                .value_bytes_max = exchange->front->value_bytes_max};
+    struct operation_id operation;
+    struct errmsg problem;
+    struct buf value;
+    if (!find_keyspace(exchange, body, &limits.keyspace) || !target_operation(exchange, &operation))
+        return;
+    conditional_begin(&value, operation);
+    enum err error = txn_body_encode(body, &limits, &value, &problem);
+    if (error == ERR_OK) {
+        struct request request = conditional_request(limits.keyspace, buf_slice(&value));
+        submit(exchange, &request);
+    } else if (error == ERR_FORBIDDEN) {
+        exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);
+        exchange_fail_reply(exchange, &(struct reply){.error = error});
+    } else {
+        exchange_fail(exchange, error == ERR_TOO_LARGE ? 413 : 400, err_name(error), "%s",
+                      problem.text);
+    }
+    buf_release(&value);
+}
+
+void handle_txn(struct exchange *exchange)
+{
+    json_t *body = NULL;
+    struct errmsg problem;
+    if (offload_fields(exchange, &body, &problem) == ERR_OK)
+        run_body(exchange, body);
+    else
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+    json_decref(body);
+}
