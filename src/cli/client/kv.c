@@ -2,28 +2,26 @@
 
 #include "base/percent.h"
 #include "base/utf8.h"
-#include "model/record.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-// A path is at most three times as long as a key that the server would take; longer keys are
-// refused there.
-enum { PATH_BYTES_MAX = 64 * 1024 };
+// A node accepts 32 KiB for the request line and the headers together.
+enum { PATH_BYTES_MAX = 24 * 1024 };
 
-// Starts "/v1/kv/<keyspace>" in `path`.
-static void begin_path(struct buf *path, const char *keyspace)
+// Starts "<route><keyspace>" in `path`.
+static void begin_path(struct buf *path, const char *route, const char *keyspace)
 {
     buf_init(path, PATH_BYTES_MAX);
-    buf_append_slice(path, slice_of_text("/v1/kv/"));
+    buf_append_slice(path, slice_of_text(route));
     percent_append(path, slice_of_text(keyspace));
 }
 
-// "/v1/kv/<keyspace>/<key>" with a closing NUL.
-static enum err key_path(struct buf *path, const char *keyspace, struct slice key,
-                         struct errmsg *detail)
+// Starts "<route><keyspace>/<key>" in `path`.
+static enum err key_path(struct buf *path, const char *route, const char *keyspace,
+                         struct slice key, struct errmsg *detail)
 {
-    begin_path(path, keyspace);
+    begin_path(path, route, keyspace);
     // Without a key the path would name the list of all keys.
     if (key.length == 0 || keyspace[0] == '\0')
         return errmsg_set(detail, ERR_INVALID, "the %s must not be empty",
@@ -36,9 +34,12 @@ static enum err key_path(struct buf *path, const char *keyspace, struct slice ke
 static enum err end_path(struct buf *path, struct errmsg *detail)
 {
     buf_append_u8(path, 0);
-    return path->overflown ? errmsg_set(detail, ERR_TOO_LARGE,
-                                        "the key is too long: the limit is %d bytes", KEY_BYTES_MAX)
-                           : ERR_OK;
+    return path->overflown
+               ? errmsg_set(detail, ERR_TOO_LARGE,
+                            "the key is too long for a URL: the limit is %d KiB after "
+                            "percent-encoding; 'brusio txn' accepts keys of up to 64 KiB",
+                            PATH_BYTES_MAX / 1024)
+               : ERR_OK;
 }
 
 static void append_argument(struct buf *path, const char **separator, const char *name,
@@ -54,7 +55,7 @@ enum err kv_get(struct client *client, const char *keyspace, struct slice key,
 {
     struct buf path;
     struct kv_view wanted = view != NULL ? *view : (struct kv_view){0};
-    enum err e = key_path(&path, keyspace, key, detail);
+    enum err e = key_path(&path, "/v1/kv/", keyspace, key, detail);
     if (e != ERR_OK)
         goto done;
     // Both at once are refused by either kind of keyspace.
@@ -104,7 +105,7 @@ static enum err change(struct client *client, const char *keyspace, struct slice
 {
     struct buf path;
     char quoted[ETAG_BYTES_MAX + 2];
-    enum err e = key_path(&path, keyspace, key, detail);
+    enum err e = key_path(&path, "/v1/kv/", keyspace, key, detail);
     if (e == ERR_OK && ttl_s > 0)
         buf_append_format(&path, "?ttl=%" PRIu64, ttl_s);
     if (e == ERR_OK)
@@ -146,7 +147,7 @@ enum err kv_put_many(struct client *client, const char *keyspace, struct slice e
 {
     struct buf path;
     struct answer answer;
-    begin_path(&path, keyspace);
+    begin_path(&path, "/v1/kv/", keyspace);
     answer_init(&answer);
     enum err e = end_path(&path, detail);
     struct request request = {.method = METHOD_POST,
@@ -180,7 +181,7 @@ enum err kv_list(struct client *client, const char *keyspace, struct slice prefi
                  const char *cursor, json_t **page, struct errmsg *detail)
 {
     struct buf path;
-    begin_path(&path, keyspace);
+    begin_path(&path, "/v1/kv/", keyspace);
     buf_append_format(&path, "?limit=%llu", (unsigned long long)limit);
     if (prefix.length > 0) {
         buf_append_slice(&path, slice_of_text("&prefix="));
@@ -198,6 +199,21 @@ enum err kv_list(struct client *client, const char *keyspace, struct slice prefi
         *page = NULL;
         e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
     }
+    buf_release(&path);
+    return e;
+}
+
+enum err kv_collection_page(struct client *client, const char *keyspace, struct slice key,
+                            const char *cursor, json_t **page, struct errmsg *detail)
+{
+    struct buf path;
+    enum err e = key_path(&path, "/v1/collections/", keyspace, key, detail);
+    buf_append_slice(&path, slice_of_text("?limit=1000&cursor="));
+    percent_append(&path, slice_of_text(cursor));
+    if (e == ERR_OK)
+        e = end_path(&path, detail);
+    if (e == ERR_OK)
+        e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, page, detail);
     buf_release(&path);
     return e;
 }

@@ -59,4 +59,9 @@ WARN_UNUSED enum err kv_list(struct client *client, const char *keyspace, struct
 WARN_UNUSED enum err kv_watch_path(const char *keyspace, struct slice prefix, struct buf *path,
                                    struct errmsg *detail);
 
+// Fetches one page of a collection, which the caller releases. `cursor` is "" for the first page.
+WARN_UNUSED enum err kv_collection_page(struct client *client, const char *keyspace,
+                                        struct slice key, const char *cursor, json_t **page,
+                                        struct errmsg *detail);
+
 #endif

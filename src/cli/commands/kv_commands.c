@@ -3,6 +3,7 @@
 #include "cli/backup/dump_commands.h"
 #include "cli/client/kv.h"
 #include "cli/client/version_list.h"
+#include "cli/commands/get_collection.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -212,6 +213,11 @@ enum exit_code get_command(struct session *session)
     enum err e = kv_get(&session->client, session_keyspace(session), key_of(session), &view,
                         &answer, &detail);
     enum exit_code code = EXIT_CODE_OK;
+    if (e == ERR_TYPE && !conflicts) {
+        e = get_collection(session, key_of(session), &detail);
+        code = e == ERR_OK ? session_finish(session) : fail_for_key(session, e, &detail);
+        goto done;
+    }
     if (e != ERR_OK) {
         code = fail_for_key(session, e, &detail);
         goto done;

@@ -1,11 +1,12 @@
 // The command `list`. In a pipe it streams the keys in the server's order. On a terminal it sorts
-// them, adds sizes and ETags, and reports if the listing is truncated.
+// them, adds types, sizes and ETags, and reports if the listing is truncated.
 
 #include "cli/commands/kv_commands.h"
 
 #include "base/check.h"
 #include "cli/client/cursor.h"
 #include "cli/client/kv.h"
+#include "cli/commands/json_result.h"
 
 #include <stdlib.h>
 
@@ -25,19 +26,6 @@ struct listing {
     char cursor[CURSOR_BYTES_MAX]; // "" for the first page
 };
 
-// Removes the HTTP quotes from the ETags, to match the output of put and get.
-static void strip_etags(json_t *keys)
-{
-    for (size_t i = 0; i < json_array_size(keys); i++) {
-        json_t *entry = json_array_get(keys, i);
-        const json_t *etag = json_object_get(entry, "etag");
-        const char *text = json_string_value(etag);
-        size_t length = json_string_length(etag);
-        if (text != NULL && length >= 2 && text[0] == '"' && text[length - 1] == '"')
-            json_object_set_new(entry, "etag", json_stringn(text + 1, length - 2));
-    }
-}
-
 static void print_json(struct listing *listing, const json_t *keys)
 {
     for (size_t i = 0; i < json_array_size(keys); i++) {
@@ -50,15 +38,10 @@ static void print_json(struct listing *listing, const json_t *keys)
 
 static void print_lines(const json_t *keys)
 {
-    struct buf key;
-    buf_init(&key, CURSOR_BYTES_MAX);
     for (size_t i = 0; i < json_array_size(keys); i++) {
-        buf_clear(&key);
-        output_read_bytes(&key, json_array_get(keys, i), "key");
-        output_printable(stdout, buf_slice(&key));
+        json_result_print(json_array_get(keys, i), "key");
         putchar('\n');
     }
-    buf_release(&key);
 }
 
 // --- sorted
@@ -75,23 +58,34 @@ static int compare_rows(const void *left, const void *right)
     return slice_compare(buf_slice(&a->key), buf_slice(&b->key));
 }
 
+// The size that a listing reports for a collection is not that of its items, so it is left out.
+static void add_type_and_size(struct grid *grid, const json_t *entry)
+{
+    const char *type = json_string_value(json_object_get(entry, "type"));
+    grid_add_bytes(grid, slice_of_text(type != NULL ? type : "string"));
+    if (type == NULL || strcmp(type, "string") == 0)
+        grid_add(grid, COLOR_NONE, "%lld",
+                 (long long)json_integer_value(json_object_get(entry, "size")));
+    else
+        grid_add(grid, COLOR_DIM, "-");
+}
+
 static void print_sorted(const struct listing *listing)
 {
-    static const char *const titles[] = {">SIZE", "ETAG", "KEY"};
+    static const char *const titles[] = {"TYPE", ">SIZE", "ETAG", "KEY"};
     size_t count = json_array_size(listing->sorted);
     struct row *rows = memory_new((count + 1) * sizeof *rows);
     struct grid grid;
     for (size_t i = 0; i < count; i++) {
         rows[i].entry = json_array_get(listing->sorted, i);
-        buf_init(&rows[i].key, CURSOR_BYTES_MAX);
+        buf_init(&rows[i].key, ANSWER_BYTES_MAX);
         output_read_bytes(&rows[i].key, rows[i].entry, "key");
     }
     qsort(rows, count, sizeof *rows, compare_rows);
-    grid_init(&grid, 3, titles);
+    grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < count; i++) {
         const char *etag = json_string_value(json_object_get(rows[i].entry, "etag"));
-        grid_add(&grid, COLOR_NONE, "%lld",
-                 (long long)json_integer_value(json_object_get(rows[i].entry, "size")));
+        add_type_and_size(&grid, rows[i].entry);
         grid_add(&grid, COLOR_DIM, "%s", etag != NULL ? etag : "");
         grid_add_bytes(&grid, buf_slice(&rows[i].key));
         buf_release(&rows[i].key);
@@ -113,7 +107,8 @@ static enum err take_page(struct listing *listing, json_t *page, uint64_t wanted
     json_t *keys = json_object_get(page, "keys");
     if (json_array_size(keys) > wanted)
         return errmsg_set(detail, ERR_CORRUPT, "the server returned more keys than requested");
-    strip_etags(keys);
+    for (size_t i = 0; i < json_array_size(keys); i++)
+        json_result_unquote_etag(json_array_get(keys, i));
     if (listing->sorts)
         json_array_extend(listing->sorted, keys);
     else if (listing->session->output.json)

@@ -16,6 +16,7 @@
 #include "cli/commands/node_commands.h"
 #include "cli/commands/space_commands.h"
 #include "cli/commands/token_commands.h"
+#include "cli/commands/txn_command.h"
 #include "cli/session/completion.h"
 #include "prog/brusio/help.h"
 #include "prog/brusio/join_command.h"
@@ -73,7 +74,9 @@ static const struct command keys[] = {
                "With --json, a value that is not UTF-8 is returned as \"value_base64\".\n"
                "In an optimistic keyspace the node answers from its local replica. If the key\n"
                "has conflicting versions, a warning goes to standard error; --conflicts and\n"
-               "--json show those versions.",
+               "--json show those versions.\n"
+               "A list, set, sorted set, hash or stream is printed with one item per line, and\n"
+               "with tabs between an item's parts.",
      .examples = "brusio get greeting\n"
                  "brusio get greeting --json",
      .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_LOCAL) |
@@ -94,6 +97,21 @@ static const struct command keys[] = {
      .words_max = 1,
      .connects = true,
      .run = delete_command},
+    {.name = "txn",
+     .operands = "JSON|-",
+     .summary = "check, read and write several keys atomically",
+     .detail = "If all conditions in \"if\" hold, the operations in \"then\" run, and otherwise\n"
+               "those in \"else\". A condition has a \"key\" and one of \"exists\", \"etag\" and\n"
+               "\"value\". An operation has an \"op\" (get, put or delete) and a \"key\". A put\n"
+               "also has a \"value\", and may have a \"ttl\" in seconds.\n"
+               "Prints one line per operation. The exit code is 4 if a condition failed.\n"
+               "'-' reads the transaction from standard input, and --file from a file.",
+     .examples = "brusio txn '{\"then\": [{\"op\": \"get\", \"key\": \"greeting\"}]}'\n"
+                 "brusio txn --file transfer.json",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_FILE),
+     .words_max = 1,
+     .connects = true,
+     .run = txn_command},
     {.name = "list",
      .operands = "",
      .summary = "list keys",
