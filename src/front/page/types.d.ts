@@ -133,7 +133,17 @@ interface Keyspace {
     signed?: boolean;
 }
 
-type ListedKey = { size: number } & ({ key: string } | { key_base64: string });
+type ListedKey = { size: number; type?: string } & ({ key: string } | { key_base64: string });
+
+interface CollectionSummary {
+    type: string;
+    count: number;
+    expires?: string;
+}
+
+type ItemPart = "id" | "member" | "score" | "field" | "value";
+
+type CollectionItem = Partial<Record<ItemPart | `${ItemPart}_base64`, string>> & { fields?: CollectionItem[] };
 
 type VersionJson = { state: string; expires?: string } & ({ value: string } | { value_base64: string });
 

@@ -7,8 +7,9 @@ import { html, useCallback, useEffect, useLayoutEffect, useRef, useState } from 
 import { navigate } from "../base/route.js";
 import { urlOf } from "../base/url.js";
 import { fromText, keyName, percentEncode } from "./bytes.js";
+import { Collection } from "./collection.js";
 import { display, FORMATS } from "./formats.js";
-import { pathOf, read, readIfExists, remove, write } from "./record.js";
+import { pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
 
 /**
  * `name` is the percent-encoded key.
@@ -212,17 +213,19 @@ function Panel({ title, children }) {
 
 /** @param {EditorProps} props */
 export function Editor({ keyspace, name, onChanged }) {
-    const [record, setRecord] = useState(/** @type {KeyRecord | null} */ (null));
+    const [content, setContent] = useState(/** @type {{record?: KeyRecord, summary?: CollectionSummary}} */ ({}));
+    const { record, summary } = content;
     const [error, setError] = useState(/** @type {Error | null} */ (null));
     const load = useCallback(() => {
-        read(keyspace, name).then((loaded) => {
-            setRecord(loaded);
+        readAnyType(keyspace, name).then((loaded) => {
+            setContent(loaded);
             setError(null);
         }, setError);
     }, [keyspace.name, name]);
     useEffect(load, [load]);
     return html`<${Panel} title=${keyName(name)}>
-        ${(error || !record) && html`<${Pending} error=${error} retry=${load} />`}
+        ${(error || !(record || summary)) && html`<${Pending} error=${error} retry=${load} />`}
+        ${summary && html`<${Collection} ...${{ keyspace, name, summary }} />`}
         ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} />`}
         ${
             record?.bytes === null &&

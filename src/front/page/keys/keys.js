@@ -7,6 +7,7 @@ import { size } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { fromBase64, fromText, keyName, percentEncode } from "./bytes.js";
+import { typeLabel } from "./collection.js";
 import { Editor, NewKey } from "./editor.js";
 
 const PAGE_SIZE = 100;
@@ -66,7 +67,7 @@ function KeyList({ keyspace, prefix, selected, revision }) {
     const rows = items.map((item) => {
         const name = percentEncode("key" in item ? fromText(item.key) : fromBase64(item.key_base64));
         return html`<li key=${name}><a href=${hrefOf("keys", keyspace.name, name)} aria-current=${name === selected ? "true" : undefined}>${keyName(name)}</a>
-            <small class="quiet">${size(item.size)}</small></li>`;
+            <small class="quiet">${item.type && item.type !== "string" ? typeLabel(item.type) : size(item.size)}</small></li>`;
     });
     return html`
         ${items.length === 0 && !loadMore && html`<p>${prefix ? "No keys have this prefix." : "This keyspace is empty."}</p>`}

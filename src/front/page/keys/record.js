@@ -1,16 +1,24 @@
 // Reads and writes one key. Besides the value, a read returns the ETag, the expiry time and any conflicting versions,
 // which the editor needs in order to save without losing data.
-import { request } from "../base/api.js";
+import { getJson, request } from "../base/api.js";
 import { fromBase64, fromText } from "./bytes.js";
 
 // Larger values are offered as a download instead of being shown in the editor.
 const EDITABLE_BYTES_MAX = 1 << 20;
+// The status of a plain read of a collection.
+const WRONG_TYPE = 409;
 
 /**
  * @param {Keyspace} keyspace
  * @param {string} key percent-encoded, as in all functions of this module
  */
 export const pathOf = (keyspace, key) => `/v1/kv/${encodeURIComponent(keyspace.name)}/${key}`;
+
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ */
+export const collectionPathOf = (keyspace, key) => `/v1/collections/${encodeURIComponent(keyspace.name)}/${key}`;
 
 /** @param {VersionJson} json */
 function versionOf(json) {
@@ -46,6 +54,21 @@ export async function read(keyspace, key) {
     const size = Number(head.headers.get("Content-Length"));
     if (size > EDITABLE_BYTES_MAX) return { bytes: null, size, etag: head.headers.get("ETag") };
     return keyspace.mode === "optimistic" ? readOptimistic(path) : readStrong(path);
+}
+
+/**
+ * Like `read`, but returns a summary if the key holds a collection.
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @returns {Promise<{record?: KeyRecord, summary?: CollectionSummary}>}
+ */
+export async function readAnyType(keyspace, key) {
+    try {
+        return { record: await read(keyspace, key) };
+    } catch (error) {
+        if (error.status !== WRONG_TYPE) throw error;
+        return { summary: await getJson(`${collectionPathOf(keyspace, key)}?limit=1`) };
+    }
 }
 
 /**
