@@ -257,12 +257,36 @@ static void fail_full(struct exchange *exchange, const struct outcome *outcome)
     exchange_fail(exchange, outcome->status, name_of(ERR_FULL), "%s; %s", reason, outcome->advice);
 }
 
+// A node that is marked as down also returns ERR_CUT_OFF while it can reach a quorum. Returns the
+// message for such a node, or NULL.
+static const char *exclusion_message(const struct host *host)
+{
+    const struct cluster_map *map = host_map(host);
+    struct node_status status = host_status(host);
+    const struct map_node *self = map != NULL ? cluster_map_node(map, status.self) : NULL;
+    if (self == NULL || self->state != NODE_DOWN)
+        return NULL;
+    if (self->down_reason == DOWN_BROKEN_LINK)
+        return "this node is excluded because of a broken network link, and cannot forward the "
+               "request: try another node; this node returns once it can reach all nodes that are "
+               "up";
+    if (self->down_reason == DOWN_SLOW_DISK)
+        return "this node is excluded because its disk is slow, and cannot forward the request: "
+               "try another node; this node returns once its disk has recovered";
+    return status.cut_off_us == 0 ? "this node is marked as down, and cannot reach the key's "
+                                    "primary: try another node"
+                                  : NULL;
+}
+
 void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
 {
     enum err error = reply->error;
     struct outcome outcome = outcome_of(error);
+    const char *exclusion = error == ERR_CUT_OFF ? exclusion_message(exchange->front->host) : NULL;
     if (error == ERR_UNAVAILABLE)
         fail_awaiting(exchange, reply->awaited, &outcome);
+    else if (exclusion != NULL)
+        exchange_fail(exchange, outcome.status, name_of(error), "%s", exclusion);
     else if (error == ERR_FORBIDDEN && exchange->access.is_personal)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "your role in this channel does not allow the request: /v1/channels lists "

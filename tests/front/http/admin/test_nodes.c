@@ -179,6 +179,26 @@ TEST_WITH(test_nodes__are_not_removed_in_vain, testbed_setup, testbed_teardown)
     }
 }
 
+TEST_WITH(test_nodes__an_excluded_node_gives_the_reason, testbed_setup, testbed_teardown)
+{
+    static const char *const reasons[DOWN_REASON_COUNT] = {[DOWN_STUCK] = "marked as down",
+                                                           [DOWN_BROKEN_LINK] =
+                                                               "broken network link",
+                                                           [DOWN_SLOW_DISK] = "its disk is slow"};
+    struct testbed *t = *state;
+    t->host.error = ERR_CUT_OFF;
+    testbed_ask(t, "PUT /v1/kv/default/a", "", "x");
+    assert_non_null(strstr(t->body, "quorum"));
+    t->host.map.nodes[0].state = NODE_DOWN;
+    for (unsigned reason = DOWN_STUCK; reason <= DOWN_SLOW_DISK; reason++) {
+        t->host.map.nodes[0].down_reason = (enum down_reason)reason;
+        testbed_ask(t, "PUT /v1/kv/default/a", "", "x");
+        testbed_expect_error(t, 503, "cut_off");
+        assert_non_null(strstr(t->body, reasons[reason]));
+        assert_null(strstr(t->body, "quorum"));
+    }
+}
+
 TEST_WITH(test_nodes__fail_and_recover, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
