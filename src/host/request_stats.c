@@ -35,6 +35,7 @@ const char *request_stats_kind_name(enum request_kind kind)
         [REQUEST_RUN] = "run",
         [REQUEST_CANCEL] = "cancel",
         [REQUEST_COUNT] = "count",
+        [REQUEST_FEED] = "feed",
     };
     return names[kind];
 }

@@ -35,6 +35,8 @@ enum request_kind {
     // The number of keys in the slots that `value` names (wire/slot_set.h), routed by `slot`. The
     // reply's value has the keys, the expiring keys, and the slots that were not counted.
     REQUEST_COUNT,
+    // Recent commits from the primary of `slot`. See core/strong/feed_page.h for `value`.
+    REQUEST_FEED,
     REQUEST_KIND_COUNT
 };
 
@@ -268,7 +270,8 @@ static inline bool request_is_write(const struct request *request)
 // Returns whether the request names a slot instead of a key.
 static inline bool request_has_slot(const struct request *request)
 {
-    return request->kind == REQUEST_RUN || request->kind == REQUEST_COUNT;
+    return request->kind == REQUEST_RUN || request->kind == REQUEST_COUNT ||
+           request->kind == REQUEST_FEED;
 }
 
 // Returns the slot by which a request to a strong keyspace is routed.

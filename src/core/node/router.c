@@ -165,6 +165,11 @@ static void try_here(struct router *router, struct effects *effects, struct rela
     strong_request(router->strong, effects, relay->id, &relay->request);
 }
 
+static bool is_for_primary(const struct request *request)
+{
+    return request_is_write(request) || request->kind == REQUEST_FEED;
+}
+
 static bool can_here(const struct router *router, const struct request *request)
 {
     const struct strong *strong = router->strong;
@@ -172,7 +177,7 @@ static bool can_here(const struct router *router, const struct request *request)
         cluster_map_keyspace(&router->agreement->map, request->keyspace);
     if (request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL)
         return true;
-    if (!request_is_write(request))
+    if (!is_for_primary(request))
         return strong_serves(strong, request->keyspace, request_slot(request)) &&
                !strong_leaves_read(strong, request);
     // A node that has released its epoch queues writes for the next one, unless it is cut off.
@@ -198,7 +203,7 @@ static node_id choose_other(struct router *router, const struct relay *relay,
                             const struct replica_set *set)
 {
     node_set live = cluster_map_live(&router->agreement->map);
-    if (request_is_write(&relay->request))
+    if (is_for_primary(&relay->request))
         return set->primary;
     node_set candidates = set->in_sync & live & ~node_bit(agreement_self(router->agreement));
     bool for_primary = relay->for_primary || strong_leaves_read(router->strong, &relay->request);

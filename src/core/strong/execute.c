@@ -161,7 +161,8 @@ static enum outcome try_read(const struct call *call)
 static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
-    if (request->kind == REQUEST_LIST || request->kind == REQUEST_COUNT)
+    if (request->kind == REQUEST_LIST || request->kind == REQUEST_COUNT ||
+        request->kind == REQUEST_FEED)
         return key_listing_run(call->strong, call->effects, call->handle, request) ? ANSWERED
                                                                                    : PARKED;
     call->slot = request_slot(request);

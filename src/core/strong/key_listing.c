@@ -1,6 +1,7 @@
 #include "core/strong/key_listing.h"
 
 #include "base/check.h"
+#include "core/strong/feed_page.h"
 #include "core/strong/key_counts.h"
 #include "core/strong/primary.h"
 #include "core/strong/strong_parts.h"
@@ -143,6 +144,8 @@ bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t ha
     buf_init(&page.entries, PAGE_BYTES_MAX + LONG_KEY_BYTES_MAX + RECORD_OVERHEAD_MAX);
     struct reply reply = request->kind == REQUEST_COUNT
                              ? count_keys(strong, effects, request, &page.entries)
+                         : request->kind == REQUEST_FEED
+                             ? feed_page_read(strong, request, &page.entries)
                              : read_page(strong, &page, first_slot_not_served(strong, request));
     waiting_hold(strong, effects, handle, &reply, dependencies, count);
     buf_release(&page.entries);

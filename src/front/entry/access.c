@@ -99,7 +99,8 @@ static bool is_inside(const struct permit *permit, struct request *request)
     case REQUEST_KEPT:
     case REQUEST_CANCEL:
         return true;
-    case REQUEST_RUN: // the transaction view checks the prefix of each key
+    case REQUEST_FEED: // a watch narrows its own prefix
+    case REQUEST_RUN:  // the transaction view checks the prefix of each key
         return permit_has_keyspace(permit, request->keyspace);
     case REQUEST_READ:
     case REQUEST_PUT:

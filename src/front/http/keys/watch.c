@@ -14,11 +14,16 @@
 // that was already listed is sent as an event. A change to a key that has not been listed yet needs
 // no event, because a later page includes it.
 //
-// Only an in-sync replica sees every commit. A node that is out of sync, or that cannot reach a
-// quorum, closes its watches and rejects new ones with 503, so that silence always means "no
-// changes".
+// With the strategy `full`, the changes come from this node's own change feed. Under consistent
+// hashing, the watch polls the feeds of all primaries (watch_sources.h). In both cases, the watch
+// reads to the end of the feeds after each page and drops the changes that the page already showed.
+//
+// A node that may miss a commit closes its watches and rejects new ones with 503, so that silence
+// always means "no changes".
 #include "base/check.h"
 #include "base/percent.h"
+#include "core/strong/feed_page.h"
+#include "front/http/keys/watch_sources.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
@@ -27,19 +32,34 @@
 
 #include <stdlib.h>
 
-enum { PAGE_KEYS = 200, WINDOW_BYTES_MAX = 1 << 20 };
+enum {
+    PAGE_KEYS = 200,
+    // After this many commits without an event, the client gets a new id. Its last id would
+    // otherwise drop out of the change feed while only other keys are written.
+    SKIPPED_MAX = 1024
+};
 
 struct watch {
-    struct event_run run;
     uint32_t keyspace;
-    uint64_t position; // the number of the last commit that was examined
-    bool must_reset;   // a new listing of all watched keys must start
-    bool is_listing;   // a listing of the watched keys is in progress
-    uint16_t slot;     // the listing continues in this slot, after `key`
-    size_t key_bytes;
-    uint8_t key[KEY_BYTES_MAX];
     size_t prefix_bytes;
     uint8_t prefix[KEY_BYTES_MAX];
+    uint64_t skipped; // commits that were examined since the last id was sent
+
+    struct event_run run;
+    uint64_t position; // the number of the last local commit that was examined
+
+    bool polls; // the changes come from `sources` instead of the local change feed
+    struct watch_sources sources;
+    unsigned next_source;
+    bool is_starting; // the current round of polls only collects the sources' positions
+
+    bool must_reset;         // a new listing of all watched keys must start
+    bool is_listing;         // a listing of the watched keys is in progress
+    struct store_key cursor; // the listing continues after this store key
+    bool is_last_page;
+    bool has_page;        // `page` is kept until the feeds have been read to their ends
+    struct buf page;      // list entries
+    struct cursor unsent; // the rest of `page`
 };
 
 static const struct recent *commits_of(const struct exchange *exchange)
@@ -69,19 +89,36 @@ static void append_change(struct buf *out, const struct commit *commit)
     json_append_raw(out, "}\n\n");
 }
 
-static bool is_before_cursor(const struct watch *watch, struct slice key)
+static void append_id(struct exchange *exchange)
 {
-    uint16_t slot = slot_of_key(key);
-    struct slice last = slice_of(watch->key, watch->key_bytes);
-    return slot < watch->slot ||
-           (slot == watch->slot && last.length > 0 && slice_compare(key, last) <= 0);
+    struct watch *watch = exchange->work;
+    watch->skipped = 0;
+    if (watch->polls)
+        watch_sources_append_id(stream_out(exchange), &watch->sources);
+    else
+        event_id_append(stream_out(exchange), &watch->run, watch->position);
 }
 
-static bool is_wanted(const struct watch *watch, const struct commit *commit)
+// Sends an event with only an id. An SSE client does not dispatch it, but resumes from that id
+// after reconnecting.
+static void send_id(struct exchange *exchange)
 {
-    return commit->keyspace == watch->keyspace &&
-           slice_begins(commit->key, slice_of(watch->prefix, watch->prefix_bytes)) &&
-           (!watch->is_listing || is_before_cursor(watch, commit->key));
+    append_id(exchange);
+    buf_append_u8(stream_out(exchange), '\n');
+}
+
+static struct slice prefix_of(const struct watch *watch)
+{
+    return slice_of(watch->prefix, watch->prefix_bytes);
+}
+
+// Compares store keys, because a long key is listed in the order of its shortened name.
+static bool is_before_cursor(const struct watch *watch, struct slice key)
+{
+    struct store_key name;
+    store_key_of_key(&name, watch->keyspace, key);
+    return watch->is_last_page ||
+           slice_compare(store_key_slice(&name), store_key_slice(&watch->cursor)) <= 0;
 }
 
 // Returns whether the commit needs no event, because this page of the key listing already has its
@@ -96,36 +133,26 @@ static bool is_listed(struct slice page, const struct commit *commit)
     return false;
 }
 
-// Appends events for new commits until `bytes` are buffered or no commit is left.
-static void send_commits(struct exchange *exchange, struct slice page, size_t bytes)
+// Appends the event for a commit of the watched keyspace, unless the client does not need it.
+static void send_commit(struct exchange *exchange, const struct commit *commit)
 {
-    struct watch *watch = exchange->work;
-    struct buf *out = stream_out(exchange);
-    struct commit commit;
-    enum err error = ERR_OK;
-    while (out->length < bytes && !watch->must_reset) {
-        error = commits_after(commits_of(exchange), watch->position, &commit);
-        if (error == ERR_NOT_FOUND)
-            return;
-        watch->position++;
-        watch->must_reset = error == ERR_TOO_LARGE ||
-                            (commit.kind == COMMIT_MISSED && commit.keyspace == watch->keyspace);
-        if (watch->must_reset || !is_wanted(watch, &commit) || is_listed(page, &commit))
-            continue;
-        if (!watch->is_listing)
-            event_id_append(out, &watch->run, watch->position);
-        append_change(out, &commit);
-    }
+    const struct watch *watch = exchange->work;
+    if (!slice_begins(commit->key, prefix_of(watch)))
+        return;
+    if (!watch->is_listing)
+        append_id(exchange);
+    else if (!is_before_cursor(watch, commit->key) || is_listed(buf_slice(&watch->page), commit))
+        return;
+    append_change(stream_out(exchange), commit);
 }
 
 // --- listing all watched keys after a `reset` event
 
-static void take_cursor(struct watch *watch, const struct list_cursor *cursor)
+static void drop_page(struct watch *watch)
 {
-    watch->slot = cursor->slot;
-    watch->key_bytes = cursor->key.length;
-    if (cursor->key.length > 0)
-        memcpy(watch->key, cursor->key.bytes, cursor->key.length);
+    watch->has_page = false;
+    watch->unsent = cursor_of(slice_of(NULL, 0));
+    buf_release(&watch->page);
 }
 
 static void start_listing(struct exchange *exchange)
@@ -133,57 +160,170 @@ static void start_listing(struct exchange *exchange)
     struct watch *watch = exchange->work;
     watch->must_reset = false;
     watch->is_listing = true;
+    watch->is_last_page = false;
     watch->position = commits_of(exchange)->last;
-    take_cursor(watch, &(struct list_cursor){0});
+    store_key_make(&watch->cursor, watch->keyspace, 0, slice_of(NULL, 0));
+    drop_page(watch);
     buf_append_slice(stream_out(exchange), slice_of_text("event: reset\ndata: {}\n\n"));
+}
+
+// Sends a page in parts, because the events of long keys can exceed the stream's buffer.
+static void send_page(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    struct buf *out = stream_out(exchange);
+    struct list_entry entry;
+    while (out->length < STREAM_BYTES) {
+        if (!list_entry_next(&watch->unsent, &entry)) {
+            watch->unsent = cursor_of(slice_of(NULL, 0));
+            return;
+        }
+        append_change(out, &(struct commit){.key = entry.key, .stamp = entry.stamp});
+    }
 }
 
 static void respond_page(struct exchange *exchange, const struct reply *reply)
 {
     struct watch *watch = exchange->work;
-    struct buf *out = stream_out(exchange);
-    struct cursor in = cursor_of(reply->entries);
-    struct list_entry entry;
-    if (reply->error != ERR_OK) {
+    if (reply->error != ERR_OK || reply->cursor.key.length > LONG_NAME_BYTES) {
         stream_end(exchange); // the client gets a new key listing when it reconnects
         return;
     }
-    while (list_entry_next(&in, &entry))
-        append_change(out, &(struct commit){.key = entry.key, .stamp = entry.stamp});
-    take_cursor(watch, &reply->cursor);
-    send_commits(exchange, reply->entries, out->length + WINDOW_BYTES_MAX);
-    watch->must_reset |= watch->position < commits_of(exchange)->last;
-    if (watch->must_reset || watch->slot < SLOTS)
-        return;
-    watch->is_listing = false;
-    event_id_append(out, &watch->run, watch->position);
-    buf_append_slice(out, slice_of_text("event: current\ndata: {}\n\n"));
+    buf_init(&watch->page, reply->entries.length + 1);
+    buf_append_slice(&watch->page, reply->entries);
+    watch->unsent = cursor_of(buf_slice(&watch->page));
+    watch->has_page = true;
+    watch->is_last_page = reply->cursor.slot >= SLOTS;
+    if (!watch->is_last_page)
+        store_key_make(&watch->cursor, watch->keyspace, reply->cursor.slot, reply->cursor.key);
 }
 
 static void ask_page(struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
+    struct slice cursor = store_key_slice(&watch->cursor);
     struct request request = {
         .kind = REQUEST_LIST,
         .keyspace = watch->keyspace,
-        .prefix = slice_of(watch->prefix, watch->prefix_bytes),
-        .cursor = {.slot = watch->slot, .key = slice_of(watch->key, watch->key_bytes)},
+        .prefix = prefix_of(watch),
+        .cursor = {.slot = store_key_slot(cursor), .key = store_key_name(cursor)},
         .limit = PAGE_KEYS};
     exchange_ask(exchange, &request, respond_page);
 }
 
+// Called when the watch has read the change feeds to their ends.
+static void on_caught_up(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    drop_page(watch);
+    if (watch->is_listing && watch->is_last_page) {
+        watch->is_listing = false;
+        append_id(exchange);
+        buf_append_slice(stream_out(exchange), slice_of_text("event: current\ndata: {}\n\n"));
+    } else if (!watch->is_listing && watch->skipped >= SKIPPED_MAX) {
+        send_id(exchange);
+    }
+}
+
+// --- reading the change feeds
+
+static void read_local_feed(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    struct commit commit;
+    while (stream_out(exchange)->length < STREAM_BYTES) {
+        enum err error = commits_after(commits_of(exchange), watch->position, &commit);
+        if (error == ERR_NOT_FOUND) {
+            on_caught_up(exchange);
+            return;
+        }
+        if (error != ERR_OK ||
+            (commit.keyspace == watch->keyspace && commit.kind == COMMIT_MISSED)) {
+            watch->must_reset = true;
+            return;
+        }
+        watch->position++;
+        watch->skipped++;
+        if (commit.keyspace == watch->keyspace)
+            send_commit(exchange, &commit);
+    }
+}
+
+static void poll_source(struct exchange *exchange, exchange_respond *respond)
+{
+    const struct watch *watch = exchange->work;
+    const struct watch_source *source = &watch->sources.all[watch->next_source];
+    struct buf query;
+    buf_init(&query, sizeof source->position + sizeof watch->prefix);
+    feed_query_encode(&query, source->position, prefix_of(watch));
+    struct request request = {.kind = REQUEST_FEED,
+                              .keyspace = watch->keyspace,
+                              .slot = source->slot,
+                              .value = buf_slice(&query)};
+    exchange_ask(exchange, &request, respond);
+    buf_release(&query);
+}
+
+static void end_round(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    watch->next_source = 0;
+    if (watch->is_starting) {
+        watch->is_starting = false;
+        start_listing(exchange);
+        return;
+    }
+    on_caught_up(exchange);
+    if (!watch->is_listing)
+        stream_pause(exchange);
+}
+
+static void respond_poll(struct exchange *exchange, const struct reply *reply)
+{
+    struct watch *watch = exchange->work;
+    struct watch_source *source = &watch->sources.all[watch->next_source];
+    struct feed_page page;
+    struct commit commit;
+    if (reply->error != ERR_OK || !feed_page_decode(reply->value, &page)) {
+        stream_end(exchange);
+        return;
+    }
+    if (page.epoch != watch->sources.epoch || page.state == FEED_HAS_GAP) {
+        watch->must_reset = true;
+        stream_pause(exchange); // lets a new cluster map reach all nodes
+        return;
+    }
+    for (uint64_t position; feed_page_next(&page, &commit, &position);) {
+        source->position = position;
+        send_commit(exchange, &commit);
+    }
+    watch->skipped += watch->is_starting ? 0 : page.position - source->position;
+    source->position = page.position;
+    if (page.state == FEED_CURRENT && ++watch->next_source == watch->sources.count)
+        end_round(exchange);
+}
+
+static void find_sources(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    const struct cluster_map *map = host_map(exchange->front->host);
+    watch_sources_find(&watch->sources, map, cluster_map_keyspace(map, watch->keyspace));
+    watch->next_source = 0;
+}
+
 // --- the stream
 
-// Returns whether commits to the keyspace can happen without this node seeing them.
+// Returns whether commits to the keyspace can happen without this watch seeing them.
 static bool is_interrupted(const struct exchange *exchange, const struct watch *watch)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, watch->keyspace);
     struct node_status status = host_status(exchange->front->host);
-    if (keyspace == NULL || keyspace->keyspace.strategy != STRATEGY_FULL || status.cut_off_us > 0)
+    if (keyspace == NULL || watch->polls == (keyspace->keyspace.strategy == STRATEGY_FULL) ||
+        status.cut_off_us > 0)
         return true;
     node_set complete = cluster_map_live(map);
-    for (unsigned i = 0; i < keyspace->set_count; i++)
+    for (unsigned i = 0; !watch->polls && i < keyspace->set_count; i++)
         complete &= keyspace->sets[i].in_sync;
     return status.self == NODE_NONE || !node_set_has(complete, status.self);
 }
@@ -194,31 +334,82 @@ static bool is_interrupted(const struct exchange *exchange, const struct watch *
 static bool is_ready(const struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
-    return watch->must_reset || watch->is_listing || watch->position < commits_of(exchange)->last ||
-           is_interrupted(exchange, watch);
+    return watch->polls || watch->must_reset || watch->is_listing ||
+           watch->position < commits_of(exchange)->last || is_interrupted(exchange, watch);
+}
+
+static void reset(struct exchange *exchange)
+{
+    struct watch *watch = exchange->work;
+    if (!watch->polls) {
+        start_listing(exchange);
+        return;
+    }
+    // The listing starts when all positions are known, so that no change falls between the two.
+    watch->must_reset = false;
+    watch->is_starting = true;
+    find_sources(exchange);
 }
 
 static void fill(struct exchange *exchange)
 {
     const struct watch *watch = exchange->work;
-    if (is_interrupted(exchange, watch)) {
+    if (is_interrupted(exchange, watch))
         stream_end(exchange);
+    else if (watch->must_reset)
+        reset(exchange);
+    else if (!watch->is_starting && cursor_left(&watch->unsent) > 0)
+        send_page(exchange);
+    else if (!watch->is_starting && watch->is_listing && !watch->has_page)
+        ask_page(exchange);
+    else if (watch->polls)
+        poll_source(exchange, respond_poll);
+    else
+        read_local_feed(exchange);
+}
+
+static void begin_stream(struct exchange *exchange)
+{
+    static const struct stream_source source = {
+        .content_type = "text/event-stream", .beat = ":\n\n", .is_ready = is_ready, .fill = fill};
+    struct watch *watch = exchange->work;
+    watch->next_source = 0;
+    if (!stream_begin(exchange, &source))
+        return;
+    if (watch->must_reset)
+        buf_append_u8(stream_out(exchange), '\n');
+    else
+        send_id(exchange);
+}
+
+// Collects the sources' positions before the response starts. A client that has received the status
+// line therefore sees every later write.
+static void respond_position(struct exchange *exchange, const struct reply *reply)
+{
+    struct watch *watch = exchange->work;
+    struct feed_page page;
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
         return;
     }
-    send_commits(exchange, slice_of(NULL, 0), STREAM_BYTES);
-    if (watch->must_reset)
-        start_listing(exchange);
-    if (watch->is_listing && stream_out(exchange)->length < STREAM_BYTES)
-        ask_page(exchange);
+    if (feed_page_decode(reply->value, &page) && page.epoch == watch->sources.epoch)
+        watch->sources.all[watch->next_source].position = page.position;
+    else
+        watch->must_reset = true;
+    if (++watch->next_source < watch->sources.count)
+        poll_source(exchange, respond_position);
+    else
+        begin_stream(exchange);
 }
+
+// --- the request
 
 // Restricts the watched key prefix to the token's scope. Commits are read directly from the change
 // feed, so the usual permission check on requests does not apply to them.
 static bool narrow(struct exchange *exchange, struct watch *watch)
 {
-    struct request request = {.kind = REQUEST_LIST,
-                              .keyspace = watch->keyspace,
-                              .prefix = slice_of(watch->prefix, watch->prefix_bytes)};
+    struct request request = {
+        .kind = REQUEST_LIST, .keyspace = watch->keyspace, .prefix = prefix_of(watch)};
     struct request room;
     const struct request *allowed = access_narrow(&exchange->access, &request, &room);
     if (allowed == NULL) {
@@ -230,10 +421,9 @@ static bool narrow(struct exchange *exchange, struct watch *watch)
     return true;
 }
 
-static bool take_arguments(struct exchange *exchange, struct watch *watch)
+static bool take_prefix(struct exchange *exchange, struct watch *watch)
 {
     struct slice prefix = exchange_argument(exchange, "prefix");
-    struct slice from = exchange_header(exchange, "Last-Event-ID");
     if (prefix.length > 0 && percent_decode(prefix, watch->prefix, sizeof watch->prefix,
                                             &watch->prefix_bytes) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid",
@@ -241,13 +431,7 @@ static bool take_arguments(struct exchange *exchange, struct watch *watch)
                       KEY_BYTES_MAX);
         return false;
     }
-    if (!narrow(exchange, watch))
-        return false;
-    if (from.length == 0)
-        from = exchange_argument(exchange, "from");
-    watch->must_reset =
-        !event_id_read(from, &watch->run, commits_of(exchange)->last, &watch->position);
-    return true;
+    return narrow(exchange, watch);
 }
 
 static bool take_keyspace(struct exchange *exchange, struct watch *watch)
@@ -264,41 +448,51 @@ static bool take_keyspace(struct exchange *exchange, struct watch *watch)
     }
     watch->keyspace = named.strong->keyspace.id;
     struct node_status status = host_status(exchange->front->host);
-    if (named.strong->keyspace.strategy != STRATEGY_FULL)
-        exchange_fail(
-            exchange, 409, "conflict",
-            "cannot watch \"%s\": no node sees all its changes; set its strategy to full first",
-            exchange->keyspace_path);
-    else if (status.roams)
+    watch->polls = named.strong->keyspace.strategy != STRATEGY_FULL;
+    if (status.roams)
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_ROAMING});
     else if (status.cut_off_us > 0)
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_CUT_OFF});
     else if (is_interrupted(exchange, watch))
         exchange_fail(
             exchange, 503, "unavailable",
-            "cannot watch \"%s\" here: this node is in a failure drill or is still catching up; "
-            "use another node, or retry later",
+            "cannot watch \"%s\" here: this node is excluded, in a failure drill or still "
+            "catching up; use another node, or retry later",
             exchange->keyspace_path);
     return !exchange_is_answered(exchange);
 }
 
+static void free_watch(void *work)
+{
+    drop_page(work);
+    free(work);
+}
+
 void handle_watch(struct exchange *exchange)
 {
-    static const struct stream_source source = {
-        .content_type = "text/event-stream", .beat = ":\n\n", .is_ready = is_ready, .fill = fill};
     struct host *host = exchange->front->host;
     struct watch *watch = memory_zeroed(1, sizeof *watch);
+    struct slice from = exchange_header(exchange, "Last-Event-ID");
     exchange->work = watch;
-    exchange->end_work = free;
+    exchange->end_work = free_watch;
     host_follow_strong(host);
-    if (target_map(exchange) == NULL || !take_keyspace(exchange, watch))
+    if (target_map(exchange) == NULL || !take_keyspace(exchange, watch) ||
+        !take_prefix(exchange, watch))
         return;
-    watch->run = event_run_of(host);
-    if (!take_arguments(exchange, watch) || !stream_begin(exchange, &source))
+    if (from.length == 0)
+        from = exchange_argument(exchange, "from");
+    if (!watch->polls) {
+        watch->run = event_run_of(host);
+        watch->must_reset =
+            !event_id_read(from, &watch->run, commits_of(exchange)->last, &watch->position);
+        begin_stream(exchange);
         return;
-    // Send an event with only an id. An SSE client does not dispatch it, but resumes from that id
-    // after reconnecting.
-    if (!watch->must_reset)
-        event_id_append(stream_out(exchange), &watch->run, watch->position);
-    buf_append_slice(stream_out(exchange), slice_of_text("\n"));
+    }
+    find_sources(exchange);
+    if (watch_sources_resume(&watch->sources, from)) {
+        begin_stream(exchange);
+        return;
+    }
+    watch->must_reset = from.length > 0;
+    poll_source(exchange, respond_position);
 }

@@ -57,9 +57,10 @@ struct intake_queue {
 // Streams, by what they are at (stream.h).
 struct stream_lines {
     struct list all;
-    struct list ready; // may have something to tell
-    struct list quiet; // have told all that there was
-    struct list beats; // with nothing to send, in the order in which they must say something
+    struct list ready;  // may have something to tell
+    struct list quiet;  // have told all that there was
+    struct list beats;  // with nothing to send, in the order in which they must say something
+    struct list pauses; // streams that called stream_pause, in the order in which they wake up
     unsigned count;
     uint64_t newest; // of what there was to tell when the quiet ones were looked at last
 };

@@ -20,6 +20,8 @@ struct stream {
     struct list in_all;
     struct list in_turn;  // ready, or quiet
     struct list in_beats; // while it has nothing to send
+    struct list in_pauses;
+    uint64_t pause_end_us;
     struct exchange *exchange;
     const struct stream_source *source;
     struct buf out;
@@ -35,6 +37,7 @@ void stream_init_all(struct front *front)
     list_init(&lines->ready);
     list_init(&lines->quiet);
     list_init(&lines->beats);
+    list_init(&lines->pauses);
 }
 
 static struct stream_lines *lines_of(const struct stream *stream)
@@ -120,6 +123,7 @@ bool stream_begin(struct exchange *exchange, const struct stream_source *source)
     buf_init(&stream->out, OUT_BYTES_MAX);
     list_init(&stream->in_turn);
     list_init(&stream->in_beats);
+    list_init(&stream->in_pauses);
     list_append(&front->streams.all, &stream->in_all);
     front->streams.count++;
     exchange->stream = stream;
@@ -165,6 +169,7 @@ void stream_free(struct stream *stream)
     list_remove(&stream->in_all);
     list_remove(&stream->in_turn);
     list_remove(&stream->in_beats);
+    list_remove(&stream->in_pauses);
     buf_release(&stream->out);
     free(stream);
 }
@@ -220,14 +225,39 @@ struct MHD_Response *stream_response(struct exchange *exchange)
     return NULL;
 }
 
+void stream_pause(struct exchange *exchange)
+{
+    struct stream *stream = exchange->stream;
+    stream->pause_end_us = front_now_us(exchange->front) + STREAM_PAUSE_MS * UINT64_C(1000);
+    list_remove(&stream->in_pauses);
+    list_append(&lines_of(stream)->pauses, &stream->in_pauses);
+}
+
+static void end_pauses(struct front *front)
+{
+    struct list *pauses = &front->streams.pauses;
+    while (!list_empty(pauses)) {
+        struct stream *stream = LIST_ITEM(pauses->next, struct stream, in_pauses);
+        if (stream->pause_end_us > front_now_us(front))
+            return;
+        list_remove(&stream->in_pauses);
+        if (is_idle(stream))
+            stand_in(&front->streams.ready, stream);
+    }
+}
+
+static bool is_ready(const struct stream *stream)
+{
+    return list_empty(&stream->in_pauses) && stream->source->is_ready(stream->exchange);
+}
+
 static void fill(struct stream *stream)
 {
-    const struct stream_source *source = stream->source;
-    if (source->is_ready(stream->exchange))
-        source->fill(stream->exchange);
+    if (is_ready(stream))
+        stream->source->fill(stream->exchange);
     if (stream->out.length > 0 || !is_idle(stream))
         stream_send(stream->exchange);
-    else if (source->is_ready(stream->exchange))
+    else if (is_ready(stream))
         stand_in(&lines_of(stream)->ready, stream);
     else
         stand_in(&lines_of(stream)->quiet, stream);
@@ -265,6 +295,7 @@ void stream_run_some(struct front *front)
     if (has_news(front))
         list_move_all(&lines->ready, &lines->quiet);
     lines->newest = newest(front);
+    end_pauses(front);
     for (unsigned i = 0; i < FILLED_PER_RUN && !list_empty(&lines->ready); i++)
         fill(LIST_ITEM(list_take_first(&lines->ready), struct stream, in_turn));
     beat(front);
@@ -278,11 +309,17 @@ bool stream_any_is_ready(const struct front *front)
 uint64_t stream_expiry_ms(const struct front *front)
 {
     const struct list *beats = &front->streams.beats;
-    if (list_empty(beats))
+    const struct list *pauses = &front->streams.pauses;
+    uint64_t beat_us =
+        list_empty(beats) ? UINT64_MAX : LIST_ITEM(beats->next, struct stream, in_beats)->beat_us;
+    uint64_t pause_end_us = list_empty(pauses)
+                                ? UINT64_MAX
+                                : LIST_ITEM(pauses->next, struct stream, in_pauses)->pause_end_us;
+    uint64_t due_us = beat_us < pause_end_us ? beat_us : pause_end_us;
+    if (due_us == UINT64_MAX)
         return UINT64_MAX;
     uint64_t now = front_now_us(front);
-    uint64_t beat_us = LIST_ITEM(beats->next, struct stream, in_beats)->beat_us;
-    return beat_us <= now ? 0 : (beat_us - now + 999) / 1000;
+    return due_us <= now ? 0 : (due_us - now + 999) / 1000;
 }
 
 void stream_end_all(struct front *front)

@@ -28,6 +28,7 @@
 
 #define STREAMS_MAX 512u
 #define STREAM_BEAT_MS 15000u
+#define STREAM_PAUSE_MS 100u
 // A stream that has so much to send takes no more for now.
 #define STREAM_BYTES (64u << 10)
 
@@ -50,6 +51,9 @@ bool stream_begin(struct exchange *exchange, const struct stream_source *source)
 
 // What is to be sent: to be appended to at the beginning, in `fill`, and when the host replies.
 struct buf *stream_out(struct exchange *exchange);
+
+// For a stream that polls: the stream is not filled for the next STREAM_PAUSE_MS.
+void stream_pause(struct exchange *exchange);
 
 // Ends it, once all that it has was sent.
 void stream_end(struct exchange *exchange);

@@ -133,8 +133,33 @@ static void check_refused(struct testbed *t)
     testbed_ask(t, "GET /v1/watch/diary", "", NULL);
     testbed_expect_error(t, 400, "invalid");
     t->host.map.keyspaces[0].keyspace.strategy = STRATEGY_CONSISTENT;
+    t->host.error = ERR_NOT_YET;
     testbed_ask(t, "GET /v1/watch/default", "", NULL);
-    testbed_expect_error(t, 409, "conflict");
+    testbed_expect_error(t, 503, "not_yet");
+}
+
+static void check_quiet_prefix(struct testbed *t)
+{
+    struct stream_reader reader;
+    char id[64];
+    char target[128];
+    stream_reader_begin(t, &reader, "/v1/watch/default?prefix=quiet", "");
+    for (unsigned i = 1; i <= 2 * COMMITS_MAX; i++) {
+        commit(t, COMMIT_PUT, "other", i);
+        if (i % (COMMITS_MAX / 2) == 0)
+            stream_reader_read(t, &reader);
+    }
+    const char *text = stream_reader_read(t, &reader);
+    assert_int_equal(stream_count(text, "event: "), 0);
+    take_id(text, id);
+    stream_reader_end(t, &reader);
+    commit(t, COMMIT_PUT, "quiet", 1);
+    snprintf(target, sizeof target, "/v1/watch/default?prefix=quiet&from=%s", id);
+    stream_reader_begin(t, &reader, target, "");
+    text = stream_reader_read(t, &reader);
+    assert_int_equal(stream_count(text, "event: "), 1);
+    assert_int_equal(stream_count(text, "event: put"), 1);
+    stream_reader_end(t, &reader);
 }
 
 static void with_testbed(void (*check)(struct testbed *testbed))
@@ -163,6 +188,11 @@ TEST(test_watch__tells_all_to_who_missed_something)
 TEST(test_watch__tells_no_version_after_a_newer_one)
 {
     with_testbed(check_page_and_commits);
+}
+
+TEST(test_watch__resumes_after_many_writes_to_other_prefixes)
+{
+    with_testbed(check_quiet_prefix);
 }
 
 TEST(test_watch__refuses_what_nobody_hears_all_of)
