@@ -143,6 +143,9 @@ static bool message_is_spared(unsigned kind)
     // These are for large values, which test_slow_links.c writes.
     if (kind >= MESSAGE_INV_AGAIN && kind <= MESSAGE_FORWARD_STATE)
         return true;
+    // Only the Redis front starts pub/sub queries.
+    if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER)
+        return true;
     // Only blocking commands and large differences need these.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_SYNC_MORE)
         return true;

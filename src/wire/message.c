@@ -77,7 +77,7 @@ bool message_keeps_order(enum message_kind kind)
 
 enum level message_level(enum message_kind kind)
 {
-    if (kind >= MESSAGE_BATCH && kind <= MESSAGE_FORWARD_CANCEL)
+    if (kind >= MESSAGE_BATCH && kind <= MESSAGE_PUBSUB_ANSWER)
         return LEVEL_SHARDS;
     IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
     return kind == MESSAGE_POST        ? LEVEL_POSTS

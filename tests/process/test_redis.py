@@ -424,7 +424,7 @@ class MessagesTest(RedisTest):
         publishers = [self.new_client(node) for node in self.cluster.numbers()]
         for number, publisher in enumerate(publishers):
             self.assertEqual(publisher.publish("none", "x"), 0)
-            self.assertEqual(publisher.publish("news", f"{number}"), 2)
+            self.assertEqual(publisher.publish("news", f"{number}"), 2 * len(listeners))
             for listener in listeners:
                 self.assertEqual(self.hear(listener, 2), [("message", None, "news", f"{number}"),
                                                           ("pmessage", "n*s", "news", f"{number}")])
@@ -433,10 +433,11 @@ class MessagesTest(RedisTest):
         for listener in listeners:
             self.assertEqual([text for _, _, _, text in self.hear(listener, 2)], [large] * 2)
         self.assertEqual(publishers[0].pubsub_channels("n*"), [b"news"])
-        self.assertEqual(publishers[0].pubsub_numsub("news", "none"), [(b"news", 1), (b"none", 0)])
+        self.assertEqual(publishers[0].pubsub_numsub("news", "none"), [(b"news", len(listeners)), (b"none", 0)])
         self.assertEqual(publishers[0].pubsub_numpat(), 2)
-        listeners[0].unsubscribe()
-        listeners[0].punsubscribe()
+        for listener in listeners:
+            listener.unsubscribe()
+            listener.punsubscribe()
         cluster.wait_for("nobody hears it", lambda: publishers[0].publish("news", "") == 0)
 
     def test_what_a_subscriber_may_say(self) -> None:

@@ -35,6 +35,10 @@ static void current_time(struct call *call)
 // The message is sent after the commit, so the number of subscribers is not known yet.
 static void publish(struct call *call)
 {
+    if (!slice_begins(call_argument(call, 1), call->caller->prefix)) {
+        (void)call_fail(call, ERR_FORBIDDEN);
+        return;
+    }
     call_publish(call, call_argument(call, 1), call_argument(call, 2));
     writer_integer(call->out, 0);
 }
@@ -56,7 +60,7 @@ const struct command server_commands[] = {
      .summary = "Delete all keys of the selected database"},
     {"ping", ping, -1, PORTABLE | SUBSCRIBER, .syntax = "[text]",
      .summary = "Return PONG or the given text"},
-    {"publish", publish, 3, PUBLISHES | UNSCOPED, .syntax = "channel text",
+    {"publish", publish, 3, PUBLISHES, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
     {"time", current_time, 1, PORTABLE, .syntax = "", .summary = "Return the node's time"},
     {0},

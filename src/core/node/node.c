@@ -221,6 +221,7 @@ static bool is_of_clients(enum message_kind kind)
     return kind == MESSAGE_FORWARD || kind == MESSAGE_ANSWER || kind == MESSAGE_FORWARD_ASK ||
            kind == MESSAGE_FORWARD_STATE || kind == MESSAGE_FORWARD_CANCEL ||
            kind == MESSAGE_REQUESTS_ASK || kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_POST ||
+           kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER ||
            kind == MESSAGE_ENTRANCE;
 }
 
@@ -256,6 +257,8 @@ static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
                                 &message->requests_open);
     else if (message->kind == MESSAGE_POST)
         receive_post(node, message->post.channel, message->post.text);
+    else if (message->kind == MESSAGE_PUBSUB_QUERY || message->kind == MESSAGE_PUBSUB_ANSWER)
+        posts_receive(&node->posts, &node->agreement, effects, from->id, message);
     else if (message->kind == MESSAGE_ENTRANCE)
         redis_addresses_record(&node->redis_addresses, from, message->entrance.address);
     else

@@ -7,25 +7,39 @@ void posts_follow(struct recent *posts)
 
 void posts_add(struct recent *posts, const struct post *post)
 {
-    size_t channel_bytes = post->channel.length;
-    uint8_t *at = recent_add(posts, sizeof channel_bytes + channel_bytes + post->text.length);
+    uint8_t *at = recent_add(posts, sizeof *post + post->channel.length + post->text.length);
     if (at == NULL)
         return;
-    slice_copy_to(&at, slice_of(&channel_bytes, sizeof channel_bytes));
+    slice_copy_to(&at, slice_of(post, sizeof *post));
     slice_copy_to(&at, post->channel);
     slice_copy_to(&at, post->text);
+}
+
+void posts_receive(struct recent *posts, const struct agreement *agreement, struct effects *effects,
+                   node_id from, const struct message *message)
+{
+    bool is_query = message->kind == MESSAGE_PUBSUB_QUERY;
+    struct post post = {.kind = is_query ? POST_QUERY : POST_ANSWER,
+                        .from = from,
+                        .id = is_query ? message->pubsub_query.id : message->pubsub_answer.id,
+                        .text =
+                            is_query ? message->pubsub_query.body : message->pubsub_answer.body};
+    if (recent_is_followed(posts))
+        posts_add(posts, &post);
+    else if (is_query)
+        agreement_send(
+            agreement, effects, from,
+            &(struct message){.kind = MESSAGE_PUBSUB_ANSWER, .pubsub_answer.id = post.id});
 }
 
 enum err posts_after(const struct recent *posts, uint64_t after, struct post *out)
 {
     struct slice entry;
-    size_t channel_bytes;
     enum err error = recent_after(posts, after, &entry);
     if (error != ERR_OK)
         return error;
-    memcpy(&channel_bytes, entry.bytes, sizeof channel_bytes);
-    out->channel = slice_of(entry.bytes + sizeof channel_bytes, channel_bytes);
-    out->text = slice_of(out->channel.bytes + channel_bytes,
-                         entry.length - sizeof channel_bytes - channel_bytes);
+    memcpy(out, entry.bytes, sizeof *out);
+    out->channel.bytes = entry.bytes + sizeof *out;
+    out->text.bytes = out->channel.bytes + out->channel.length;
     return ERR_OK;
 }

@@ -1,14 +1,21 @@
-// A ring buffer (base/recent.h) of the pub/sub messages that have reached this node. A published
-// message is broadcast to every member once and is not retransmitted if it is lost.
+// A ring buffer (base/recent.h) of the pub/sub messages, queries and answers that have reached this
+// node. Each is sent once and is not retransmitted if it is lost.
 #ifndef BRUSIO_CORE_NODE_POSTS_H
 #define BRUSIO_CORE_NODE_POSTS_H
 
 #include "base/recent.h"
+#include "core/map/agreement.h"
 
 #define POSTS_MAX 8192u
 #define POSTS_BYTES_MAX (64u << 20)
 
+enum post_kind { POST_MESSAGE, POST_QUERY, POST_ANSWER };
+
 struct post {
+    enum post_kind kind;
+    // A query or an answer has a sender and an id. Its body is `text`, and it has no channel.
+    node_id from;
+    uint64_t id;
     struct slice channel; // valid until the next message is added
     struct slice text;
 };
@@ -18,6 +25,11 @@ void posts_follow(struct recent *posts);
 
 // Appends a pub/sub message. Does nothing until posts_follow has been called.
 void posts_add(struct recent *posts, const struct post *post);
+
+// Appends a MESSAGE_PUBSUB_QUERY or a MESSAGE_PUBSUB_ANSWER. Before posts_follow, the node has no
+// subscribers, so this function answers a query itself.
+void posts_receive(struct recent *posts, const struct agreement *agreement, struct effects *effects,
+                   node_id from, const struct message *message);
 
 // Reads the pub/sub message that follows sequence number `after`. Returns ERR_NOT_FOUND if there is
 // none yet, and ERR_TOO_LARGE if it has been evicted.

@@ -2,7 +2,7 @@
 
 void commits_follow(struct recent *commits)
 {
-    recent_follow(commits, COMMITS_MAX, SIZE_MAX);
+    recent_follow(commits, COMMITS_MAX, COMMITS_BYTES_MAX);
 }
 
 void commits_add(struct recent *commits, const struct commit *commit)

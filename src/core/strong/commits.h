@@ -9,7 +9,8 @@
 #include "base/recent.h"
 #include "model/record.h"
 
-#define COMMITS_MAX 4096u
+#define COMMITS_MAX 65536u
+#define COMMITS_BYTES_MAX (64u << 20)
 
 enum commit_kind {
     COMMIT_PUT,

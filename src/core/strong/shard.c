@@ -4,6 +4,7 @@
 #include "base/rule.h"
 #include "core/strong/local_write.h"
 #include "core/strong/strong_parts.h"
+#include "core/txn/keys.h"
 #include "core/txn/flush.h"
 
 #include <stdlib.h>
@@ -164,6 +165,8 @@ struct tail_entry *shard_add(struct strong *strong, struct shard *shard, struct 
 static void add_to_batch(struct strong *strong, struct shard *shard, const struct tail_entry *entry)
 {
     intents_append(&shard->intent, &entry->write);
+    for (uint64_t events = entry->write.events; events != 0; events >>= 8)
+        strong->expired_keys += (uint8_t)events == KEY_EVENT_EXPIRED;
     if (recent_is_followed(&strong->commits))
         follow_append(&shard->commits, &entry->write);
 }

@@ -118,6 +118,7 @@ struct strong {
     uint64_t sync_bytes_per_s; // at most, over a while; 0: without a bound
     uint64_t sync_records;     // records and bytes that came by sync since the start
     uint64_t sync_bytes;
+    uint64_t expired_keys; // keys that expired on this replica since the start
 
     // The state of legacy/, which is valid only while `is_sharded` is false.
     struct flights flights;

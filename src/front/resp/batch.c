@@ -1,6 +1,7 @@
 #include "front/resp/batch.h"
 
 #include "base/check.h"
+#include "front/resp/pubsub.h"
 #include "front/resp/remote.h"
 #include "front/resp/script_gateway.h"
 
@@ -209,17 +210,6 @@ static void respond(struct client *client, unsigned place, const struct reply *r
 
 // --- submitting
 
-static void publish_messages(struct client *client)
-{
-    struct request request = {.kind = REQUEST_POST};
-    for (struct cursor in = cursor_of(buf_slice(&client->batch.messages)); cursor_left(&in) > 0;) {
-        request.key = cursor_counted(&in);
-        request.value = cursor_counted(&in);
-        resp_send(client->resp, &request);
-    }
-    buf_release(&client->batch.messages);
-}
-
 // Returns the slot of the first key in the program, or 0 if the program has no keys.
 static uint16_t first_slot(struct resp *resp, struct cursor in)
 {
@@ -260,10 +250,11 @@ static void prepare_wait(struct client *client, struct request *request)
 void batch_continue(struct client *client)
 {
     struct batch *batch = &client->batch;
-    if (batch->messages.length > 0)
-        publish_messages(client);
-    if (batch->count == 0)
+    if (batch->messages.length > 0) {
+        pubsub_publish_for_script(client, buf_slice(&batch->messages));
+        buf_release(&batch->messages);
         return;
+    }
     if (batch->missing.length > 0) {
         script_gateway_supply(client);
         return;

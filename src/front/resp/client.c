@@ -43,6 +43,15 @@ void client_delay(struct client *client)
     list_append(&client->resp->delayed, &client->turn);
 }
 
+void client_resume(struct client *client)
+{
+    if (!client->is_delayed)
+        return;
+    client->is_delayed = false;
+    list_remove(&client->turn);
+    schedule(client);
+}
+
 bool client_argument_is(const struct client *client, size_t i, const char *word)
 {
     return argument_is(client_argument(client, i), word);

@@ -86,6 +86,7 @@ struct client {
     struct list subscriptions;
     unsigned subscription_counts[TOPIC_KINDS];
     size_t subscribed_bytes; // memory used by the subscriptions
+    struct query *query;     // of the current PUBLISH or PUBSUB; owned, or NULL
 
     struct batch batch;
     struct arguments arguments; // of the current command
@@ -157,6 +158,8 @@ void client_then(struct client *client, client_step *step);
 
 // Pauses the client for a few milliseconds, before it retries a request.
 void client_delay(struct client *client);
+// Ends that pause early.
+void client_resume(struct client *client);
 
 // Returns the client's token as the command layer sees it. The result points into the client.
 struct caller client_caller(const struct client *client);

@@ -64,6 +64,7 @@ void client_end(struct client *client)
     buf_release(&client->out.bytes);
     buf_release(&client->news);
     topics_forget(client);
+    query_end(client);
     command_reader_release(&client->reader);
     client_end_work(client);
     transaction_end(client);
@@ -105,10 +106,10 @@ static enum command_state read_command(struct client *client)
     return state;
 }
 
-// Adds the commands that have arrived to the batch, for as long as they can join it.
+// Adds the commands that have arrived to the batch or query, for as long as they can join it.
 static void fill_batch(struct client *client)
 {
-    while (batch_has_room(&client->batch)) {
+    while (client->query != NULL ? query_has_room(client->query) : batch_has_room(&client->batch)) {
         enum command_state state = read_command(client);
         if (state == COMMAND_PARTIAL && client->reader.length < BATCH_BYTES_MAX &&
             client->reader.missing < BATCH_BYTES_MAX && client_receive(client))
@@ -165,6 +166,10 @@ static bool advance(struct client *client)
         step(client);
         return true;
     }
+    if (client->query != NULL) {
+        query_continue(client);
+        return true;
+    }
     // A running command must be able to finish, because no input can be read until then.
     if (!client->under_way && is_paused(client))
         return !client->writable && client_receive(client);
@@ -183,7 +188,8 @@ static void count_held(struct client *client)
 {
     size_t held = client->in.capacity + client->out.bytes.capacity + client->news.capacity +
                   client->subscribed_bytes + command_reader_held(&client->reader) +
-                  transaction_held(client) + batch_held(&client->batch);
+                  transaction_held(client) + batch_held(&client->batch) +
+                  (client->query != NULL ? client->query->body.capacity : 0);
     client->resp->held_bytes += held - client->held;
     client->held = held;
 }

@@ -2,6 +2,7 @@
 
 #include "front/resp/each_key.h"
 #include "front/resp/new_database.h"
+#include "front/resp/pubsub.h"
 #include "front/resp/remote.h"
 #include "front/resp/routes.h"
 #include "front/resp/transaction.h"
@@ -187,7 +188,7 @@ static void note_refusal(struct client *client)
         client->failed_watches++;
 }
 
-// Returns true if the command has become the first command of a batch.
+// Returns true if the command has become the first command of a batch or of a query.
 static bool start(struct client *client, const struct command *command)
 {
     if (client_queues(client) && (command->flags & IMMEDIATE) == 0)
@@ -196,7 +197,7 @@ static bool start(struct client *client, const struct command *command)
         return start_on_keys(client, command);
     else if (!ping_subscriber(client))
         client_serve(client, command);
-    return false;
+    return pubsub_is_publishing(client);
 }
 
 static void start_in_new_database(struct client *client)
@@ -244,11 +245,14 @@ bool dispatch_join(struct client *client)
         return false;
     const struct command *command =
         command_resolve(&resp->commands.table, client->arguments, &resp->discarded);
-    if (command == NULL || !may_join(client, command)) {
+    bool is_publishing = pubsub_is_publishing(client);
+    if (command == NULL ||
+        !(is_publishing ? pubsub_join(client, command) : may_join(client, command))) {
         writer_rewind(&resp->discarded, 0);
         return false;
     }
     count_command(client, command);
-    batch_add(client, command);
+    if (!is_publishing)
+        batch_add(client, command);
     return true;
 }

@@ -1,7 +1,23 @@
-// The pub/sub commands. topics.c delivers the messages and keyspace notifications.
-#include "core/command/glob.h"
+#include "front/resp/pubsub.h"
+
+#include "base/check.h"
 #include "core/command/help.h"
-#include "front/resp/client.h"
+#include "core/command/scripts.h"
+
+#include <stdlib.h>
+
+// Replies with NOPERM and returns false unless the client's token may use all names from argument
+// `first` on.
+static bool allow_names(struct client *client, enum topic_kind kind, size_t first)
+{
+    for (size_t i = first; i < client_argument_count(client); i++) {
+        if (!topics_allow(client, kind, client_argument(client, i))) {
+            client_refuse_scope(client);
+            return false;
+        }
+    }
+    return true;
+}
 
 // --- (UN)SUBSCRIBE and P(UN)SUBSCRIBE
 
@@ -19,6 +35,8 @@ static void reply_with_change(struct client *client, const char *what, const str
 
 static void subscribe(struct client *client, enum topic_kind kind, const char *what)
 {
+    if (!allow_names(client, kind, 1))
+        return;
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice name = client_argument(client, i);
         (void)topics_subscribe(client, kind, name);
@@ -82,84 +100,170 @@ static void handle_punsubscribe(struct client *client)
 
 // --- PUBLISH
 
+static void finish_publish(struct client *client, const struct query *query)
+{
+    for (size_t i = 0; i < query->item_count; i++)
+        writer_integer(&client->out, (int64_t)query->counts[i]);
+}
+
 static void respond_publish(struct client *client, unsigned place, const struct reply *reply)
 {
     (void)place;
     if (reply->error == ERR_OK)
         writer_integer(&client->out,
-                       topics_count_subscribers(client->resp, client_argument(client, 1)));
+                       topics_count_receivers(&client->resp->topics, client_argument(client, 1)));
     else
         client_fail(client, reply->error);
 }
 
+static struct request post_of(struct slice channel, struct slice text)
+{
+    return (struct request){.kind = REQUEST_POST, .key = channel, .value = text};
+}
+
+// Without queries, as during a rolling upgrade, the message is broadcast without acknowledgment.
 static void handle_publish(struct client *client)
 {
-    struct request request = {.kind = REQUEST_POST,
-                              .key = client_argument(client, 1),
-                              .value = client_argument(client, 2)};
-    client_ask(client, 0, &request, respond_publish);
+    struct request post = post_of(client_argument(client, 1), client_argument(client, 2));
+    enum err error = request_check(&post);
+    if (!topics_allow(client, TOPIC_CHANNEL, post.key)) {
+        client_refuse_scope(client);
+    } else if (error != ERR_OK) {
+        client_fail(client, error);
+    } else if (broker_reaches_members(client->resp)) {
+        query_begin(client, QUERY_PUBLISH, finish_publish);
+        query_add_message(client->query, post.key, post.value);
+    } else {
+        client_ask_unscoped(client, &post, respond_publish);
+    }
+}
+
+bool pubsub_join(struct client *client, const struct command *command)
+{
+    if (command->serve != handle_publish ||
+        !topics_allow(client, TOPIC_CHANNEL, client_argument(client, 1)))
+        return false;
+    query_add_message(client->query, client_argument(client, 1), client_argument(client, 2));
+    return true;
+}
+
+void pubsub_publish_for_script(struct client *client, struct slice messages)
+{
+    for (struct cursor in = cursor_of(messages); cursor_left(&in) > 0;) {
+        struct slice channel = cursor_counted(&in);
+        struct request post = post_of(channel, cursor_counted(&in));
+        if (!topics_allow(client, TOPIC_CHANNEL, channel)) {
+            resp_log_refusal(client->resp, client->socket, access_name(&client->access),
+                             REFUSAL_OUT_OF_SCOPE);
+        } else if (!broker_reaches_members(client->resp) ||
+                   slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
+            resp_send(client->resp, &post);
+        } else {
+            if (client->query == NULL)
+                query_begin(client, QUERY_PUBLISH, NULL);
+            query_add_message(client->query, channel, post.value);
+        }
+    }
 }
 
 // --- PUBSUB
 
+static int compare_names(const void *a, const void *b)
+{
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+// Writes each distinct name in the answers that the client's token may use. Returns their number.
+static size_t write_names(const struct client *client, const struct query *query,
+                          struct writer *out)
+{
+    enum topic_kind kind = query->kind == QUERY_CHANNELS ? TOPIC_CHANNEL : TOPIC_PATTERN;
+    size_t count = 0;
+    size_t written = 0;
+    for (struct cursor in = cursor_of(buf_slice(&query->names)); cursor_left(&in) > 0 && !in.failed;
+         count++)
+        (void)cursor_counted(&in);
+    struct slice *names = memory_zeroed(count + 1, sizeof *names);
+    struct cursor in = cursor_of(buf_slice(&query->names));
+    for (size_t i = 0; i < count; i++)
+        names[i] = cursor_counted(&in);
+    qsort(names, count, sizeof *names, compare_names);
+    for (size_t i = 0; i < count; i++) {
+        if ((i > 0 && slice_equal(names[i], names[i - 1])) || !topics_allow(client, kind, names[i]))
+            continue;
+        writer_bytes(out, names[i]);
+        written++;
+    }
+    free(names);
+    return written;
+}
+
+static void finish_channels(struct client *client, const struct query *query)
+{
+    size_t mark = writer_mark(&client->out);
+    writer_array_at(&client->out, mark, write_names(client, query, &client->out));
+}
+
 static void pubsub_channels(struct client *client)
 {
-    const struct table *channels = &client->resp->topics.tables[TOPIC_CHANNEL];
-    bool is_any = client_argument_count(client) == 2;
-    struct writer names;
-    size_t count = 0;
-    writer_init(&names);
-    for (const struct table_node *at = table_first(channels); at != NULL;
-         at = table_next(channels, at)) {
-        struct slice name = topic_name(topic_of_node(at));
-        if (!is_any && !glob_matches(client_argument(client, 2), name))
-            continue;
-        writer_bytes(&names, name);
-        count++;
+    bool has_pattern = client_argument_count(client) > 2;
+    query_begin(client, QUERY_CHANNELS, finish_channels);
+    query_add_name(client->query, has_pattern ? client_argument(client, 2) : slice_of_text("*"));
+}
+
+static void finish_numsub(struct client *client, const struct query *query)
+{
+    writer_array(&client->out, 2 * query->item_count);
+    for (size_t i = 0; i < query->item_count; i++) {
+        writer_bytes(&client->out, client_argument(client, 2 + i));
+        writer_integer(&client->out, (int64_t)query->counts[i]);
     }
-    writer_array(&client->out, count);
-    buf_append_slice(&client->out.bytes, buf_slice(&names.bytes));
-    buf_release(&names.bytes);
 }
 
 static void pubsub_numsub(struct client *client)
 {
-    size_t count = client_argument_count(client);
-    writer_array(&client->out, 2 * (count - 2));
-    for (size_t i = 2; i < count; i++) {
-        const struct topic *topic =
-            topics_find(&client->resp->topics, TOPIC_CHANNEL, client_argument(client, i));
-        writer_bytes(&client->out, client_argument(client, i));
-        writer_integer(&client->out, topic == NULL ? 0 : topic_count(topic));
-    }
+    if (!allow_names(client, TOPIC_CHANNEL, 2))
+        return;
+    query_begin(client, QUERY_NUMSUB, finish_numsub);
+    for (size_t i = 2; i < client_argument_count(client); i++)
+        query_add_name(client->query, client_argument(client, i));
+}
+
+static void finish_numpat(struct client *client, const struct query *query)
+{
+    size_t mark = writer_mark(&client->out);
+    size_t count = write_names(client, query, &client->out);
+    writer_rewind(&client->out, mark);
+    writer_integer(&client->out, (int64_t)count);
 }
 
 static void pubsub_numpat(struct client *client)
 {
-    writer_integer(&client->out, (int64_t)client->resp->topics.tables[TOPIC_PATTERN].count);
+    query_begin(client, QUERY_PATTERNS, finish_numpat);
+    query_add_name(client->query, slice_of_text("*"));
 }
 
 static const struct command pubsub_subcommands[] = {
-    {"pubsub|channels", NULL, -2, UNSCOPED, .serve = pubsub_channels, .syntax = "[pattern]",
+    {"pubsub|channels", NULL, -2, 0, .serve = pubsub_channels, .syntax = "[pattern]",
      .summary = "List the channels that have subscribers"},
     HELP_SUBCOMMAND("pubsub"),
-    {"pubsub|numpat", NULL, 2, UNSCOPED, .serve = pubsub_numpat, .syntax = "",
+    {"pubsub|numpat", NULL, 2, 0, .serve = pubsub_numpat, .syntax = "",
      .summary = "Count the patterns that have subscribers"},
-    {"pubsub|numsub", NULL, -2, UNSCOPED, .serve = pubsub_numsub, .syntax = "[channel ...]",
+    {"pubsub|numsub", NULL, -2, 0, .serve = pubsub_numsub, .syntax = "[channel ...]",
      .summary = "Count the subscribers of channels"},
     {0},
 };
 
 const struct command pubsub_commands[] = {
-    {"psubscribe", NULL, -2, SUBSCRIBER | NO_MULTI | UNSCOPED, .serve = handle_psubscribe,
+    {"psubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_psubscribe,
      .syntax = "pattern [pattern ...]", .summary = "Subscribe to channels that match patterns"},
-    {"publish", NULL, 3, PUBLISHES | UNSCOPED, .serve = handle_publish, .syntax = "channel text",
+    {"publish", NULL, 3, PUBLISHES, .serve = handle_publish, .syntax = "channel text",
      .summary = "Send a message to a channel's subscribers on all nodes"},
-    {"pubsub", NULL, -2, UNSCOPED, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
-     .summary = "Inspect the subscriptions on this node", .subcommands = pubsub_subcommands},
+    {"pubsub", NULL, -2, 0, .syntax = "CHANNELS [pattern]|NUMSUB [channel ...]|NUMPAT",
+     .summary = "Inspect the subscriptions on all nodes", .subcommands = pubsub_subcommands},
     {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
      .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
-    {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI | UNSCOPED, .serve = handle_subscribe_to,
+    {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_subscribe_to,
      .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
     {"unsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_unsubscribe_from,
      .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},

@@ -11,6 +11,7 @@
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/entry/token.h"
+#include "front/resp/broker.h"
 #include "front/resp/databases.h"
 #include "front/resp/topics.h"
 #include "host/host.h"
@@ -87,6 +88,7 @@ struct resp {
     struct rng rng;
     struct login_limiter login_limiter;
     struct topics topics;
+    struct broker broker;
     struct list clients;
     struct list turns;   // the run queue: clients that can make progress
     struct list delayed; // clients that wait for the retry timer

@@ -224,7 +224,7 @@ void resp_server_run(struct resp_server *server)
     resp_update_throughput(resp);
     disconnect_revoked(resp);
     take_events(server);
-    topics_run(resp);
+    broker_run(resp);
     list_init(&now);
     list_move_all(&now, &resp->turns);
     while ((turn = list_take_first(&now)) != NULL)
@@ -237,7 +237,7 @@ void resp_server_run(struct resp_server *server)
 
 bool resp_server_wants_run(const struct resp_server *server)
 {
-    return !list_empty(&server->resp.turns) || topics_have_news(&server->resp) ||
+    return !list_empty(&server->resp.turns) || broker_has_work(&server->resp) ||
            resp_has_new_map(&server->resp) || needs_retry_timer(server);
 }
 
@@ -285,6 +285,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->pauses = host_pauses(config->host);
     rng_init(&resp->rng, host_store_id(config->host) ^ resp->began_us);
     topics_init(&resp->topics);
+    list_init(&resp->broker.in_flight);
     list_init(&resp->clients);
     list_init(&resp->turns);
     list_init(&resp->delayed);

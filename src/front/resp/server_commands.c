@@ -67,7 +67,7 @@ static void config_set(struct client *client)
         writer_error(
             &client->out,
             "ERR only notify-keyspace-events can be set: other settings are brusiod options");
-    else if (topics_set_notices(&client->resp->topics, value))
+    else if (topics_set_notices(client->resp, value))
         writer_status(&client->out, "OK");
     else
         writer_error(&client->out, "ERR CONFIG SET failed (possibly related to argument "

@@ -8,7 +8,10 @@
 #include "front/resp/databases.h"
 
 #include <inttypes.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 
 enum { HEADER_BYTES_MAX = 64 };
 
@@ -35,8 +38,8 @@ static bool is_named(const struct table_node *node, const void *name)
     return slice_equal(topic_name(topic_of_node(node)), *(const struct slice *)name);
 }
 
-const struct topic *topics_find(const struct topics *topics, enum topic_kind kind,
-                                struct slice name)
+static const struct topic *find_topic(const struct topics *topics, enum topic_kind kind,
+                                      struct slice name)
 {
     const struct table_node *node =
         table_find(&topics->tables[kind], hash64(name, 0), is_named, &name);
@@ -47,7 +50,7 @@ static struct subscription *find_of_client(const struct client *client, enum top
                                            struct slice name)
 {
     const struct list *all = &client->subscriptions;
-    const struct topic *topic = topics_find(&client->resp->topics, kind, name);
+    const struct topic *topic = find_topic(&client->resp->topics, kind, name);
     for (struct list *at = all->next; topic != NULL && at != all; at = at->next) {
         struct subscription *subscription = LIST_ITEM(at, struct subscription, of_client);
         if (subscription->topic == topic)
@@ -65,6 +68,7 @@ static struct topic *make_topic(struct topics *topics, enum topic_kind kind, str
         memcpy(topic->name, name.bytes, name.length);
     list_init(&topic->subscriptions);
     table_add(&topics->tables[kind], &topic->node, hash64(name, 0));
+    topics->notice_topic_count += text_begins(name, NOTICE_START);
     return topic;
 }
 
@@ -73,23 +77,57 @@ static size_t bytes_of(const struct topic *topic)
     return sizeof *topic + topic->name_length + sizeof(struct subscription);
 }
 
-// Starts buffering published messages and key changes in the node's host (host.h). Skips the events
-// that are already buffered, so that a new subscriber gets no old ones. If the node has not started
-// yet, topics_run calls this function again later.
-static void follow(struct resp *resp)
-{
-    struct topics *topics = &resp->topics;
-    const struct recent *posts = host_posts(resp->host);
-    const struct strong *strong = host_strong(resp->host);
-    host_follow_posts(resp->host);
-    host_follow_strong(resp->host);
-    topics->delivered_posts = posts == NULL ? 0 : posts->last;
-    topics->delivered_commits = strong == NULL ? 0 : strong->commits.last;
-}
-
 static bool has_subscribers(const struct topics *topics)
 {
     return topics->tables[TOPIC_CHANNEL].count + topics->tables[TOPIC_PATTERN].count > 0;
+}
+
+// Whether the topic can receive keyspace notifications.
+static bool wants_notices(const struct topics *topics, const struct topic *topic)
+{
+    return text_begins(topic_name(topic), NOTICE_START) ||
+           (topic->kind == TOPIC_PATTERN && topics->notices[0] != '\0');
+}
+
+static bool needs_commits(const struct topics *topics)
+{
+    return topics->notice_topic_count > 0 ||
+           (topics->tables[TOPIC_PATTERN].count > 0 && topics->notices[0] != '\0');
+}
+
+// Makes the node's host (host.h) buffer the messages and the commits that the subscribers need.
+// Older commits are skipped. If the node has not started yet, topics_run calls this function again.
+static void follow(struct resp *resp)
+{
+    struct topics *topics = &resp->topics;
+    const struct strong *strong = host_strong(resp->host);
+    if (strong == NULL)
+        return;
+    if (has_subscribers(topics))
+        host_follow_posts(resp->host);
+    if (needs_commits(topics) && !topics->follows_commits) {
+        host_follow_strong(resp->host);
+        topics->delivered_commits = strong->commits.last;
+    }
+    topics->follows_commits = needs_commits(topics);
+}
+
+bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name)
+{
+    const struct permit *permit = &client->access.permit;
+    struct slice prefix = permit_prefix(permit);
+    if (!permit_is_limited(permit))
+        return true;
+    return prefix.length > 0 &&
+           slice_begins(kind == TOPIC_PATTERN ? glob_prefix(name) : name, prefix);
+}
+
+// The listener's TCP_USER_TIMEOUT would reset a subscriber that does not read for a while. The
+// limit on its unread messages applies instead, and keepalive probes still detect a lost host.
+static void tolerate_pauses(const struct client *client)
+{
+    unsigned none = 0;
+    (void)setsockopt(client->socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &none, sizeof none);
 }
 
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name)
@@ -97,9 +135,9 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
     struct topics *topics = &client->resp->topics;
     if (find_of_client(client, kind, name) != NULL)
         return false;
-    if (!has_subscribers(topics))
-        follow(client->resp);
-    struct topic *topic = (struct topic *)(uintptr_t)topics_find(topics, kind, name);
+    if (list_empty(&client->subscriptions))
+        tolerate_pauses(client);
+    struct topic *topic = (struct topic *)(uintptr_t)find_topic(topics, kind, name);
     if (topic == NULL)
         topic = make_topic(topics, kind, name);
     struct subscription *subscription = memory_zeroed(1, sizeof *subscription);
@@ -109,6 +147,7 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
     list_append(&topic->subscriptions, &subscription->of_topic);
     client->subscribed_bytes += bytes_of(topic);
     client->subscription_counts[kind]++;
+    follow(client->resp);
     return true;
 }
 
@@ -124,7 +163,9 @@ static void end_subscription(struct subscription *subscription)
     if (!list_empty(&topic->subscriptions))
         return;
     table_remove(&client->resp->topics.tables[topic->kind], &topic->node);
+    client->resp->topics.notice_topic_count -= text_begins(topic_name(topic), NOTICE_START);
     free(topic);
+    follow(client->resp);
 }
 
 bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name)
@@ -142,7 +183,7 @@ void topics_forget(struct client *client)
             LIST_ITEM(list_take_first(&client->subscriptions), struct subscription, of_client));
 }
 
-unsigned topic_count(const struct topic *topic)
+static unsigned topic_count(const struct topic *topic)
 {
     unsigned count = 0;
     for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
@@ -151,11 +192,16 @@ unsigned topic_count(const struct topic *topic)
     return count;
 }
 
-unsigned topics_count_subscribers(const struct resp *resp, struct slice channel)
+unsigned topics_count_subscribers(const struct topics *topics, struct slice channel)
 {
-    const struct topic *topic = topics_find(&resp->topics, TOPIC_CHANNEL, channel);
-    const struct table *patterns = &resp->topics.tables[TOPIC_PATTERN];
-    unsigned count = topic == NULL ? 0 : topic_count(topic);
+    const struct topic *topic = find_topic(topics, TOPIC_CHANNEL, channel);
+    return topic == NULL ? 0 : topic_count(topic);
+}
+
+unsigned topics_count_receivers(const struct topics *topics, struct slice channel)
+{
+    const struct table *patterns = &topics->tables[TOPIC_PATTERN];
+    unsigned count = topics_count_subscribers(topics, channel);
     for (const struct table_node *at = table_first(patterns); at != NULL;
          at = table_next(patterns, at))
         if (glob_matches(topic_name(topic_of_node(at)), channel))
@@ -165,10 +211,27 @@ unsigned topics_count_subscribers(const struct resp *resp, struct slice channel)
 
 // --- delivery
 
-// Delivers a message to a topic's subscribers. It is encoded once for RESP2 and once for RESP3.
-static void deliver(const struct topic *topic, struct slice channel, struct slice text)
+enum delivery {
+    DELIVER_MESSAGE,
+    DELIVER_ENABLED_NOTICE, // a notification that notify-keyspace-events enables
+    DELIVER_NOTICE          // any other notification; a pattern must start with "__key" to match it
+};
+
+// A client can change its token after it has subscribed, so each delivery checks the scope. Scoped
+// tokens get no notifications, which would reveal the keys of others.
+static bool may_receive(const struct client *client, struct slice channel, enum delivery delivery)
+{
+    return delivery == DELIVER_MESSAGE ? topics_allow(client, TOPIC_CHANNEL, channel)
+                                       : !permit_is_limited(&client->access.permit);
+}
+
+// Delivers a message to a topic's subscribers, and returns their number. The message is encoded
+// once for RESP2 and once for RESP3.
+static unsigned deliver(const struct topic *topic, struct slice channel, struct slice text,
+                        enum delivery delivery)
 {
     struct writer words[2];
+    unsigned count = 0;
     for (int i = 0; i < 2; i++) {
         writer_init(&words[i]);
         words[i].version = i == 0 ? RESP2 : RESP3;
@@ -182,34 +245,43 @@ static void deliver(const struct topic *topic, struct slice channel, struct slic
     for (const struct list *at = topic->subscriptions.next; at != &topic->subscriptions;
          at = at->next) {
         struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
+        if (!may_receive(client, channel, delivery))
+            continue;
         client_push(client, buf_slice(&words[client->out.version == RESP3].bytes));
+        count++;
     }
     buf_release(&words[0].bytes);
     buf_release(&words[1].bytes);
+    return count;
 }
 
-// Delivers a message to the subscribers of the channel and of matching patterns. If `is_general` is
-// false, only patterns that start with "__key" can match. That prefix explicitly requests keyspace
-// notifications.
-static void deliver_all(const struct topics *topics, struct slice channel, struct slice text,
-                        bool is_general)
+// Delivers a message to the subscribers of the channel and of matching patterns, and returns their
+// number.
+static unsigned deliver_all(const struct topics *topics, struct slice channel, struct slice text,
+                            enum delivery delivery)
 {
-    const struct topic *topic = topics_find(topics, TOPIC_CHANNEL, channel);
+    const struct topic *topic = find_topic(topics, TOPIC_CHANNEL, channel);
     const struct table *patterns = &topics->tables[TOPIC_PATTERN];
-    if (topic != NULL)
-        deliver(topic, channel, text);
+    unsigned count = topic == NULL ? 0 : deliver(topic, channel, text, delivery);
     for (const struct table_node *at = table_first(patterns); at != NULL;
          at = table_next(patterns, at)) {
         struct slice pattern = topic_name(topic_of_node(at));
-        if ((is_general || text_begins(pattern, NOTICE_START)) && glob_matches(pattern, channel))
-            deliver(topic_of_node(at), channel, text);
+        if ((delivery != DELIVER_NOTICE || text_begins(pattern, NOTICE_START)) &&
+            glob_matches(pattern, channel))
+            count += deliver(topic_of_node(at), channel, text, delivery);
     }
+    return count;
+}
+
+unsigned topics_publish(const struct topics *topics, struct slice channel, struct slice text)
+{
+    return deliver_all(topics, channel, text, DELIVER_MESSAGE);
 }
 
 // The valid letters of notify-keyspace-events, in the order in which CONFIG GET reports them.
 static const char LETTERS[] = "Ag$lshzxetdKEmn";
 
-bool topics_set_notices(struct topics *topics, struct slice letters)
+bool topics_set_notices(struct resp *resp, struct slice letters)
 {
     char chosen[NOTICES_BYTES_MAX + 1] = "";
     size_t count = 0;
@@ -219,7 +291,8 @@ bool topics_set_notices(struct topics *topics, struct slice letters)
     for (const char *at = LETTERS; letters.length > 0 && *at != 0; at++)
         if (memchr(letters.bytes, *at, letters.length) != NULL)
             chosen[count++] = *at;
-    memcpy(topics->notices, chosen, sizeof chosen);
+    memcpy(resp->topics.notices, chosen, sizeof chosen);
+    follow(resp);
     return true;
 }
 
@@ -236,11 +309,13 @@ static void deliver_event(const struct topics *topics, uint32_t database,
     buf_init(&channel, HEADER_BYTES_MAX + LONG_KEY_BYTES_MAX);
     buf_append_format(&channel, "__keyspace@%" PRIu32 "__:", database);
     buf_append_slice(&channel, commit->key);
-    deliver_all(topics, buf_slice(&channel), event, is_asked && strchr(notices, 'K') != NULL);
+    deliver_all(topics, buf_slice(&channel), event,
+                is_asked && strchr(notices, 'K') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
     buf_clear(&channel);
     buf_append_format(&channel, "__keyevent@%" PRIu32 "__:", database);
     buf_append_slice(&channel, event);
-    deliver_all(topics, buf_slice(&channel), commit->key, is_asked && strchr(notices, 'E') != NULL);
+    deliver_all(topics, buf_slice(&channel), commit->key,
+                is_asked && strchr(notices, 'E') != NULL ? DELIVER_ENABLED_NOTICE : DELIVER_NOTICE);
     buf_release(&channel);
 }
 
@@ -257,57 +332,55 @@ static void deliver_commit(const struct topics *topics, uint32_t database,
         deliver_event(topics, database, commit, (uint8_t)(events >> shift));
 }
 
-static void disconnect_all(const struct topics *topics)
+static void disconnect_subscribers(const struct topics *topics, bool only_of_notices)
 {
     for (int kind = 0; kind < TOPIC_KINDS; kind++) {
         const struct table *table = &topics->tables[kind];
         for (const struct table_node *at = table_first(table); at != NULL;
              at = table_next(table, at)) {
             const struct list *all = &topic_of_node(at)->subscriptions;
+            if (only_of_notices && !wants_notices(topics, topic_of_node(at)))
+                continue;
             for (const struct list *link = all->next; link != all; link = link->next)
                 client_disconnect(LIST_ITEM(link, const struct subscription, of_topic)->client);
         }
     }
 }
 
+void topics_disconnect_all(const struct topics *topics)
+{
+    disconnect_subscribers(topics, false);
+}
+
 void topics_run(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
-    const struct recent *posts = host_posts(resp->host);
-    const struct strong *strong = host_strong(resp->host);
-    struct post post;
     struct commit commit;
+    struct database database;
     enum err error = ERR_OK;
-    if (!has_subscribers(topics) || posts == NULL || strong == NULL)
+    if (!has_subscribers(topics))
         return;
-    if (!recent_is_followed(posts))
-        follow(resp);
-    while ((error = posts_after(posts, topics->delivered_posts, &post)) == ERR_OK) {
-        topics->delivered_posts++;
-        deliver_all(topics, post.channel, post.text, true);
+    follow(resp);
+    if (!topics->follows_commits)
+        return;
+    const struct recent *commits = &host_strong(resp->host)->commits;
+    while ((error = commits_after(commits, topics->delivered_commits, &commit)) == ERR_OK) {
+        topics->delivered_commits++;
+        // The registry is not a database, and its keys must not appear in notifications.
+        if (database_of_keyspace(resp->host, commit.keyspace, &database))
+            deliver_commit(topics, database.number, &commit);
     }
-    if (error != ERR_TOO_LARGE)
-        while ((error = commits_after(&strong->commits, topics->delivered_commits, &commit)) ==
-               ERR_OK) {
-            topics->delivered_commits++;
-            struct database database;
-            // The registry is not a database, and its keys must not appear in notifications.
-            if (database_of_keyspace(resp->host, commit.keyspace, &database))
-                deliver_commit(topics, database.number, &commit);
-        }
     if (error == ERR_TOO_LARGE) {
-        disconnect_all(topics);
-        topics->delivered_posts = posts->last;
-        topics->delivered_commits = strong->commits.last;
+        disconnect_subscribers(topics, true);
+        topics->delivered_commits = commits->last;
     }
 }
 
 bool topics_have_news(const struct resp *resp)
 {
     const struct topics *topics = &resp->topics;
-    const struct recent *posts = host_posts(resp->host);
     const struct strong *strong = host_strong(resp->host);
-    return has_subscribers(topics) && posts != NULL && strong != NULL &&
-           (!recent_is_followed(posts) || topics->delivered_posts < posts->last ||
-            topics->delivered_commits < strong->commits.last);
+    return has_subscribers(topics) && strong != NULL &&
+           (!recent_is_followed(host_posts(resp->host)) ||
+            (topics->follows_commits && topics->delivered_commits < strong->commits.last));
 }

@@ -51,8 +51,9 @@ struct subscription {
 
 struct topics {
     struct table tables[TOPIC_KINDS];
-    uint64_t delivered_posts; // sequence number of the last published message that was delivered
-    uint64_t delivered_commits;
+    size_t notice_topic_count;  // topics whose names start with "__key"
+    bool follows_commits;       // some topic can match a notification
+    uint64_t delivered_commits; // sequence number of the last commit that was delivered
     char notices[NOTICES_BYTES_MAX + 1];
 };
 
@@ -61,31 +62,35 @@ static inline const struct topic *topic_of_node(const struct table_node *node)
     return (const struct topic *)(const void *)((const char *)node - offsetof(struct topic, node));
 }
 
-// Returns the number of subscribers.
-unsigned topic_count(const struct topic *topic);
-
 void topics_init(struct topics *topics);
 // All clients must have disconnected.
 void topics_release(struct topics *topics);
 
-// Add or remove a subscription, and return false if nothing changed. The first subscription makes
-// the node start buffering published messages and key changes.
+// Whether the client's token may use the channel or pattern. A scoped token needs a key prefix, and
+// every channel that the name can match must start with that prefix.
+bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
+
+// Add or remove a subscription, and return false if nothing changed.
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name);
 bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name);
 // Removes all of the client's subscriptions.
 void topics_forget(struct client *client);
 
-// Returns the number of subscriptions on this node that match `channel`, including patterns.
-unsigned topics_count_subscribers(const struct resp *resp, struct slice channel);
+// Returns the number of clients that have subscribed to the channel by name.
+unsigned topics_count_subscribers(const struct topics *topics, struct slice channel);
+// Returns the number of subscriptions that match the channel, including patterns.
+unsigned topics_count_receivers(const struct topics *topics, struct slice channel);
 
-// Returns NULL if the topic has no subscribers.
-const struct topic *topics_find(const struct topics *topics, enum topic_kind kind,
-                                struct slice name);
+// Delivers a message. Returns the number of subscriptions that received it.
+unsigned topics_publish(const struct topics *topics, struct slice channel, struct slice text);
+
+// Disconnects all subscribers. Call it after messages have been lost.
+void topics_disconnect_all(const struct topics *topics);
 
 // Sets notify-keyspace-events. Returns false if the new value contains an invalid letter.
-bool topics_set_notices(struct topics *topics, struct slice letters);
+bool topics_set_notices(struct resp *resp, struct slice letters);
 
-// Delivers pending messages and keyspace notifications.
+// Delivers pending keyspace notifications.
 void topics_run(struct resp *resp);
 // Whether topics_run has work to do.
 bool topics_have_news(const struct resp *resp);
