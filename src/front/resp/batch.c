@@ -5,6 +5,8 @@
 #include "front/resp/remote.h"
 #include "front/resp/script_gateway.h"
 
+#include <stdlib.h>
+
 enum {
     REFUSED_US_MAX = 30 * 1000 * 1000, // an overloaded node is retried for this long
     POLL_US_LEAST = 2000               // a blocked command is not submitted more often than this
@@ -58,6 +60,7 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
     batch->keyspace = keyspace;
     batch->flags = 0;
     batch->finish = NULL;
+    batch->is_measured = false;
     start_program(client);
 }
 
@@ -120,7 +123,7 @@ static void complete(struct client *client)
     struct batch *batch = &client->batch;
     batch->answered++;
     batch->needs_rewrite = true;
-    batch->is_blocked = false;
+    batch->is_blocked = batch->is_unblocked = false;
     if (batch->attachments.capacity > 0)
         buf_release(&batch->attachments);
     if (--batch->count > 0)
@@ -130,9 +133,26 @@ static void complete(struct client *client)
     spares_return(&client->resp->spares, &batch->program);
 }
 
+// Updates the statistics and the slow log for the first unanswered command.
+static void measure(struct client *client, const struct result *result)
+{
+    uint64_t duration_us = stats_end_in_batch(client, result);
+    if (!slowlog_is_slow(&client->resp->slowlog, duration_us))
+        return;
+    struct cursor in = transactions_of(&client->batch);
+    struct argument_list list = {0};
+    struct arguments arguments = {0};
+    for (size_t i = 0; i <= client->batch.answered; i++)
+        arguments = program_read_command(&in, &list);
+    slowlog_add(client, arguments, duration_us);
+    free(list.items);
+}
+
 static void deliver(struct client *client, const struct result *result)
 {
     struct batch *batch = &client->batch;
+    if (batch->is_measured)
+        measure(client, result);
     if (result->messages.length > 0)
         buf_append_slice(&batch->messages, result->messages);
     if (batch->finish != NULL)
@@ -160,6 +180,10 @@ static void keep_waiting(struct client *client, const struct result *result)
         batch->is_blocked = true;
         batch->blocked_ms = resp_utc_ms(client->resp);
         batch->deadline_us = has_deadline ? now_us + result->timeout_ms * 1000 : 0;
+    } else if (batch->is_unblocked && batch->fails_unblocked) {
+        struct slice error = slice_of_text("-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n");
+        deliver(client, &(struct result){.kind = RESULT_REPLY, .body = error});
+        return;
     } else if (batch->deadline_us != 0 && now_us >= batch->deadline_us) {
         deliver(client, result);
         return;
@@ -189,7 +213,12 @@ static void respond(struct client *client, unsigned place, const struct reply *r
     struct cursor in = cursor_of(reply->value);
     struct result result;
     (void)place;
+    if (batch->is_measured)
+        stats_on_batch_reply(client);
     if (reply->error == ERR_BUSY && retries_later(client))
+        return;
+    // A canceled request has had no effect. One more request fetches the reply for a timeout.
+    if (reply->error == ERR_TIMEOUT && batch->is_unblocked && batch->polled_us < batch->deadline_us)
         return;
     batch->refused_us = 0;
     if (reply->error != ERR_OK) {
@@ -285,4 +314,16 @@ void batch_cancel(struct client *client)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
                                                   .keyspace = client->batch.keyspace,
                                                   .tag = client->id});
+}
+
+bool batch_unblock(struct client *client, bool with_error)
+{
+    struct batch *batch = &client->batch;
+    if (!batch->is_blocked || batch->is_unblocked)
+        return false;
+    batch->is_unblocked = true;
+    batch->fails_unblocked = with_error;
+    batch->deadline_us = resp_now_us(client->resp);
+    batch_cancel(client);
+    return true;
 }

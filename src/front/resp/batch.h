@@ -37,10 +37,13 @@ struct batch {
     size_t count;         // transactions that have no reply yet
     size_t answered;      // transactions at the start of `program` that have one
     batch_finish *finish; // NULL unless the batch is a MULTI
+    bool is_measured;     // its commands have statistics of their own (stats.h)
     bool is_stale;        // its writes must not be submitted (client.h)
     uint64_t refused_us;  // since when the node has refused it as overloaded; 0 if it has not
 
     bool is_blocked;      // the first unanswered command waits for its keys
+    bool is_unblocked;    // CLIENT UNBLOCK has ended the wait
+    bool fails_unblocked; // the command then replies with an error
     uint64_t blocked_ms;  // since when, UTC
     uint64_t deadline_us; // 0 if there is no timeout
     uint64_t polled_us;   // when it was last submitted
@@ -84,7 +87,11 @@ void batch_continue(struct client *client);
 // Supplies the attachment named in `missing`. An empty value means that the gateway has none.
 void batch_attach(struct batch *batch, struct slice value);
 
-// Withdraws the request of a blocked command, because the client has disconnected.
+// Withdraws the request of a blocked command.
 void batch_cancel(struct client *client);
+
+// Ends the wait of a blocked command as a timeout does, or with an error. A result that the primary
+// has already produced takes precedence. Returns false if the client is not blocked.
+bool batch_unblock(struct client *client, bool with_error);
 
 #endif

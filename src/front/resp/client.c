@@ -27,7 +27,8 @@ void client_disconnect(struct client *client)
 
 void client_push(struct client *client, struct slice bytes)
 {
-    struct buf *out = client->under_way ? &client->news : &client->out.bytes;
+    bool must_wait = client->under_way || client->reply_mode != REPLY_ON;
+    struct buf *out = must_wait ? &client->news : &client->out.bytes;
     size_t unread = client->out.bytes.length - client->sent + client->news.length;
     if (unread + bytes.length > CLIENT_NEWS_BYTES_MAX)
         client_disconnect(client);

@@ -42,6 +42,9 @@ struct question {
     struct client *client;
 };
 
+// Set by CLIENT REPLY. REPLY_SKIP_NEXT becomes REPLY_SKIP when the next command starts.
+enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
+
 struct client {
     struct resp *resp; // the server's shared state; not owned
     struct list link;  // in resp->clients
@@ -67,6 +70,8 @@ struct client {
     bool ends_when_idle;             // close the connection when all input has been answered
     struct buf watched;              // the watched keys (watches.h)
     unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
+    bool ends_after_command;         // the client has killed its own connection
+    enum reply_mode reply_mode;
 
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
@@ -74,6 +79,7 @@ struct client {
     struct command_reader reader;
     struct writer out;
     size_t sent;     // bytes of `out` that have been sent
+    size_t fresh;    // offset in `out` of the replies that client_loop.c has not examined yet
     struct buf news; // push messages that wait for the current command to finish
     size_t held;     // this client's share of resp->held_bytes
     bool readable;   // the socket may have data to read
@@ -89,6 +95,7 @@ struct client {
     struct query *query;     // of the current PUBLISH or PUBSUB; owned, or NULL
 
     struct batch batch;
+    struct meter meter;
     struct arguments arguments; // of the current command
     bool under_way;             // the front is serving a command
     bool is_writing;            // the current command or batch has submitted a write

@@ -82,15 +82,48 @@ static void consume_command(struct client *client)
     command_reader_next(&client->reader);
 }
 
+static void write_news(struct client *client)
+{
+    if (client->news.length == 0)
+        return;
+    buf_append_slice(&client->out.bytes, buf_slice(&client->news));
+    buf_release(&client->news);
+}
+
+// Counts the reply that the current command has written since the last call. Discards the new
+// replies if CLIENT REPLY has disabled them. Push messages are sent in any case.
+static void examine_replies(struct client *client)
+{
+    const struct buf *out = &client->out.bytes;
+    if (client->meter.current != NULL && out->length > client->fresh)
+        stats_count_reply(&client->resp->stats, client->meter.current,
+                          slice_of(out->bytes + client->fresh, out->length - client->fresh));
+    if (client->reply_mode != REPLY_ON) {
+        writer_rewind(&client->out, client->fresh);
+        write_news(client);
+    }
+    client->fresh = out->length;
+}
+
 static void finish_command(struct client *client)
 {
+    examine_replies(client);
+    stats_end(client);
     client->under_way = false;
+    client->ends |= client->ends_after_command;
     client_end_work(client);
-    if (client->news.length > 0) {
-        buf_append_slice(&client->out.bytes, buf_slice(&client->news));
-        buf_release(&client->news);
-    }
+    write_news(client);
+    client->fresh = client->out.bytes.length;
     consume_command(client);
+}
+
+// Applies CLIENT REPLY SKIP to the command that starts now.
+static void advance_reply_mode(struct client *client)
+{
+    if (client->reply_mode == REPLY_SKIP_NEXT)
+        client->reply_mode = REPLY_SKIP;
+    else if (client->reply_mode == REPLY_SKIP)
+        client->reply_mode = REPLY_ON;
 }
 
 // Parses the next command into `client->arguments`.
@@ -140,11 +173,14 @@ static bool begin_command(struct client *client)
     case COMMAND_WHOLE:
         break;
     }
+    examine_replies(client);
+    advance_reply_mode(client);
     client->under_way = true;
     client->is_writing = false;
     if (client_argument_count(client) > 0 && dispatch_command(client)) {
         finish_command(client);
-        fill_batch(client);
+        if (client->reply_mode != REPLY_SKIP)
+            fill_batch(client);
     }
     return true;
 }
@@ -218,8 +254,10 @@ void client_run(struct client *client)
             break;
     }
     client->is_running = false;
+    examine_replies(client);
     bool was_paused = is_paused(client);
     client_send(client);
+    client->fresh = client->out.bytes.length;
     has_more |= was_paused && (!is_paused(client) ||
                                (client->readable && !client->has_ended && !client->under_way));
     if (is_finished(client, has_more)) {

@@ -1,6 +1,8 @@
 #include "front/resp/client_socket.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
+#include <stdio.h>
 #include <sys/socket.h>
 
 enum {
@@ -82,4 +84,22 @@ void client_send(struct client *client)
     buf_clear(bytes);
     if (bytes->capacity > KEPT_BYTES)
         spares_return(&client->resp->spares, bytes);
+}
+
+void client_address(const struct client *client, bool is_peer, char out[CLIENT_ADDRESS_BYTES])
+{
+    struct sockaddr_storage place;
+    memset(&place, 0, sizeof place);
+    socklen_t length = sizeof place;
+    char host[INET6_ADDRSTRLEN] = "?";
+    int status = is_peer ? getpeername(client->socket, (struct sockaddr *)&place, &length)
+                         : getsockname(client->socket, (struct sockaddr *)&place, &length);
+    const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)&place;
+    const struct sockaddr_in *four = (const struct sockaddr_in *)&place;
+    bool is_six = status == 0 && place.ss_family == AF_INET6;
+    const void *address = is_six ? (const void *)&six->sin6_addr : (const void *)&four->sin_addr;
+    if (status == 0)
+        inet_ntop(place.ss_family, address, host, sizeof host);
+    snprintf(out, CLIENT_ADDRESS_BYTES, "%s%s%s:%u", is_six ? "[" : "", host, is_six ? "]" : "",
+             ntohs(is_six ? six->sin6_port : four->sin_port));
 }

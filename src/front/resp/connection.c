@@ -1,15 +1,15 @@
 // Connection commands: AUTH, HELLO, SELECT, CLIENT and related ones.
 #include "base/integer.h"
 #include "core/command/help.h"
+#include "front/resp/client_control.h"
+#include "front/resp/client_socket.h"
 #include "front/resp/databases.h"
 #include "front/resp/transaction.h"
 
-#include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/socket.h>
 
-enum { ADDRESS_TEXT_BYTES = INET6_ADDRSTRLEN + 10, LINE_BYTES_MAX = 1024 };
+enum { LINE_BYTES_MAX = 1024 };
 
 // --- AUTH
 
@@ -160,6 +160,7 @@ static void handle_reset(struct client *client)
     client->access = (struct access){0};
     transaction_end(client);
     client->reads_replicas = false;
+    client->reply_mode = REPLY_ON;
     client->database = 0;
     topics_forget(client);
     client->name[0] = '\0';
@@ -194,31 +195,21 @@ static void handle_select(struct client *client)
 
 // --- CLIENT
 
-static void write_address(int socket, bool is_peer, char out[ADDRESS_TEXT_BYTES])
+static const char *flags_of(const struct client *client)
 {
-    struct sockaddr_storage place;
-    memset(&place, 0, sizeof place);
-    socklen_t length = sizeof place;
-    char host[INET6_ADDRSTRLEN] = "?";
-    int status = is_peer ? getpeername(socket, (struct sockaddr *)&place, &length)
-                         : getsockname(socket, (struct sockaddr *)&place, &length);
-    const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)&place;
-    const struct sockaddr_in *four = (const struct sockaddr_in *)&place;
-    bool is_six = status == 0 && place.ss_family == AF_INET6;
-    const void *address = is_six ? (const void *)&six->sin6_addr : (const void *)&four->sin_addr;
-    if (status == 0)
-        inet_ntop(place.ss_family, address, host, sizeof host);
-    snprintf(out, ADDRESS_TEXT_BYTES, "%s%s%s:%u", is_six ? "[" : "", host, is_six ? "]" : "",
-             ntohs(is_six ? six->sin6_port : four->sin_port));
+    return client->batch.is_blocked              ? "b"
+           : client_queues(client)               ? "x"
+           : !list_empty(&client->subscriptions) ? "P"
+                                                 : "N";
 }
 
 static void append_line(struct buf *out, const struct client *client)
 {
     uint64_t now = resp_now_us(client->resp);
-    char peer[ADDRESS_TEXT_BYTES];
-    char own[ADDRESS_TEXT_BYTES];
-    write_address(client->socket, true, peer);
-    write_address(client->socket, false, own);
+    char peer[CLIENT_ADDRESS_BYTES];
+    char own[CLIENT_ADDRESS_BYTES];
+    client_address(client, true, peer);
+    client_address(client, false, own);
     buf_append_format(
         out,
         "id=%" PRIu64 " addr=%s laddr=%s fd=%d name=%s age=%" PRIu64 " idle=%" PRIu64
@@ -226,7 +217,7 @@ static void append_line(struct buf *out, const struct client *client)
         "argv-mem=0 multi-mem=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=r cmd=%s "
         "user=%s redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
         client->id, peer, own, client->socket, client->name, (now - client->since_us) / 1000000,
-        (now - client->active_us) / 1000000, client_queues(client) ? "x" : "N", client->database,
+        (now - client->active_us) / 1000000, flags_of(client), client->database,
         client->subscription_counts[TOPIC_CHANNEL], client->subscription_counts[TOPIC_PATTERN],
         client_queues(client) ? (int)transaction_count(client) : -1, client->in.length,
         client->in.capacity - client->in.length, client->out.bytes.length, client->held,
@@ -314,16 +305,24 @@ static const struct command client_subcommands[] = {
      .summary = "Return the connection's id"},
     {"client|info", NULL, 2, 0, .serve = client_info, .syntax = "",
      .summary = "Describe the connection"},
+    {"client|kill", NULL, -3, 0, .serve = client_control_kill,
+     .syntax = "[ID id] [ADDR address] [LADDR address] [USER name] [TYPE type] [MAXAGE seconds] "
+               "[SKIPME YES|NO]",
+     .summary = "Close the connections to this node that match all filters"},
     {"client|list", NULL, -2, 0, .serve = client_list, .syntax = "",
      .summary = "Describe all connections to this node"},
     {"client|no-evict", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
      .summary = "Accepted for compatibility; has no effect"},
     {"client|no-touch", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
      .summary = "Accepted for compatibility; has no effect"},
+    {"client|reply", NULL, 3, NO_MULTI, .serve = client_control_reply, .syntax = "ON|OFF|SKIP",
+     .summary = "Enable or disable the replies on this connection"},
     {"client|setinfo", NULL, 4, 0, .serve = client_setinfo, .syntax = "LIB-NAME|LIB-VER text",
      .summary = "Record the name or version of the client library"},
     {"client|setname", NULL, 3, 0, .serve = client_setname, .syntax = "name",
      .summary = "Name the connection"},
+    {"client|unblock", NULL, -3, 0, .serve = client_control_unblock, .syntax = "id [TIMEOUT|ERROR]",
+     .summary = "End the wait of a connection's blocking command"},
     {0},
 };
 
@@ -331,9 +330,9 @@ const struct command connection_commands[] = {
     {"auth", NULL, -2, NO_AUTH, .serve = handle_auth, .syntax = "[default] token",
      .summary = "Authenticate with a token"},
     {"client", NULL, -2, 0,
-     .syntax = "ID|INFO|LIST|GETNAME|SETNAME name|SETINFO LIB-NAME|LIB-VER text",
-     .summary = "Inspect connections, or name the current connection",
-     .subcommands = client_subcommands},
+     .syntax = "ID|INFO|LIST|KILL filter ...|UNBLOCK id|REPLY mode|GETNAME|SETNAME name|"
+               "SETINFO LIB-NAME|LIB-VER text",
+     .summary = "Inspect and control connections", .subcommands = client_subcommands},
     {"hello", NULL, -1, NO_AUTH, .serve = handle_hello,
      .syntax = "[2|3 [AUTH default token] [SETNAME name]]",
      .summary = "Select the protocol version"},

@@ -155,6 +155,8 @@ static bool start_on_keys(struct client *client, const struct command *command)
                 : mode == MODE_SLOTS ? BATCH_ONE_SLOT
                                      : BATCH_ANY_SLOT);
     client->batch.slot = slot;
+    stats_add_to_batch(client, 0);
+    client->batch.is_measured = true;
     batch_add(client, command);
     return true;
 }
@@ -197,7 +199,10 @@ static bool start(struct client *client, const struct command *command)
         return start_on_keys(client, command);
     else if (!ping_subscriber(client))
         client_serve(client, command);
-    return pubsub_is_publishing(client);
+    if (!pubsub_is_publishing(client))
+        return false;
+    client->meter.current = NULL; // pubsub.c measures the whole query
+    return true;
 }
 
 static void start_in_new_database(struct client *client)
@@ -213,11 +218,13 @@ bool dispatch_command(struct client *client)
         if (client_queues(client))
             transaction_break(client);
     } else if (!admit(client, command)) {
+        stats_of(&client->resp->stats, command)->rejected++;
         note_refusal(client);
-    } else if (new_database_is_needed(client, command)) {
-        new_database_create(client, start_in_new_database, note_refusal);
     } else {
-        return start(client, command);
+        stats_begin(client, command);
+        if (!new_database_is_needed(client, command))
+            return start(client, command);
+        new_database_create(client, start_in_new_database, note_refusal);
     }
     return false;
 }
@@ -252,7 +259,12 @@ bool dispatch_join(struct client *client)
         return false;
     }
     count_command(client, command);
-    if (!is_publishing)
+    if (is_publishing) {
+        stats_of(&resp->stats, command)->calls++;
+    } else {
+        stats_begin(client, command);
+        stats_add_to_batch(client, client->batch.count);
         batch_add(client, command);
+    }
     return true;
 }

@@ -7,7 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-enum { INFO_BYTES_MAX = 16 << 10, KEYS_SEEN_MAX = LIST_LIMIT_MAX, EXPIRIES_SEEN_MAX = 10000 };
+enum { INFO_BYTES_MAX = 256 << 10, KEYS_SEEN_MAX = LIST_LIMIT_MAX, EXPIRIES_SEEN_MAX = 10000 };
 
 typedef void info_section(struct buf *out, const struct client *client);
 
@@ -78,6 +78,27 @@ static void info_stats(struct buf *out, const struct client *client)
                       resp->received_bytes, resp->sent_bytes,
                       (double)resp->throughput.received_bytes / 1024,
                       (double)resp->throughput.sent_bytes / 1024, resp->refused_count);
+    buf_append_format(
+        out,
+        "expired_keys:%" PRIu64 "\r\nkeyspace_hits:%" PRIu64 "\r\nkeyspace_misses:%" PRIu64
+        "\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
+        stats_expired_keys(resp), resp->stats.hits, resp->stats.misses,
+        resp->topics.tables[TOPIC_CHANNEL].count, resp->topics.tables[TOPIC_PATTERN].count);
+}
+
+static void info_commandstats(struct buf *out, const struct client *client)
+{
+    for (size_t i = 0; i < STATS_SLOTS; i++) {
+        const struct command_stats *stats = &client->resp->stats.commands[i];
+        if (stats->calls + stats->rejected > 0)
+            buf_append_format(
+                out,
+                "cmdstat_%s:calls=%" PRIu64 ",usec=%" PRIu64
+                ",usec_per_call=%.2f,rejected_calls=%" PRIu64 ",failed_calls=%" PRIu64 "\r\n",
+                stats->command->name, stats->calls, stats->total_us,
+                stats->calls == 0 ? 0 : (double)stats->total_us / (double)stats->calls,
+                stats->rejected, stats->failed);
+    }
 }
 
 static void info_replication(struct buf *out, const struct client *client)
@@ -171,6 +192,7 @@ static const struct {
     {"stats", "Stats", info_stats},
     {"replication", "Replication", info_replication},
     {"cpu", "CPU", info_cpu},
+    {"commandstats", "Commandstats", info_commandstats},
     {"cluster", "Cluster", info_cluster},
     {"keyspace", "Keyspace", info_keyspace},
 };
@@ -179,11 +201,13 @@ enum { SECTIONS = sizeof sections / sizeof sections[0] };
 static bool is_asked(const struct client *client, const char *name)
 {
     size_t count = client_argument_count(client);
+    bool is_default = strcmp(name, "commandstats") != 0;
     for (size_t i = 1; i < count; i++)
         if (client_argument_is(client, i, name) || client_argument_is(client, i, "all") ||
-            client_argument_is(client, i, "default") || client_argument_is(client, i, "everything"))
+            client_argument_is(client, i, "everything") ||
+            (is_default && client_argument_is(client, i, "default")))
             return true;
-    return count == 1;
+    return is_default && count == 1;
 }
 
 static void answer(struct client *client)

@@ -100,10 +100,29 @@ static void handle_punsubscribe(struct client *client)
 
 // --- PUBLISH
 
+// Charges PUBLISH with the query's duration. A slow query is logged with its first message.
+static void measure_publish(struct client *client, const struct query *query)
+{
+    const struct slowlog *slowlog = &client->resp->slowlog;
+    uint64_t duration_us = stats_lap(client);
+    struct cursor in = cursor_of(buf_slice(&query->body));
+    stats_of(&client->resp->stats, client->recent)->total_us += duration_us;
+    if (!slowlog_is_slow(slowlog, duration_us / query->item_count))
+        return;
+    struct slice items[3] = {slice_of_text("PUBLISH")};
+    (void)cursor_u8(&in);
+    items[1] = cursor_counted(&in);
+    items[2] = cursor_counted(&in);
+    slowlog_add(client, (struct arguments){.items = items, .count = 3},
+                duration_us / query->item_count);
+}
+
 static void finish_publish(struct client *client, const struct query *query)
 {
     for (size_t i = 0; i < query->item_count; i++)
         writer_integer(&client->out, (int64_t)query->counts[i]);
+    if (!client->under_way)
+        measure_publish(client, query);
 }
 
 static void respond_publish(struct client *client, unsigned place, const struct reply *reply)

@@ -13,6 +13,8 @@
 #include "front/entry/token.h"
 #include "front/resp/broker.h"
 #include "front/resp/databases.h"
+#include "front/resp/slowlog.h"
+#include "front/resp/stats.h"
 #include "front/resp/topics.h"
 #include "host/host.h"
 #include "port/pipe.h"
@@ -107,6 +109,8 @@ struct resp {
     uint64_t received_bytes;
     uint64_t sent_bytes;
     struct throughput throughput;
+    struct stats stats;
+    struct slowlog slowlog;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
     uint64_t expiring_counts[DATABASES_COUNTED];
     struct scan_position scan_positions[SCAN_POSITIONS]; // by id; new ones overwrite old ones

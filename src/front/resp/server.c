@@ -219,7 +219,7 @@ void resp_server_run(struct resp_server *server)
     struct resp *resp = &server->resp;
     struct list now;
     struct list *turn;
-    resp->run_us = resp_now_us(resp);
+    resp->stats.clock_us = resp->run_us = resp_now_us(resp);
     clients_look_for_pause(resp);
     resp_update_throughput(resp);
     disconnect_revoked(resp);
@@ -285,6 +285,7 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->pauses = host_pauses(config->host);
     rng_init(&resp->rng, host_store_id(config->host) ^ resp->began_us);
     topics_init(&resp->topics);
+    slowlog_init(&resp->slowlog);
     list_init(&resp->broker.in_flight);
     list_init(&resp->clients);
     list_init(&resp->turns);
@@ -357,6 +358,7 @@ void resp_server_close(struct resp_server *server)
     while (!list_empty(&server->resp.clients))
         client_end(LIST_ITEM(server->resp.clients.next, struct client, link));
     topics_release(&server->resp.topics);
+    slowlog_trim(&server->resp.slowlog, 0);
     txn_release(&server->resp.txn);
     buf_release(&server->resp.discarded.bytes);
     free(server->resp.arguments.items);

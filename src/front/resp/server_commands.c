@@ -4,6 +4,7 @@
 #include "core/command/help.h"
 #include "front/resp/client.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 enum { NUMBER_BYTES = 24 };
@@ -28,7 +29,11 @@ static void config_get(struct client *client)
     char clients_max[NUMBER_BYTES];
     char databases[NUMBER_BYTES];
     char argument_bytes_max[NUMBER_BYTES];
+    char slow_us[NUMBER_BYTES];
+    char slowlog_length[NUMBER_BYTES];
     const struct cluster_map *map = host_map(client->resp->host);
+    snprintf(slow_us, sizeof slow_us, "%" PRId64, client->resp->slowlog.threshold_us);
+    snprintf(slowlog_length, sizeof slowlog_length, "%" PRId64, client->resp->slowlog.length_max);
     snprintf(databases, sizeof databases, "%u",
              map == NULL ? DATABASES_BUILT_IN : database_count(map));
     snprintf(clients_max, sizeof clients_max, "%u", client->resp->clients_max);
@@ -43,6 +48,8 @@ static void config_get(struct client *client)
         {"notify-keyspace-events", client->resp->topics.notices},
         {"proto-max-bulk-len", argument_bytes_max},
         {"save", ""},
+        {"slowlog-log-slower-than", slow_us},
+        {"slowlog-max-len", slowlog_length},
         {"timeout", "0"},
     };
     enum { SETTINGS = sizeof settings / sizeof settings[0] };
@@ -58,21 +65,49 @@ static void config_get(struct client *client)
     }
 }
 
+static void set_number(struct client *client, const char *name, int64_t least, int64_t most,
+                       int64_t *setting)
+{
+    int64_t value = 0;
+    if (!integer_read(client_argument(client, 3), &value) || value < least || value > most) {
+        writer_error(&client->out,
+                     "ERR CONFIG SET failed (possibly related to argument '%s') - argument must be "
+                     "between %" PRId64 " and %" PRId64 " inclusive",
+                     name, least, most);
+        return;
+    }
+    *setting = value;
+    writer_status(&client->out, "OK");
+}
+
 static void config_set(struct client *client)
 {
     struct slice value = client_argument(client, 3);
+    struct slowlog *slowlog = &client->resp->slowlog;
     if (!client_allow(client, "config|set", ROLE_ADMIN))
         return;
-    if (!client_argument_is(client, 2, "notify-keyspace-events"))
-        writer_error(
-            &client->out,
-            "ERR only notify-keyspace-events can be set: other settings are brusiod options");
+    if (client_argument_is(client, 2, "slowlog-log-slower-than"))
+        set_number(client, "slowlog-log-slower-than", -1, INT64_MAX, &slowlog->threshold_us);
+    else if (client_argument_is(client, 2, "slowlog-max-len"))
+        set_number(client, "slowlog-max-len", 0, SLOWLOG_LENGTH_MAX, &slowlog->length_max);
+    else if (!client_argument_is(client, 2, "notify-keyspace-events"))
+        writer_error(&client->out,
+                     "ERR only notify-keyspace-events, slowlog-log-slower-than and "
+                     "slowlog-max-len can be set: other settings are brusiod options");
     else if (topics_set_notices(client->resp, value))
         writer_status(&client->out, "OK");
     else
         writer_error(&client->out, "ERR CONFIG SET failed (possibly related to argument "
                                    "'notify-keyspace-events') - Invalid event class character. Use "
                                    "'Ag$lshzxeKEtmdn'.");
+}
+
+static void config_resetstat(struct client *client)
+{
+    if (!client_allow(client, "config|resetstat", ROLE_ADMIN))
+        return;
+    stats_reset(client->resp);
+    writer_status(&client->out, "OK");
 }
 
 // --- features that brusio lacks, which report empty results
@@ -122,8 +157,10 @@ static const struct command config_subcommands[] = {
     {"config|get", NULL, -3, 0, .serve = config_get, .syntax = "pattern [pattern ...]",
      .summary = "Return the settings that match the patterns"},
     HELP_SUBCOMMAND("config"),
-    {"config|set", NULL, 4, 0, .serve = config_set, .syntax = "notify-keyspace-events letters",
-     .summary = "Configure keyspace notifications"},
+    {"config|resetstat", NULL, 2, 0, .serve = config_resetstat, .syntax = "",
+     .summary = "Reset the command statistics and the counts of hits, misses and expired keys"},
+    {"config|set", NULL, 4, 0, .serve = config_set, .syntax = "name value",
+     .summary = "Configure keyspace notifications or the slow log"},
     {0},
 };
 
@@ -145,27 +182,15 @@ static const struct command module_subcommands[] = {
     {0},
 };
 
-static const struct command slowlog_subcommands[] = {
-    {"slowlog|get", NULL, -2, 0, .serve = answer_none, .syntax = "[count]",
-     .summary = "Return an empty list"},
-    HELP_SUBCOMMAND("slowlog"),
-    {"slowlog|len", NULL, 2, 0, .serve = answer_zero, .syntax = "", .summary = "Return 0"},
-    {0},
-};
-
 const struct command node_commands[] = {
-    {"config", NULL, -2, 0, .syntax = "GET pattern|SET notify-keyspace-events letters",
-     .summary = "Read settings, or configure keyspace notifications",
-     .subcommands = config_subcommands},
+    {"config", NULL, -2, 0, .syntax = "GET pattern|SET name value|RESETSTAT",
+     .summary = "Read or change this node's settings", .subcommands = config_subcommands},
     {"latency", NULL, -2, 0, .syntax = "LATEST|HISTORY event|RESET",
      .summary = "Accepted for compatibility; no latency events are recorded",
      .subcommands = latency_subcommands},
     {"module", NULL, -2, 0, .syntax = "LIST",
      .summary = "Accepted for compatibility; modules are not supported",
      .subcommands = module_subcommands},
-    {"slowlog", NULL, -2, 0, .syntax = "GET|LEN",
-     .summary = "Accepted for compatibility; no commands are recorded",
-     .subcommands = slowlog_subcommands},
     {"wait", NULL, 3, 0, .serve = handle_wait, .syntax = "count timeout",
      .summary = "Return the number of other replicas that store every acknowledged write"},
     {0},

@@ -9,6 +9,7 @@ extern const struct command node_commands[];
 extern const struct command pubsub_commands[];
 extern const struct command random_key_commands[];
 extern const struct command script_gateway_commands[];
+extern const struct command slowlog_commands[];
 extern const struct command transaction_commands[];
 extern const struct command walk_commands[];
 extern const struct command watch_commands[];
@@ -23,6 +24,7 @@ const struct command_family front_families[] = {
     {"pubsub", pubsub_commands},
     {"generic", random_key_commands},
     {"scripting", script_gateway_commands},
+    {"server", slowlog_commands},
     {"transactions", transaction_commands},
     {"generic", walk_commands},
     {"transactions", watch_commands},

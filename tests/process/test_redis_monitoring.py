@@ -1,0 +1,114 @@
+"""What Redis tools expect of a node: statistics, the slow log and control over connections."""
+
+import typing
+import unittest
+
+import redis  # type: ignore[import]
+
+import cluster
+import ports
+
+SECONDS = 60
+
+
+class MonitoringTest(cluster.ClusterTest):
+    NODES = 2
+    ARGUMENTS = ("--durability", "interval", "--redis-port", ports.redis_block())
+
+    def connect(self, node: int = 1, token: str = "") -> redis.Redis:
+        client = redis.Redis(port=self.cluster.described[node - 1]["redis_port"], password=token or self.cluster.token,
+                             socket_timeout=SECONDS)
+        self.addCleanup(client.close)
+        return client
+
+    def send(self, node: int, *commands: str) -> typing.Any:
+        """Sends a pipeline on a new connection, and returns the connection without reading the replies."""
+        connection = self.connect(node).connection_pool.make_connection()
+        self.addCleanup(connection.disconnect)
+        connection.send_packed_command(connection.pack_commands([command.split() for command in commands]))
+        return connection
+
+    def test_info_counts_hits_misses_and_calls(self) -> None:
+        for node in self.cluster.numbers():
+            client = self.connect(node)
+            client.config_resetstat()
+            client.set("there", "$-1\r\n_\r\n")
+            client.get("there")
+            client.get("absent")
+            with client.pipeline(transaction=False) as pipeline:
+                pipeline.incr("there").get("there").mget("absent", "there", "absent").execute(raise_on_error=False)
+            stats, commands = client.info("stats"), client.info("commandstats")
+            self.assertEqual((stats["keyspace_hits"], stats["keyspace_misses"]), (3, 3))
+            self.assertEqual((commands["cmdstat_get"]["calls"], commands["cmdstat_get"]["failed_calls"]), (3, 0))
+            self.assertEqual(commands["cmdstat_incrby"]["failed_calls"], 1)
+            self.assertGreater(commands["cmdstat_set"]["usec"], 0)
+            self.assertNotIn("cmdstat_get", client.info())
+
+    def test_info_counts_expired_keys_on_every_replica(self) -> None:
+        clients = [self.connect(node) for node in self.cluster.numbers()]
+        for client in clients:
+            client.config_resetstat()
+        clients[0].set("short", 1, px=10)
+        clients[0].set("deleted", 1, ex=1000)
+        clients[0].delete("deleted")
+        cluster.wait_for("the key to expire",
+                         lambda: [each.info("stats")["expired_keys"] for each in clients] == [1, 1])
+
+    def test_the_slow_log_keeps_the_newest_commands(self) -> None:
+        client = self.connect(2)
+        self.addCleanup(client.config_set, "slowlog-log-slower-than", 10000)
+        client.config_set("slowlog-log-slower-than", 0)
+        client.config_set("slowlog-max-len", 4)
+        with client.pipeline(transaction=False) as pipeline:
+            pipeline.set("a", 1).set("b", "x" * 130).delete(*"c" * 40).execute()
+        client.publish("channel", "text")
+        client.auth(self.cluster.token)
+        client.get("a")
+        self.assertEqual([entry["command"] for entry in client.slowlog_get(-1)],
+                         [b"GET a", b"PUBLISH channel text", b"DEL " + b"c " * 30 + b"... (10 more arguments)",
+                          b"SET b " + b"x" * 128 + b"... (2 more bytes)"])
+
+    def test_a_scoped_token_neither_sees_nor_kills_others(self) -> None:
+        created = self.cluster.succeed("--json", "tokens", "create", "shop", "--role", "write", "--prefix", "shop:")
+        root, shop = self.connect(1), self.connect(1, created.json()["token"])
+        self.addCleanup(root.config_set, "slowlog-log-slower-than", 10000)
+        root.config_set("slowlog-log-slower-than", 0)
+        self.assertGreater(root.slowlog_len(), 0)
+        self.assertEqual(shop.slowlog_get(), [])
+        self.assertEqual(shop.client_kill_filter(_id=root.client_id()), 0)
+        self.assertEqual(root.client_kill_filter(user="shop"), 1)
+
+    def test_client_kill_closes_the_matching_connections(self) -> None:
+        subscriber, bystander = self.send(1, "SUBSCRIBE a"), self.send(1, "CLIENT ID")
+        subscriber.read_response()
+        own_id = bystander.read_response()
+        self.assertEqual(self.connect(1).client_kill_filter(_type="pubsub"), 1)
+        self.assertRaises(redis.ConnectionError, subscriber.read_response)
+        bystander.send_command("CLIENT", "KILL", "ID", own_id, "SKIPME", "no")
+        self.assertEqual(bystander.read_response(), 1)
+        self.assertRaises(redis.ConnectionError, bystander.read_response)
+
+    def test_client_unblock_ends_a_wait(self) -> None:
+        for node in self.cluster.numbers():
+            client = self.connect(node)
+            blocked = self.send(node, "CLIENT ID", "BLPOP none 0", "BLPOP none 0", "PING")
+            blocked_id = blocked.read_response()
+            cluster.wait_for("the first BLPOP to block", lambda: client.client_unblock(blocked_id))
+            self.assertIsNone(blocked.read_response())
+            cluster.wait_for("the second BLPOP to block", lambda: client.client_unblock(blocked_id, error=True))
+            self.assertRaisesRegex(redis.ResponseError, "UNBLOCKED", blocked.read_response)
+            self.assertEqual(blocked.read_response(), b"PONG")
+            self.assertFalse(client.client_unblock(blocked_id))
+
+    def test_client_reply_suppresses_replies(self) -> None:
+        connection = self.send(2, "SET n 0", "CLIENT REPLY SKIP", "INCR n", "INCR n", "CLIENT REPLY OFF",
+                               *["INCR n", "GET n", "PUBLISH c x", "NOTHING"] * 100, "CLIENT REPLY ON", "GET n")
+        self.assertEqual([connection.read_response() for _ in range(4)], [b"OK", 2, b"OK", b"102"])
+
+    def test_command_getkeys_finds_fixed_and_counted_keys(self) -> None:
+        for command, keys in ("MSET a 1 b 2", ["a", "b"]), ("EVAL x 2 a b c", ["a", "b"]), ("GET a", ["a"]):
+            self.assertEqual(self.connect().command_getkeys(*command.split()), keys)
+
+
+if __name__ == "__main__":
+    unittest.main()
