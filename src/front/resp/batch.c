@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "front/resp/pubsub.h"
 #include "front/resp/remote.h"
-#include "front/resp/script_gateway.h"
 
 #include <stdlib.h>
 
@@ -282,10 +281,6 @@ void batch_continue(struct client *client)
     if (batch->messages.length > 0) {
         pubsub_publish_for_script(client, buf_slice(&batch->messages));
         buf_release(&batch->messages);
-        return;
-    }
-    if (batch->missing.length > 0) {
-        script_gateway_supply(client);
         return;
     }
     if (batch->needs_rewrite)

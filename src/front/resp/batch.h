@@ -80,8 +80,8 @@ static inline bool batch_is_pending(const struct batch *batch)
     return batch->count > 0 || batch->messages.length > 0;
 }
 
-// Submits the unanswered commands. Call it while the batch is pending and no request is
-// outstanding.
+// Submits the unanswered commands. Call it while the batch is pending, no request is outstanding
+// and no attachment is missing.
 void batch_continue(struct client *client);
 
 // Supplies the attachment named in `missing`. An empty value means that the gateway has none.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "front/resp/client_socket.h"
 #include "front/resp/dispatch.h"
+#include "front/resp/script_gateway.h"
 #include "front/resp/transaction.h"
 
 #include <stdlib.h>
@@ -209,7 +210,9 @@ static bool advance(struct client *client)
     // A running command must be able to finish, because no input can be read until then.
     if (!client->under_way && is_paused(client))
         return !client->writable && client_receive(client);
-    if (batch_is_pending(&client->batch))
+    if (client->batch.count > 0 && client->batch.missing.length > 0)
+        script_gateway_supply(client);
+    else if (batch_is_pending(&client->batch))
         batch_continue(client);
     else if (transaction_is_executing(client))
         transaction_continue(client);

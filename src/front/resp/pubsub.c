@@ -107,6 +107,7 @@ static void measure_publish(struct client *client, const struct query *query)
     uint64_t duration_us = stats_lap(client);
     struct cursor in = cursor_of(buf_slice(&query->body));
     stats_of(&client->resp->stats, client->recent)->total_us += duration_us;
+    CHECK(query->item_count > 0);
     if (!slowlog_is_slow(slowlog, duration_us / query->item_count))
         return;
     struct slice items[3] = {slice_of_text("PUBLISH")};

@@ -14,6 +14,7 @@ static bool is_lookup(const struct command *command)
 
 struct command_stats *stats_of(struct stats *stats, const struct command *command)
 {
+    CHECK(command != NULL);
     size_t first = (uintptr_t)command / sizeof *command;
     struct command_stats *slot = &stats->commands[first % STATS_SLOTS];
     for (size_t i = 1; slot->command != command && slot->command != NULL; i++) {
