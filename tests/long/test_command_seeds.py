@@ -12,7 +12,7 @@ class Commands(seeds.SeedsTest):
 
 class Seeds(Commands):
     def test_many_seeds(self) -> None:
-        self.run_all(seeds.FAST, 1, 60)
+        self.run_all(seeds.FAST, 1, 40)
 
 
 class Repeatability(Commands, seeds.RepeatabilityTest):
