@@ -78,7 +78,8 @@ void expect_at(const char *file, int line, const char *source, const char *expec
     actual[length] = '\0';
     length = strlen(expected);
     bool is_prefix = length >= 3 && strcmp(expected + length - 3, "...") == 0;
-    if (outcome > SCRIPT_FAILED || strncmp(actual, expected, is_prefix ? length - 3 : length + 1))
+    if (outcome > SCRIPT_FAILED ||
+        strncmp(actual, expected, is_prefix ? length - 3 : length + 1) != 0)
         fail_msg("%s:%d: %s\n  expected: %s\n  actual:   %s (outcome %d)", file, line, source,
                  expected, actual, outcome);
 }
