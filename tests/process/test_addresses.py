@@ -184,7 +184,8 @@ class AddressesTest(cluster.ClusterTest):
         movers.restart(2)
         movers.settle()
         # Who finds nobody of its own is in the wrong place.
-        movers.stop()
+        movers.stop_node(2)  # first, so that node 1 cannot hand its vote over
+        movers.stop_node(1)
         movers.spawn(2)
         self.assertEqual(movers.processes[2].wait(cluster.DEADLINE_SECONDS), 1, movers.log(2))
         self.assertIn("belongs to another cluster", movers.log(2))

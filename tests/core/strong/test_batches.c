@@ -19,7 +19,7 @@ TEST(test_batches__a_write_commits_when_all_replicas_have_it_durably)
     bench_durable(bench, P);
     assert_int_equal(bench_error(bench, put), ERR_OK);
     bench_run(bench);
-    for (node_id id = P; id <= Q; id++)
+    for (node_id id = P; id <= (node_id)Q; id++)
         assert_int_equal(bench_kept(bench, id), 1);
     bench_free(bench);
 }

@@ -95,7 +95,7 @@ TEST(test_failover__a_receipt_survives_a_restart_of_all_replicas)
     (void)bench_put(bench, P, ONE, "job");
     (void)bench_request(bench, P, &pop);
     bench_run(bench);
-    for (node_id id = P; id <= Q; id++)
+    for (node_id id = P; id <= (node_id)Q; id++)
         bench_restart(bench, id);
     group_next_map(bench, EVERYONE, ALL, Q);
     bench_run(bench);
@@ -197,7 +197,7 @@ static struct strong_bench *legacy_bench_in_mid_transaction(uint64_t *transactio
 static void expect_upgraded(struct strong_bench *bench)
 {
     bench_run(bench);
-    for (node_id id = P; id <= Q; id++) {
+    for (node_id id = P; id <= (node_id)Q; id++) {
         assert_true(shard_reads(bench, id, ONE, "1") && shard_reads(bench, id, TWO, "1"));
         assert_true(shard_reads(bench, id, "gone", NULL));
         assert_int_equal(bench_kept(bench, id), 2);
