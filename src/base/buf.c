@@ -73,11 +73,10 @@ void buf_append_u8(struct buf *buf, uint8_t value)
     buf_append(buf, &value, 1);
 }
 
-static void append_big_endian(struct buf *buf, uint64_t value, size_t length)
+static void append_big_endian(struct buf *buf, uint64_t value, unsigned length)
 {
     uint8_t bytes[8];
-    for (size_t i = 0; i < length; i++)
-        bytes[i] = (uint8_t)(value >> (8 * (length - 1 - i)));
+    put_be(bytes, length, value);
     buf_append(buf, bytes, length);
 }
 

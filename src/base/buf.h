@@ -29,6 +29,13 @@ void buf_release(struct buf *buf);
 // Empties, keeps the memory.
 void buf_clear(struct buf *buf);
 
+// Writes the lowest `length` bytes of `value`, at most 8, in big-endian order.
+static inline void put_be(uint8_t *out, unsigned length, uint64_t value)
+{
+    for (unsigned i = 0; i < length; i++)
+        out[i] = (uint8_t)(value >> (8 * (length - 1 - i)));
+}
+
 void buf_append(struct buf *buf, const void *bytes, size_t length);
 void buf_append_slice(struct buf *buf, struct slice slice);
 void buf_append_u8(struct buf *buf, uint8_t value);

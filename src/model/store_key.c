@@ -10,10 +10,8 @@ void store_key_of(struct store_key *out, uint32_t keyspace, enum store_kind kind
 {
     CHECK(name.length <= LONG_NAME_BYTES && slot <= SLOTS && kind < RECORD_KIND_COUNT);
     unsigned position = (unsigned)kind * SLOTS + slot;
-    for (unsigned i = 0; i < 4; i++)
-        out->bytes[i] = (uint8_t)(keyspace >> (8 * (3 - i)));
-    out->bytes[4] = (uint8_t)(position >> 8);
-    out->bytes[5] = (uint8_t)position;
+    put_be(out->bytes, 4, keyspace);
+    put_be(out->bytes + 4, 2, position);
     if (name.length > 0)
         memcpy(out->bytes + STORE_KEY_PREFIX_BYTES, name.bytes, name.length);
     out->length = STORE_KEY_PREFIX_BYTES + name.length;

@@ -93,8 +93,8 @@ size_t result_begin_reply(struct buf *out)
 void result_end_reply(struct buf *out, size_t start)
 {
     size_t length = out->length - start - LENGTH_BYTES;
-    for (size_t i = 0; i < LENGTH_BYTES && !out->overflown; i++)
-        out->bytes[start + i] = (uint8_t)(length >> (8 * (LENGTH_BYTES - 1 - i)));
+    if (!out->overflown)
+        put_be(out->bytes + start, LENGTH_BYTES, length);
 }
 
 size_t result_begin(struct buf *out)

@@ -24,8 +24,7 @@ static void append(struct space_key *key, const void *bytes, size_t length)
 static void append_number(struct space_key *key, uint64_t value, unsigned size)
 {
     uint8_t bytes[8];
-    for (unsigned i = 0; i < size; i++)
-        bytes[i] = (uint8_t)(value >> (8 * (size - 1 - i)));
+    put_be(bytes, size, value);
     append(key, bytes, size);
 }
 

@@ -7,12 +7,6 @@ struct entry_key {
     size_t length;
 };
 
-static void put_be(uint8_t *out, unsigned bytes, uint64_t value)
-{
-    for (unsigned i = 0; i < bytes; i++)
-        out[i] = (uint8_t)(value >> (8 * (bytes - 1 - i)));
-}
-
 static struct slice entry_key_make(struct entry_key *out, uint32_t keyspace, uint64_t at_ms,
                                    uint16_t slot, struct slice key)
 {

@@ -19,11 +19,9 @@ static struct slice note_key_make(struct note_key *out, struct stored_note note,
 {
     uint8_t *at = out->bytes;
     (void)slice_copy_to(&at, slice_of(note_prefix, sizeof note_prefix));
-    for (unsigned i = 0; i < 8; i++)
-        *at++ = (uint8_t)(note.sequence >> (8 * (7 - i)));
-    *at++ = (uint8_t)note.kind;
-    for (unsigned i = 0; i < 4; i++)
-        *at++ = (uint8_t)(chunk >> (8 * (3 - i)));
+    put_be(at, 8, note.sequence);
+    at[8] = (uint8_t)note.kind;
+    put_be(at + 9, 4, chunk);
     return slice_of(out->bytes, sizeof out->bytes);
 }
 

@@ -247,8 +247,7 @@ struct note_name {
 static struct slice note_name_make(struct note_name *out, uint32_t keyspace, unsigned number)
 {
     memcpy(out->bytes, NOTE_COUNTS, NOTE_PREFIX_BYTES);
-    for (unsigned i = 0; i < 4; i++)
-        out->bytes[NOTE_PREFIX_BYTES + i] = (uint8_t)(keyspace >> (8 * (3 - i)));
+    put_be(out->bytes + NOTE_PREFIX_BYTES, 4, keyspace);
     out->bytes[NOTE_PREFIX_BYTES + 4] = (uint8_t)number;
     return slice_of(out->bytes, sizeof out->bytes);
 }

@@ -7,11 +7,9 @@ struct repeat_name repeats_name(uint32_t keyspace, uint16_t slot, unsigned place
     struct repeat_name name;
     uint8_t *at = name.bytes + sizeof NOTE_DONE - 1;
     memcpy(name.bytes, NOTE_DONE, sizeof NOTE_DONE - 1);
-    for (unsigned i = 0; i < 4; i++)
-        *at++ = (uint8_t)(keyspace >> (8 * (3 - i)));
-    *at++ = (uint8_t)(slot >> 8);
-    *at++ = (uint8_t)slot;
-    *at = (uint8_t)place;
+    put_be(at, 4, keyspace);
+    put_be(at + 4, 2, slot);
+    at[6] = (uint8_t)place;
     return name;
 }
 

@@ -9,12 +9,6 @@
 // Most attempts to sample succeed. If this many fail, the weights are corrupt.
 enum { SAMPLE_ATTEMPTS_MAX = 10000 };
 
-static void store_hash(uint8_t *out, uint64_t hash)
-{
-    for (unsigned i = 0; i < TREE_HASH_BYTES; i++)
-        out[i] = (uint8_t)(hash >> (8 * (TREE_HASH_BYTES - 1 - i)));
-}
-
 void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key)
 {
     out->bytes = key;
@@ -26,7 +20,7 @@ void stored_key_init(struct stored_key *out, const struct tree *tree, struct sli
         out->allocated = memory_new(length);
     uint8_t *at = out->allocated != NULL ? out->allocated : out->local;
     out->bytes = slice_of(at, length);
-    store_hash(at, hash64(key, tree->pager->seed));
+    put_be(at, TREE_HASH_BYTES, hash64(key, tree->pager->seed));
     at += TREE_HASH_BYTES;
     (void)slice_copy_to(&at, key);
 }
@@ -325,7 +319,7 @@ uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_vi
     struct tree_cursor cursor;
     uint8_t start[TREE_HASH_BYTES];
     CHECK(tree->order == TREE_HASHED);
-    store_hash(start, position);
+    put_be(start, TREE_HASH_BYTES, position);
     bool has_more = tree->is_small ? tree_first(tree, &cursor)
                                    : position <= UINT32_MAX &&
                                          tree_seek(tree, slice_of(start, sizeof start), &cursor);

@@ -9,18 +9,12 @@ enum {
     DISCARD_AT_ONCE_END = 18
 };
 
-static void store_number(uint8_t *out, uint64_t number)
-{
-    for (unsigned i = 0; i < NUMBER_BYTES; i++)
-        out[i] = (uint8_t)(number >> (8 * (NUMBER_BYTES - 1 - i)));
-}
-
 void extent_create(struct txn *txn, uint16_t slot, struct extent *out)
 {
     *out = (struct extent){.end = EXTENT_NUMBER_FIRST, .slot = slot};
     // The version makes collisions less likely and stores new collections next to each other.
-    store_number(out->id, txn->setting.stamp.counter);
-    store_number(out->id + NUMBER_BYTES, rng_u64(txn->setting.rng));
+    put_be(out->id, NUMBER_BYTES, txn->setting.stamp.counter);
+    put_be(out->id + NUMBER_BYTES, NUMBER_BYTES, rng_u64(txn->setting.rng));
 }
 
 void extent_encode(struct buf *out, const struct extent *extent)
@@ -69,7 +63,7 @@ void extent_page_name_in(struct store_key *out, uint32_t keyspace, const struct 
 {
     uint8_t name[EXTENT_ID_BYTES + NUMBER_BYTES];
     memcpy(name, extent->id, EXTENT_ID_BYTES);
-    store_number(name + EXTENT_ID_BYTES, number);
+    put_be(name + EXTENT_ID_BYTES, NUMBER_BYTES, number);
     store_key_of(out, keyspace, RECORD_PAGE, slot, slice_of(name, sizeof name));
 }
 
