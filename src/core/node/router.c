@@ -218,14 +218,19 @@ static node_id choose_other(struct router *router, const struct relay *relay,
                       : node_set_nth(candidates, (unsigned)rng_below(&router->rng, count));
 }
 
+// Returns whether an attempt of this write may have taken effect.
+static bool may_be_applied(const struct relay *relay)
+{
+    return relay->request.first_epoch != 0 || relay->sent_epoch != 0;
+}
+
 // What a write is told when it was tried before, and this try came to nothing.
 static enum err write_error(const struct relay *relay, enum err error)
 {
     bool nothing_done = error == ERR_UNAVAILABLE || error == ERR_BUSY || error == ERR_TIMEOUT ||
                         error == ERR_CUT_OFF || error == ERR_RETRY || error == ERR_FULL ||
                         error == ERR_ILLEGAL;
-    bool may_be_taken = relay->request.first_epoch != 0 || relay->sent_epoch != 0;
-    return nothing_done && may_be_taken && relay->origin_peer == 0 ? ERR_UNKNOWN : error;
+    return nothing_done && may_be_applied(relay) && relay->origin_peer == 0 ? ERR_UNKNOWN : error;
 }
 
 static bool is_cut_off(const struct router *router, const struct relay *relay)
@@ -268,7 +273,7 @@ static void try_change(struct router *router, struct effects *effects, struct re
 static bool is_held(const struct router *router, const struct relay *relay)
 {
     return router->now_us < router->held_until_us && request_is_write(&relay->request) &&
-           relay->origin_peer == 0 && relay->sent_epoch == 0 && relay->request.first_epoch == 0;
+           relay->origin_peer == 0 && !may_be_applied(relay);
 }
 
 static void try_relay(struct router *router, struct effects *effects, struct relay *relay)
@@ -306,7 +311,7 @@ static void try_relay(struct router *router, struct effects *effects, struct rel
         finish_error(router, effects, relay, ERR_CUT_OFF);
     else if (other == NODE_NONE || other == self || !lease_is_held(&router->agreement->lease))
         wait_and_retry(router, effects, relay);
-    else if (relay_is_large(relay) && relay->sent_epoch == 0 && relay->request.first_epoch == 0 &&
+    else if (relay_is_large(relay) && !may_be_applied(relay) &&
              !parcels_have_room(effects->parcels, relay_store(router, other),
                                 relay->request.value.length))
         wait_for_link(router, effects, relay, other);
@@ -523,13 +528,12 @@ static enum err age_error(const struct relay *relay)
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)
 {
     struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
-    bool may_be_taken = relay->request.first_epoch != 0 || relay->sent_epoch != 0;
     relay->is_cancelled = true;
     relay->request.wait_ms = 0;
     if (relay->state == RELAY_SENT)
         agreement_send(router->agreement, effects, relay->sent_to, &message);
     else if (relay->state == RELAY_HERE ? strong_withdraw(router->strong, relay->id)
-                                        : !may_be_taken)
+                                        : !may_be_applied(relay))
         on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
 }
 

@@ -9,8 +9,9 @@
 #define BRUSIO_CORE_STRONG_REPEATS_H
 
 #include "core/strong/strong_parts.h"
+#include "core/txn/idempotency.h"
 
-#define REPEATS_PER_SLOT 64
+#define REPEATS_PER_SLOT IDEMPOTENCY_PLACES     // repeats_read maps each system record to one note
 #define REPEAT_BYTES (8 + DONE_OPERATION_BYTES) // a hash of the key, and the operation
 #define REPEAT_NAME_BYTES (sizeof NOTE_DONE - 1 + 7)
 

@@ -94,7 +94,8 @@ static unsigned sweep_some(struct strong *strong, struct effects *effects, struc
                            unsigned most, unsigned *budget)
 {
     unsigned done = 0;
-    for (unsigned slot = slot_set_next(&sweep->slots, 0); slot < SLOTS && done<most && * budget> 0;
+    for (unsigned slot = slot_set_next(&sweep->slots, 0);
+         *budget > 0 && slot < SLOTS && done < most;
          slot = slot_set_next(&sweep->slots, slot + 1)) {
         if (sweep_slot(strong, effects, sweep->keyspace, (uint16_t)slot, budget)) {
             slot_set_remove(&sweep->slots, slot);

@@ -17,16 +17,15 @@ void merged_scan_init(struct merged_scan *scan, struct slice first, struct slice
     *scan = (struct merged_scan){.first = first, .end = end, .visit = visit, .context = context};
 }
 
-bool merged_scan_add(struct merged_scan *scan, struct slice name, const struct record *record)
+void merged_scan_add(struct merged_scan *scan, struct slice name, const struct record *record)
 {
     if (slice_compare(name, scan->first) < 0 || slice_compare(name, scan->end) >= 0)
-        return false;
+        return;
     if (scan->count == scan->capacity) {
         scan->capacity = scan->capacity > 0 ? 2 * scan->capacity : CAPACITY_FIRST;
         scan->newer = memory_resize(scan->newer, scan->capacity * sizeof *scan->newer);
     }
     scan->newer[scan->count++] = (struct newer_record){name, record};
-    return true;
 }
 
 static int compare_names(const void *left, const void *right)

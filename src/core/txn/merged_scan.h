@@ -24,9 +24,9 @@ struct merged_scan {
 void merged_scan_init(struct merged_scan *scan, struct slice first, struct slice end,
                       txn_visit *visit, void *context);
 
-// Adds a newer record and returns true, if its name is in the scan's range. The name and the record
+// Adds a newer record if its name is in the scan's range. The name and the record
 // must stay valid until merged_scan_finish.
-bool merged_scan_add(struct merged_scan *scan, struct slice name, const struct record *record);
+void merged_scan_add(struct merged_scan *scan, struct slice name, const struct record *record);
 
 // The txn_visit function for the underlying scan. Its context is the struct merged_scan.
 bool merged_scan_visit(void *context, struct slice name, const struct record *record);

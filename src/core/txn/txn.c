@@ -215,12 +215,6 @@ struct stamp txn_flushed(struct txn *txn)
                                        : txn->flushed;
 }
 
-struct txn_former txn_former(struct txn *txn, struct slice name)
-{
-    const struct entry *entry = look_up(txn, name, false);
-    return entry != NULL ? entry->write.former : (struct txn_former){.exists = false};
-}
-
 static void replace(struct txn *txn, struct entry *old, const struct record *record,
                     struct slice long_key)
 {

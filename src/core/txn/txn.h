@@ -165,9 +165,6 @@ void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *
 // Returns the version below which keys count as absent in this transaction, or zero (flush.h).
 struct stamp txn_flushed(struct txn *txn);
 
-// Returns the record that `name` had before this transaction.
-struct txn_former txn_former(struct txn *txn, struct slice name);
-
 // Appends the length-prefixed store key of each record that the transaction has written.
 void txn_list_writes(const struct txn *txn, struct buf *out);
 
