@@ -34,3 +34,15 @@ size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX])
         out[length++] = digits[--count];
     return length;
 }
+
+bool integer_read_unsigned(struct slice text, uint64_t *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < text.length; i++) {
+        unsigned digit = text.bytes[i] - (unsigned)'0';
+        if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
+            return false;
+        *out = *out * 10 + digit;
+    }
+    return text.length > 0;
+}

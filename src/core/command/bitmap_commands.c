@@ -368,7 +368,7 @@ static void write_fields(struct call *call, struct key *key, const struct fields
     }
     if (has_grown || has_changed) {
         bitmap_store(call, key, &bitmap);
-        key_notify(call->txn, key, has_changed ? EVENT_SETBIT : EVENT_SILENT);
+        key_notify(call->txn, key, has_changed ? EVENT_SETBIT : KEY_EVENT_SILENT);
     }
     free(bitmap.bytes);
 }

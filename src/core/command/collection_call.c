@@ -100,14 +100,8 @@ struct scan {
 static bool parse_scan_cursor(struct call *call, uint64_t *out)
 {
     struct slice text = call_argument(call, 2);
-    *out = 0;
-    for (size_t i = 0; i < text.length; i++) {
-        unsigned digit = text.bytes[i] - (unsigned)'0';
-        if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
-            return call_error(call, "invalid cursor");
-        *out = *out * 10 + digit;
-    }
-    return true;
+    return integer_read_unsigned(text, out) || text.length == 0 ||
+           call_error(call, "invalid cursor");
 }
 
 static bool parse_scan_options(struct call *call, struct scan *scan)
@@ -142,7 +136,6 @@ static void write_if_matching(void *context, const struct tree_cursor *at)
 
 static void write_scan_step(struct scan *scan, struct collection *collection, uint64_t position)
 {
-    char text[INTEGER_TEXT_BYTES_MAX];
     struct writer *out = scan->out;
     // The next cursor precedes the elements in the reply, but is known only after them.
     struct writer elements;
@@ -156,7 +149,7 @@ static void write_scan_step(struct scan *scan, struct collection *collection, ui
     if (elements.bytes.overflown)
         txn_fail(collection->pager.txn, ERR_TOO_LARGE);
     writer_array(out, 2);
-    writer_bytes(out, slice_of(text, integer_write((int64_t)position, text)));
+    writer_integer_text(out, (int64_t)position);
     writer_array(out, scan->written);
     buf_append_slice(&out->bytes, buf_slice(&elements.bytes));
     buf_release(&elements.bytes);

@@ -61,8 +61,7 @@
     X(XGROUP_SETID, "xgroup-setid", 't')                                                           \
     X(XGROUP_DESTROY, "xgroup-destroy", 't')                                                       \
     X(XGROUP_CREATECONSUMER, "xgroup-createconsumer", 't')                                         \
-    X(XGROUP_DELCONSUMER, "xgroup-delconsumer", 't')                                               \
-    X(SILENT, NULL, 0) /* a write that Redis does not report */
+    X(XGROUP_DELCONSUMER, "xgroup-delconsumer", 't')
 
 enum event {
     EVENT_BEFORE_FIRST = KEY_EVENT_FIRST_FREE - 1,

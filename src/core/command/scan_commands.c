@@ -2,7 +2,6 @@
 // to its limits. Clients get the Redis front's versions, which list keys in pages.
 //
 // A SCAN cursor is a slot number, and a reply holds whole slots.
-#include "base/integer.h"
 #include "core/command/command.h"
 #include "core/command/glob.h"
 #include "core/txn/flush.h"
@@ -113,7 +112,6 @@ static void scan(struct call *call)
     struct walk walk = {.call = call, .visits_wanted = 10};
     struct call listing = *call;
     struct writer found;
-    char cursor[INTEGER_TEXT_BYTES_MAX];
     int64_t slot = 0;
     if (!call_integer_in(call, 1, 0, SLOTS - 1, "invalid cursor", &slot) ||
         !read_scan_options(call, &walk))
@@ -124,7 +122,7 @@ static void scan(struct call *call)
     walk.call = &listing;
     walk_from(&walk, (unsigned)slot);
     writer_array(call->out, 2);
-    writer_bytes(call->out, slice_of(cursor, integer_write(walk.next_cursor, cursor)));
+    writer_integer_text(call->out, walk.next_cursor);
     buf_append_slice(&call->out->bytes, buf_slice(&found.bytes));
     if (found.bytes.overflown)
         txn_fail(call->txn, ERR_TOO_LARGE);

@@ -1,5 +1,4 @@
 // Commands that use no single key.
-#include "base/integer.h"
 #include "core/command/command.h"
 #include "core/txn/flush.h"
 
@@ -18,18 +17,12 @@ static void echo(struct call *call)
     writer_bytes(call->out, call_argument(call, 1));
 }
 
-static void write_number(struct writer *out, uint64_t number)
-{
-    char text[INTEGER_TEXT_BYTES_MAX];
-    writer_bytes(out, slice_of(text, integer_write((int64_t)number, text)));
-}
-
 static void current_time(struct call *call)
 {
     uint64_t now_ms = call->txn->setting.now_ms;
     writer_array(call->out, 2);
-    write_number(call->out, now_ms / 1000);
-    write_number(call->out, now_ms % 1000 * 1000);
+    writer_integer_text(call->out, (int64_t)(now_ms / 1000));
+    writer_integer_text(call->out, (int64_t)(now_ms % 1000 * 1000));
 }
 
 // The message is sent after the commit, so the number of subscribers is not known yet.

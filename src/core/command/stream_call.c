@@ -1,19 +1,9 @@
 #include "core/command/stream_call.h"
 
+#include "base/integer.h"
+
 // How much of an argument an error message quotes.
 enum { QUOTED_BYTES_MAX = 1024 };
-
-static bool parse_number(struct slice text, uint64_t *out)
-{
-    *out = 0;
-    for (size_t i = 0; i < text.length; i++) {
-        unsigned digit = text.bytes[i] - (unsigned)'0';
-        if (digit > 9 || *out > (UINT64_MAX - digit) / 10)
-            return false;
-        *out = *out * 10 + digit;
-    }
-    return text.length > 0;
-}
 
 bool stream_id_parse(struct slice text, uint64_t default_sequence, struct stream_id *out)
 {
@@ -21,9 +11,10 @@ bool stream_id_parse(struct slice text, uint64_t default_sequence, struct stream
     while (dash < text.length && text.bytes[dash] != '-')
         dash++;
     out->sequence = default_sequence;
-    return parse_number(slice_of(text.bytes, dash), &out->ms) &&
+    return integer_read_unsigned(slice_of(text.bytes, dash), &out->ms) &&
            (dash == text.length ||
-            parse_number(slice_of(text.bytes + dash + 1, text.length - dash - 1), &out->sequence));
+            integer_read_unsigned(slice_of(text.bytes + dash + 1, text.length - dash - 1),
+                                  &out->sequence));
 }
 
 // Writes the digits so that they end before `end`, and returns where they start.

@@ -1,5 +1,4 @@
 // Commands that list, acknowledge and claim the pending entries of a consumer group.
-#include "base/integer.h"
 #include "core/command/stream_call.h"
 
 // XAUTOCLAIM examines this many pending entries for each one that it may claim.
@@ -36,7 +35,6 @@ static bool has_been_idle(const struct call *call, const struct stream_delivery 
 
 static void write_consumer_counts(struct writer *out, const struct stream_group *group)
 {
-    char text[INTEGER_TEXT_BYTES_MAX];
     struct stream_span consumers = stream_consumers(group);
     struct tree_cursor at;
     size_t mark = writer_mark(out);
@@ -49,7 +47,7 @@ static void write_consumer_counts(struct writer *out, const struct stream_group 
             continue;
         writer_array(out, 2);
         writer_bytes(out, consumer.name);
-        writer_bytes(out, slice_of(text, integer_write((int64_t)count, text)));
+        writer_integer_text(out, (int64_t)count);
         written++;
     }
     writer_array_at(out, mark, written);

@@ -51,14 +51,18 @@ void writer_error(struct writer *writer, const char *format, ...)
 {
     char text[ERROR_BYTES_MAX];
     va_list arguments;
-    if (writer->is_mute)
-        return;
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     for (char *at = text; (at = strpbrk(at, "\r\n")) != NULL;)
         *at = ' ';
     buf_append_format(&writer->bytes, "-%s\r\n", text);
+}
+
+void writer_integer_text(struct writer *writer, int64_t value)
+{
+    char text[INTEGER_TEXT_BYTES_MAX];
+    writer_bytes(writer, slice_of(text, integer_write(value, text)));
 }
 
 void writer_integer(struct writer *writer, int64_t value)
@@ -152,11 +156,6 @@ void writer_map_at(struct writer *writer, size_t mark, size_t count)
         insert_head(writer, mark, '%', count);
     else
         insert_head(writer, mark, '*', 2 * count);
-}
-
-void writer_set_at(struct writer *writer, size_t mark, size_t count)
-{
-    insert_head(writer, mark, writer->version == RESP3 ? '~' : '*', count);
 }
 
 void writer_rewind(struct writer *writer, size_t mark)

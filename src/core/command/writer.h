@@ -9,7 +9,6 @@ enum resp_version { RESP2 = 2, RESP3 = 3 };
 struct writer {
     struct buf bytes;
     enum resp_version version;
-    bool is_mute; // skip error replies, because the output will be discarded
 };
 
 // Starts an empty RESP2 reply. The caller releases `bytes`.
@@ -20,6 +19,8 @@ void writer_status(struct writer *writer, const char *text);
 void writer_error(struct writer *writer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void writer_integer(struct writer *writer, int64_t value);
+// Writes an integer as a bulk string.
+void writer_integer_text(struct writer *writer, int64_t value);
 void writer_bytes(struct writer *writer, struct slice bytes);
 void writer_text(struct writer *writer, const char *text);
 // Writes human-readable text: a verbatim string in RESP3, and a bulk string in RESP2.
@@ -47,7 +48,6 @@ static inline size_t writer_mark(const struct writer *writer)
 
 void writer_array_at(struct writer *writer, size_t mark, size_t count);
 void writer_map_at(struct writer *writer, size_t mark, size_t count);
-void writer_set_at(struct writer *writer, size_t mark, size_t count);
 // Discards everything that was written after the mark.
 void writer_rewind(struct writer *writer, size_t mark);
 

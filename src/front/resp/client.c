@@ -232,9 +232,7 @@ void client_ask(struct client *client, unsigned place, const struct request *req
                 client_respond *respond)
 {
     CHECK(place < CLIENT_ASKED_MAX);
-    bool writes = request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE ||
-                  request->kind == REQUEST_GROUP ||
-                  (request->kind == REQUEST_RUN && request->for_primary);
+    bool writes = request_is_write(request);
     client->respond = respond;
     client->asked++;
     client->is_writing |= writes;

@@ -80,7 +80,6 @@ static uint64_t remember_position(struct resp *resp, const struct list_cursor *c
 static void answer_scan(struct client *client)
 {
     struct walk *walk = client->work;
-    char cursor[INTEGER_TEXT_BYTES_MAX];
     bool is_in_first = walk->cursor.slot == walk->from;
     bool is_within = walk->cursor.key.length > 0 && !is_in_first;
     // The page of listed keys ended inside a slot. Drop that slot's keys from the reply, because
@@ -93,7 +92,7 @@ static void answer_scan(struct client *client)
     if (is_in_first)
         next += (int64_t)remember_position(client->resp, &walk->cursor) * SLOTS;
     writer_array(&client->out, 2);
-    writer_bytes(&client->out, slice_of(cursor, integer_write(next, cursor)));
+    writer_integer_text(&client->out, next);
     writer_array(&client->out, walk->count);
     buf_append_slice(&client->out.bytes, buf_slice(&walk->found.bytes));
 }
