@@ -217,10 +217,9 @@ enum err guest_machine_ask(struct guest_machine *machine, const struct request *
 uint32_t guest_machine_family(const struct guest_machine *machine, const char *family)
 {
     const struct cluster_map *map = machine->host != NULL ? host_map(machine->host) : NULL;
-    for (unsigned i = 0; map != NULL && i < map->optimistic_count; i++)
-        if (strcmp(map->optimistic[i].name, family) == 0)
-            return map->optimistic[i].id;
-    return 0;
+    const struct optimistic_keyspace *keyspace =
+        map != NULL ? cluster_map_optimistic_named(map, slice_of_text(family)) : NULL;
+    return keyspace != NULL ? keyspace->id : 0;
 }
 
 struct replica *guest_machine_replica(const struct guest_machine *machine, const char *family,

@@ -1,6 +1,7 @@
 #include "base/sha1.h"
 
 #include "base/nettle_compat.h"
+#include "base/text.h"
 
 #include <nettle/base16.h>
 #include <nettle/sha1.h>
@@ -23,12 +24,9 @@ bool sha1_hex_parse(struct slice text, struct sha1_hex *out)
     if (text.length != SHA1_HEX_BYTES)
         return false;
     for (size_t i = 0; i < SHA1_HEX_BYTES; i++) {
-        uint8_t byte = text.bytes[i];
-        if (byte >= 'A' && byte <= 'F')
-            byte += 'a' - 'A';
-        if ((byte < '0' || byte > '9') && (byte < 'a' || byte > 'f'))
+        if (text_hex_value(text.bytes[i]) < 0)
             return false;
-        out->text[i] = (char)byte;
+        out->text[i] = (char)text_lower(text.bytes[i]);
     }
     out->text[SHA1_HEX_BYTES] = '\0';
     return true;

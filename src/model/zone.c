@@ -1,9 +1,10 @@
 #include "model/zone.h"
 
+#include "base/text.h"
+
 static bool is_allowed(uint8_t byte)
 {
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
+    return text_is_letter(byte) || text_is_digit(byte) || byte == '.' || byte == '_' || byte == '-';
 }
 
 bool zone_copy(char to[ZONE_BYTES_MAX + 1], struct slice from)

@@ -9,7 +9,6 @@
 
 #define INVITATION_SECRET_BYTES 32u
 #define INVITATION_CHANNELS_MAX 16u
-#define INVITATION_BYTES_MAX 2048u
 
 struct invitation {
     struct sha256 hash;

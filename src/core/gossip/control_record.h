@@ -40,7 +40,6 @@ enum control_kind {
     CONTROL_HIDE,     // a note's key; `active`
     CONTROL_NAME,     // an author; `name`, which is empty if the author has none
     CONTROL_DELETION, // a channel name; `sequence` counts the channel's deletions
-    CONTROL_KIND_COUNT
 };
 
 struct control_record {

@@ -192,15 +192,6 @@ static json_t *node_json(const struct view *view, const struct map_node *node)
 
 // --- keyspaces
 
-static void put_primaries(json_t *object, node_set primaries)
-{
-    json_t *ids = json_array();
-    for (node_id id = 1; id <= NODES_MAX; id++)
-        if ((primaries & node_bit(id)) != 0)
-            members_append(ids, json_integer(id));
-    members_put(object, "primary_nodes", ids);
-}
-
 static json_t *strong_json(const struct cluster_map *map, const struct map_keyspace *keyspace)
 {
     struct tolerance tolerance;
@@ -220,7 +211,7 @@ static json_t *strong_json(const struct cluster_map *map, const struct map_keysp
     node_set primaries = 0;
     for (unsigned i = 0; i < keyspace->set_count; i++)
         primaries |= node_bit(keyspace->sets[i].primary);
-    put_primaries(object, primaries);
+    members_put(object, "primary_nodes", nodes_to_json(primaries));
     return object;
 }
 
@@ -245,7 +236,7 @@ static json_t *optimistic_json(const struct cluster_map *map,
     members_put_number(object, "copies", copies);
     members_put_number(object, "in_sync", available);
     members_put(object, "reason", take_text(&reason));
-    put_primaries(object, node_bit(keyspace->primary));
+    members_put(object, "primary_nodes", nodes_to_json(node_bit(keyspace->primary)));
     return object;
 }
 
