@@ -166,7 +166,7 @@ struct request {
     // most once (rule 26). The router sets both fields, and only the number is transmitted.
     uint64_t number;
     struct gateway gateway;
-    // Of a REQUEST_RUN:
+    // These fields apply to REQUEST_RUN.
     uint16_t slot;          // of the first key; the request is routed by it
     bool for_primary;       // it may write or block; otherwise any in-sync replica can run it
     uint32_t wait_ms;       // for how long it may block before it must reply; RUN_WAIT_MS_MAX

@@ -7,7 +7,7 @@
 #include "core/guest/guest_server.h"
 
 #define GUEST_INBOUND_MAX 512u
-// Beyond this number, clients are told to disconnect when they are up to date and to poll instead.
+// Above this many connections, the server asks clients that are up to date to disconnect and poll.
 #define GUEST_INBOUND_STAY_MAX 384u
 // A further connection of the same person closes the oldest one.
 #define GUEST_INBOUND_PER_PERSON_MAX 8u

@@ -28,7 +28,7 @@ WARN_UNUSED enum err store_copy_new(const struct store_directory *directory,
                                     struct store_env *source, const struct store_budget *budget,
                                     struct store_copy **out);
 
-// Copies the next entries, and sets `*out_ended` if there are no more.
+// Copies the next entries, and sets `*out_ended` when the copy is complete.
 WARN_UNUSED enum err store_copy_step(struct store_copy *copy, bool *out_ended);
 
 // Applies a batch that has just been written to the source.

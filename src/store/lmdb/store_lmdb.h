@@ -84,8 +84,8 @@ void store_lmdb_poll(struct store_lmdb *store);
 // STORE_ROOM_STALE_MS ago, with nothing taken off for what waits.
 struct store_budget store_lmdb_budget(const struct store_lmdb *store);
 
-// Starts to rewrite the data file without its free pages, unless that is under way. The compaction
-// advances only if store_lmdb_poll is called as usual.
+// Starts a compaction, which rewrites the data file without its free pages. Does nothing if one is
+// already running. The compaction advances only while store_lmdb_poll is called.
 void store_lmdb_compact(struct store_lmdb *store);
 
 // Sets all fields but `disk_bytes`.

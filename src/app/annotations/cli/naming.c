@@ -226,7 +226,8 @@ enum err naming_find_author(struct client *client, const char *channel, const ch
     json_t *authors = json_object();
     enum err error = fetch_authors(client, channel, authors, detail);
     if (error == ERR_OK && match_author(authors, text, id, detail) == ERR_NOT_FOUND)
-        error = add_optional(client, "/v1/people", authors, detail); // who may have no note yet
+        error =
+            add_optional(client, "/v1/people", authors, detail); // includes people without notes
     if (error == ERR_OK)
         error = match_author(authors, text, id, detail);
     json_decref(authors);

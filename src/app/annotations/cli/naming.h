@@ -2,8 +2,7 @@
 //
 // A user can give a full id, its first NAMING_DIGITS_MIN or more digits, a display name in any
 // ASCII case, or an author exactly as listings print one: "1a2b3c4d..." or "Ada (1a2b3c4d...)". The
-// last two forms select by id alone, so that nobody can take another author's place by choosing a
-// name.
+// last two forms select by id alone, so a display name cannot impersonate another author.
 #ifndef BRUSIO_APP_ANNOTATIONS_CLI_NAMING_H
 #define BRUSIO_APP_ANNOTATIONS_CLI_NAMING_H
 

@@ -115,8 +115,8 @@ static void revise_flight(struct strong *strong, struct effects *effects, struct
         return;
     }
     if (!strong->live) {
-        // As if dead: what it holds in flight is told when it comes back, or dropped when it joins
-        // anew.
+        // A node that is down keeps its in-flight records. It reports them when it is up again, or
+        // drops them if it rejoins as a learner.
         abandon_writers(strong, effects, flight);
         give_back_writes(strong, effects, flight);
         return;

@@ -20,9 +20,9 @@ void strong_answer(struct strong *strong, struct effects *effects, struct pendin
                    const struct reply *reply);
 void strong_answer_error(struct strong *strong, struct effects *effects, struct pending *pending,
                          enum err error);
-// Whoever waits for the turn is looked at soon.
+// Schedules a retry of the requests that wait for reserved keys.
 void strong_look_at_waiting(struct strong *strong, struct effects *effects);
-// It is this group's turn no more, if it was.
+// Releases the transaction's key reservation, if it has one.
 void strong_end_turn(struct strong *strong, struct effects *effects, uint64_t handle);
 
 // When the newest record of a key expires that was written here: that of its flight, or of the
