@@ -43,7 +43,9 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;
-    if (!parcels_has(effects->parcels, relay_store(router, relay->sent_to), relay->sent_sequence)) {
+    // A small write has overtaken any large message that is still in transit.
+    if (!relay_is_large(relay) ||
+        !parcels_has(effects->parcels, relay_store(router, relay->sent_to), relay->sent_sequence)) {
         struct message message = {.kind = MESSAGE_FORWARD_ASK, .forward_ask = {.id = relay->id}};
         agreement_send(router->agreement, effects, relay->sent_to, &message);
     }

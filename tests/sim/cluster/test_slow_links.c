@@ -163,3 +163,29 @@ TEST(test_slow_links__carry_many_values_of_one_primary)
                                .bytes_per_s = BYTES_PER_S / 3,
                                .lease_ms = 30 * LEASE_MS_DEFAULT});
 }
+
+// The small write overtakes the gateway's large one, and then waits behind the primary's large
+// batch for longer than a request's usual timeout.
+TEST(test_slow_links__keep_a_small_write_waiting_while_its_gateway_sends_a_large_one)
+{
+    struct cluster_sim cluster;
+    struct answer answers[3];
+    uint8_t *bytes = memory_zeroed(1, VALUE_BYTES_MAX);
+    form(&cluster, &(struct load){.bytes_per_s = BYTES_PER_S / 10, .lease_ms = LEASE_MS_DEFAULT});
+    const struct replica_set *set = map_keyspace_slot(&cluster_sim_map(&cluster)->keyspaces[0],
+                                                      slot_of_key(slice_of_text("slot")));
+    unsigned primary = 0;
+    while (sim_node_status(&cluster.nodes[primary]).self != set->primary)
+        primary++;
+    unsigned gateway = (primary + 1) % NODES;
+    put(&cluster, primary, "{slot}-first", slice_of(bytes, VALUE_BYTES_MAX), &answers[0]);
+    put(&cluster, gateway, "{slot}-second", slice_of(bytes, VALUE_BYTES_MAX), &answers[1]);
+    put(&cluster, gateway, "{slot}-small", slice_of_text("value"), &answers[2]);
+    for (unsigned i = 0; i < 3; i++) {
+        while (!answers[i].came)
+            run_for(&cluster, STEP_US);
+        assert_int_equal(answers[i].error, ERR_OK);
+    }
+    cluster_sim_release(&cluster);
+    free(bytes);
+}
