@@ -235,7 +235,10 @@ static enum err write_error(const struct relay *relay, enum err error)
 
 static bool is_cut_off(const struct router *router, const struct relay *relay)
 {
-    return router_cut_off_us(router) > 0 && router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
+    // A node that is excluded for broken links does not expect a lost lease to come back soon.
+    bool is_excluded = router->unreachable != 0 && !lease_is_held(&router->agreement->lease);
+    return (is_excluded || router_cut_off_us(router) > 0) &&
+           router->now_us >= relay->since_us + CUT_OFF_AFTER_US;
 }
 
 bool router_takes_of_peers(const struct request *request)
