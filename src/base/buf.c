@@ -26,7 +26,8 @@ void buf_clear(struct buf *buf)
     buf->overflown = false;
 }
 
-static bool reserve(struct buf *buf, size_t length)
+// Not inlined, so that the common case in buf_extend stays short.
+__attribute__((noinline)) static bool reserve(struct buf *buf, size_t length)
 {
     if (buf->overflown || length > buf->max - buf->length) {
         buf->overflown = true;
@@ -49,7 +50,9 @@ static bool reserve(struct buf *buf, size_t length)
 
 uint8_t *buf_extend(struct buf *buf, size_t length)
 {
-    if (!reserve(buf, length))
+    bool fits =
+        length < buf->capacity - buf->length && buf->capacity <= buf->max && !buf->overflown;
+    if (!fits && !reserve(buf, length))
         return NULL;
     uint8_t *start = buf->bytes + buf->length;
     buf->length += length;
@@ -181,11 +184,11 @@ uint64_t cursor_u64_be(struct cursor *cursor)
 
 uint64_t cursor_varint(struct cursor *cursor)
 {
+    const uint8_t *next = cursor->next;
+    const uint8_t *end = cursor->failed ? next : cursor->end;
     uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        uint8_t byte = cursor_u8(cursor);
-        if (cursor->failed)
-            return 0;
+    for (unsigned shift = 0; next < end; shift += 7) {
+        uint8_t byte = *next++;
         if (shift == 63 && byte > 1)
             break;
         value |= (uint64_t)(byte & 0x7f) << shift;
@@ -193,6 +196,7 @@ uint64_t cursor_varint(struct cursor *cursor)
             continue;
         if (byte == 0 && shift > 0)
             break;
+        cursor->next = next;
         return value;
     }
     cursor->failed = true;
