@@ -33,6 +33,7 @@
 #include "prog/brusiod/unmounted.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
@@ -55,6 +56,7 @@ struct daemon {
     const struct daemon_options *options;
     uv_loop_t loop;
     uv_async_t stores_ended;
+    bool has_store_news; // a store has called notify while `polls_next` was set
     uv_prepare_t prepare;
     uv_poll_t http_poll;
     uv_timer_t http_timer;
@@ -101,10 +103,16 @@ static void on_voter_done(void *context, uint64_t batch, enum err error)
 }
 
 // On any thread.
+// True on the event loop's thread while it is certain to poll the stores before it sleeps.
+static _Thread_local bool polls_next;
+
 static void notify(void *context)
 {
     struct daemon *daemon = context;
-    uv_async_send(&daemon->stores_ended);
+    if (polls_next)
+        daemon->has_store_news = true;
+    else
+        uv_async_send(&daemon->stores_ended);
 }
 
 static void on_stores_ended(uv_async_t *handle)
@@ -373,12 +381,26 @@ static void serve_clients(struct daemon *daemon)
     }
 }
 
+// Commits the turn's writes. With `interval` durability the store completes them at once, so the
+// acknowledgments go out in this turn, without the system calls of a wakeup.
+static void end_turn(struct daemon *daemon)
+{
+    polls_next = true;
+    host_turn_end(daemon->host);
+    polls_next = false;
+    if (!daemon->has_store_news)
+        return;
+    daemon->has_store_news = false;
+    on_stores_ended(&daemon->stores_ended);
+    host_turn_end(daemon->host);
+}
+
 static void on_prepare(uv_prepare_t *handle)
 {
     struct daemon *daemon = handle->data;
     serve_clients(daemon);
     guest_service_turn(daemon->guests);
-    host_turn_end(daemon->host);
+    end_turn(daemon);
     follow_level(daemon);
     report(daemon);
     if (daemon->stopping)
@@ -745,8 +767,17 @@ static int run(const struct daemon_options *options)
     return EXIT_FAILURE;
 }
 
+// Every batch of writes allocates and frees buffers of up to a few megabytes. By default, glibc
+// returns such memory to the kernel at once, and each later batch then pays for page faults.
+static void keep_freed_memory(void)
+{
+    mallopt(M_MMAP_THRESHOLD, 4 << 20);
+    mallopt(M_TRIM_THRESHOLD, 16 << 20);
+}
+
 int main(int count, char **arguments)
 {
+    keep_freed_memory();
     struct daemon_options options;
     int status = EXIT_SUCCESS;
     enum options_outcome outcome = daemon_options_read(count, arguments, &options);
