@@ -26,6 +26,11 @@ Values = tuple[str | None, ...]
 Command = tuple[str, int, str]  # its name, which of the keys, a value
 
 
+def may_have_run(problem: Exception) -> bool:
+    is_loading = isinstance(problem, redis.exceptions.BusyLoadingError)
+    return not is_loading and not any(text in str(problem) for text in NOTHING_DONE)
+
+
 class Operation(typing.NamedTuple):
     start: float
     end: float | None  # None: it may have been done, or not, or may yet be
@@ -140,8 +145,7 @@ class HistoriesTest(cluster.ClusterTest):
                     history.append(Operation(start, time.monotonic(), commands, answers))
                     enough[place] += 1
                 except redis.RedisError as problem:
-                    is_loading = isinstance(problem, redis.exceptions.BusyLoadingError)
-                    if not is_loading and not any(text in str(problem) for text in NOTHING_DONE):
+                    if may_have_run(problem):
                         history.append(Operation(start, None, commands, []))
                 time.sleep(PAUSE_SECONDS)
 
