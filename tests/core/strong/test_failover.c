@@ -59,6 +59,37 @@ static bool orders_beside_a_down_replica(void)
     return orders;
 }
 
+static void pass_seconds(struct strong_bench *bench, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        for (node_id id = 1; id <= bench->node_count; id++)
+            bench->nodes[id]->strong.utc_ms += 1000;
+        bench_live(bench, 1, UINT64_C(1000) * 1000);
+    }
+}
+
+// Background tasks remove stored replies and flushed keys. The down replica must stay in sync, so
+// that it can serve the data alone later.
+TEST(test_failover__a_background_task_waits_for_a_down_replica_instead_of_removing_it)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request flush = shard_pop(bench, "", 0);
+    pass_seconds(bench, 1);
+    (void)group_put_both(bench, "1");
+    bench_run(bench);
+    (void)bench_request(bench, P, &flush);
+    bench_run(bench);
+    size_t records = memory_disk_count(&bench->nodes[B]->memory, STORE_RECORDS);
+    group_next_map(bench, WITHOUT_P, ALL, B);
+    pass_seconds(bench, 3);
+    assert_false(wants_shrink(bench, B));
+    assert_int_equal(memory_disk_count(&bench->nodes[B]->memory, STORE_RECORDS), records);
+    group_next_map(bench, EVERYONE, ALL, B);
+    pass_seconds(bench, 3);
+    assert_true(memory_disk_count(&bench->nodes[B]->memory, STORE_RECORDS) < records);
+    bench_free(bench);
+}
+
 TEST_WITH(test_failover__nothing_is_ordered_while_a_replica_is_down, NULL, broken_rule_mend)
 {
     assert_false(orders_beside_a_down_replica());
