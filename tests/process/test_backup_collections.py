@@ -14,6 +14,7 @@ import test_redis
 
 LARGE = 9000  # more than two chunks
 LONG_KEY = b"k" * 5000
+LONGEST_KEYS = [b"k" * 65536, b"k" + b"\xff" * 65535]
 FIXTURE = os.path.join(cluster.ROOT, "tests", "formats", "backup-2.backup")
 
 
@@ -69,11 +70,13 @@ class CollectionBackupTest(test_redis.RedisTest):
         self.assertNotEqual(self.digest(self.cluster), digest)
         self.client.rpush("extra", "element")
         self.client.set(LONG_KEY + b"extra", "value")
+        self.client.mset({key: "value" for key in LONGEST_KEYS})
         self.cluster.succeed("restore", self.path, "--keyspace", "default", "--replace")
         self.assertEqual(self.digest(self.cluster), digest)
 
     def test_deleting_by_prefix_includes_long_keys(self) -> None:
         fill(self.client, 20)
+        self.client.mset({key: "value" for key in LONGEST_KEYS})
         self.cluster.succeed("delete", "--prefix", "k", "--yes")
         self.assertEqual(sorted(self.client.keys()), [b"", b"hash", b"list", b"set", b"zset"])
 

@@ -6,18 +6,23 @@
 
 enum { PAGE_KEYS = 1000 };
 
-static bool visit_page(const json_t *keys, key_pages_visit *visit, void *context)
+// Clears `*more` if the iteration must stop.
+static enum err visit_page(const json_t *keys, key_pages_visit *visit, void *context, bool *more,
+                           struct errmsg *detail)
 {
     struct buf key;
-    buf_init(&key, CURSOR_BYTES_MAX);
-    bool proceed = true;
-    for (size_t i = 0; i < json_array_size(keys) && proceed; i++) {
+    enum err error = ERR_OK;
+    buf_init(&key, ANSWER_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(keys) && *more && error == ERR_OK; i++) {
         buf_clear(&key);
-        output_read_bytes(&key, json_array_get(keys, i), "key");
-        proceed = visit(context, buf_slice(&key));
+        if (output_read_bytes(&key, json_array_get(keys, i), "key"))
+            *more = visit(context, buf_slice(&key));
+        else
+            error = errmsg_set(detail, ERR_CORRUPT, "the server listed a key that cannot be read");
     }
     buf_release(&key);
-    return proceed && !interrupt_seen();
+    *more &= !interrupt_seen();
+    return error;
 }
 
 enum err key_pages_walk(struct client *client, const char *keyspace, const char *prefix,
@@ -29,10 +34,10 @@ enum err key_pages_walk(struct client *client, const char *keyspace, const char 
         json_t *page = NULL;
         error = kv_list(client, keyspace, slice_of_text(prefix != NULL ? prefix : ""), PAGE_KEYS,
                         cursor[0] != '\0' ? cursor : NULL, &page, detail);
-        if (error == ERR_OK && visit_page(json_object_get(page, "keys"), visit, context))
+        if (error == ERR_OK)
+            error = visit_page(json_object_get(page, "keys"), visit, context, &more, detail);
+        if (error == ERR_OK && more)
             error = cursor_move(cursor, page, &more, detail);
-        else
-            more = false;
         json_decref(page);
     }
     return error;

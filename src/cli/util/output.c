@@ -68,17 +68,21 @@ void output_json_bytes(json_t *object, const char *name, struct slice bytes)
     buf_release(&base64);
 }
 
-void output_read_bytes(struct buf *out, const json_t *object, const char *name)
+bool output_read_bytes(struct buf *out, const json_t *object, const char *name)
 {
     char base64_name[MEMBER_BYTES_MAX];
     const json_t *text = json_object_get(object, name);
     size_t before = out->length;
     name_base64(base64_name, name);
     const char *base64 = json_string_value(json_object_get(object, base64_name));
-    if (json_is_string(text))
+    if (json_is_string(text)) {
         buf_append(out, json_string_value(text), json_string_length(text));
-    else if (base64 != NULL && base64_read(out, slice_of_text(base64)) != ERR_OK)
-        out->length = before;
+        return !out->overflown;
+    }
+    if (base64 != NULL && base64_read(out, slice_of_text(base64)) == ERR_OK)
+        return true;
+    out->length = before;
+    return false;
 }
 
 void output_duration(char text[OUTPUT_DURATION_BYTES], uint64_t ms)

@@ -33,7 +33,8 @@ void output_json(json_t *value);
 void output_json_bytes(json_t *object, const char *name, struct slice bytes);
 
 // Appends such a member's bytes to `out`; nothing when the object has neither, or bad base64.
-void output_read_bytes(struct buf *out, const json_t *object, const char *name);
+// Returns whether the bytes were appended.
+bool output_read_bytes(struct buf *out, const json_t *object, const char *name);
 
 enum { OUTPUT_DURATION_BYTES = 32 };
 
