@@ -18,7 +18,7 @@ OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
 UPGRADED = "all members run the new release"
 UNSURE_SHARE_MAX = 0.05
 PAUSE_SECONDS = 0.01
-NO_EFFECT = ("TRYAGAIN", "CLUSTERDOWN", "EXECABORT")
+NO_EFFECT = ("TRYAGAIN", "CLUSTERDOWN")
 
 
 class Incrementer:
@@ -45,6 +45,8 @@ class Incrementer:
         try:
             own, total = self.client.pipeline().incr(self.key).incr("total").execute()
             self.replies.append((own, total))
+        except redis.exceptions.ExecAbortError:  # redis-py removes the code EXECABORT from the message
+            pass
         except redis.RedisError as error:
             self.unknown += not any(code in str(error) for code in NO_EFFECT)
 

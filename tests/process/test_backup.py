@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import shutil
 import tempfile
-import threading
 from typing import Any
 
 import cluster
@@ -80,13 +79,13 @@ class Backup(cluster.ClusterTest):
         """A client writes one key and then another. No backup contains the second write without the first, even if
         the keys are on different nodes."""
         self.make("moments", "--strategy", "consistent", "--replication-factor", "1")
-        ended = threading.Event()
+        writers = cluster.Threads()
         failures: list[str] = []
 
         def write(pair: int) -> None:
             clients = [self.cluster.new_client(pair % 3 + 1), self.cluster.new_client((pair + 1) % 3 + 1)]
             number = 0
-            while not ended.is_set():
+            while not writers.stopping.is_set():
                 number += 1
                 for name, client in zip("ab", clients):
                     if client.kv("PUT", f"{name}{pair}", str(number), keyspace="moments").status not in (201, 204):
@@ -94,9 +93,8 @@ class Backup(cluster.ClusterTest):
             for client in clients:
                 client.close()
 
-        writers = [threading.Thread(target=write, args=(pair,)) for pair in range(PAIRS)]
-        for writer in writers:
-            writer.start()
+        for pair in range(PAIRS):
+            writers.start(write, pair)
         try:
             for number in range(BACKUPS):
                 self.backed_up("--keyspace", "moments")
@@ -107,9 +105,7 @@ class Backup(cluster.ClusterTest):
                     first, second = (int(client.kv("GET", f"{key}{pair}", keyspace=name).body or 0) for key in "ab")
                     self.assertIn(first - second, (0, 1), (number, pair))
         finally:
-            ended.set()
-            for writer in writers:
-                writer.join()
+            writers.stop()
         self.assertEqual(failures, [])
 
     def test_a_damaged_file_is_refused_before_anything_is_written(self) -> None:

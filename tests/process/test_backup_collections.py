@@ -3,7 +3,6 @@
 import os
 import shutil
 import tempfile
-import threading
 import typing
 
 import redis  # type: ignore[import]
@@ -82,20 +81,18 @@ class CollectionBackupTest(test_redis.RedisTest):
 
     def test_a_backup_of_busy_queues_holds_each_job_once(self) -> None:
         self.client.rpush("waiting", *range(LARGE))
-        has_ended = threading.Event()
+        threads = cluster.Threads()
 
         def work(client: redis.Redis) -> None:
-            while not has_ended.is_set():
+            while not threads.stopping.is_set():
                 client.rpoplpush("waiting", "active")
 
-        worker = threading.Thread(target=work, args=(self.new_client(2),))
-        worker.start()
+        threads.start(work, self.new_client(2))
         try:
             cluster.wait_for("a moved job", lambda: self.client.llen("active"))
             self.cluster.succeed("backup", self.path, "--keyspace", "default")
         finally:
-            has_ended.set()
-            worker.join()
+            threads.stop()
         self.cluster.succeed("restore", self.path, "--keyspace", "default", "--replace")
         jobs = self.client.lrange("waiting", 0, -1) + self.client.lrange("active", 0, -1)
         self.assertEqual([int(job) for job in jobs], list(range(LARGE)))

@@ -15,7 +15,7 @@ from differential.connection import Connection
 NODES = 3
 SECONDS = 60
 JOBS_PER_PHASE = 100
-NOT_APPLIED = (redis.exceptions.TryAgainError, redis.exceptions.ClusterDownError)
+NOT_APPLIED = ("TRYAGAIN", "CLUSTERDOWN")
 
 
 class QueueTest(cluster.ClusterTest):
@@ -113,8 +113,9 @@ class QueueTest(cluster.ClusterTest):
             while not group.stopping.is_set():
                 try:
                     step(client)
-                except NOT_APPLIED:
-                    continue
+                except redis.ResponseError as error:
+                    if not any(code in str(error) for code in NOT_APPLIED):
+                        raise
 
         def await_jobs(count: int) -> None:
             cluster.wait_for(f"{count} jobs are delivered", lambda: threads.problems or producers.problems or all(
