@@ -139,7 +139,7 @@ static void write_scan_step(struct scan *scan, struct collection *collection, ui
     struct writer *out = scan->out;
     // The next cursor precedes the elements in the reply, but is known only after them.
     struct writer elements;
-    writer_init(&elements);
+    writer_init_nested(&elements, out);
     scan->out = &elements;
     uint64_t count = (uint64_t)scan->count;
     position = collection->type == VALUE_SORTED_SET
@@ -193,7 +193,8 @@ static void draw_with_repetition(const struct sample *sample, uint64_t count)
     struct tree_cursor at;
     if (count > SAMPLE_DRAWS_MAX)
         txn_fail(sample->call->txn, ERR_TOO_LARGE);
-    for (; count > 0 && tree_random(sample->tree, &at); count--)
+    for (; count > 0 && !sample->call->out->bytes.overflown && tree_random(sample->tree, &at);
+         count--)
         write_sampled(sample, &at);
 }
 

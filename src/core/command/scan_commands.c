@@ -117,7 +117,7 @@ static void scan(struct call *call)
         !read_scan_options(call, &walk))
         return;
     // The cursor precedes the keys in the reply, but is known only after them.
-    writer_init(&found);
+    writer_init_nested(&found, call->out);
     listing.out = &found;
     walk.call = &listing;
     walk_from(&walk, (unsigned)slot);

@@ -111,7 +111,7 @@ static void run(struct call *call, const struct script_id *id, unsigned flags, s
         return;
     struct writer nested_out;
     struct call nested = *call;
-    writer_init(&nested_out);
+    writer_init_nested(&nested_out, call->out);
     nested.out = &nested_out;
     nested.origin =
         is_read_only || (flags & SCRIPT_NO_WRITES) != 0 ? ORIGIN_READONLY_SCRIPT : ORIGIN_SCRIPT;

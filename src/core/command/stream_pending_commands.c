@@ -312,7 +312,7 @@ static struct stream_id claim_from(struct claim *claim, struct stream_id start, 
     struct tree_cursor at;
     struct writer deleted;
     size_t deleted_count = 0;
-    writer_init(&deleted);
+    writer_init_nested(&deleted, out);
     // A claim invalidates the cursor, so each step finds its entry by rank.
     for (uint64_t attempts = count * AUTOCLAIM_ATTEMPTS;
          attempts > 0 && claim->claimed + deleted_count < count && stream_span_first(&pending, &at);
@@ -344,7 +344,7 @@ static void xautoclaim(struct call *call)
     if (!parse_autoclaim(&claim, &start, &count) ||
         !call_open_group(call, 1, 2, "", &claim.stream, &claim.group))
         return;
-    writer_init(&entries);
+    writer_init_nested(&entries, call->out);
     begin_claim(&claim);
     writer_array(call->out, 3);
     write_stream_id(call->out, claim_from(&claim, start, (uint64_t)count, &entries));

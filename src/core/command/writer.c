@@ -13,6 +13,12 @@ void writer_init(struct writer *writer)
     buf_init(&writer->bytes, SIZE_MAX / 2);
 }
 
+void writer_init_nested(struct writer *writer, const struct writer *outer)
+{
+    *writer = (struct writer){.version = outer->version};
+    buf_init(&writer->bytes, outer->bytes.max);
+}
+
 // Formats a type byte and a number, such as "$5", and returns the length of that line.
 static size_t format_head(char text[HEAD_BYTES_MAX], char kind, int64_t number)
 {

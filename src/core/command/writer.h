@@ -13,6 +13,8 @@ struct writer {
 
 // Starts an empty RESP2 reply. The caller releases `bytes`.
 void writer_init(struct writer *writer);
+// Starts a temporary reply that has the RESP version and the size limit of `outer`.
+void writer_init_nested(struct writer *writer, const struct writer *outer);
 
 void writer_status(struct writer *writer, const char *text);
 // The text must start with the error prefix, as in "ERR syntax error". Line breaks become spaces.
@@ -48,7 +50,8 @@ static inline size_t writer_mark(const struct writer *writer)
 
 void writer_array_at(struct writer *writer, size_t mark, size_t count);
 void writer_map_at(struct writer *writer, size_t mark, size_t count);
-// Discards everything that was written after the mark.
+// Discards everything that was written after the mark. It also clears the overflow flag, so the
+// writer must not have overflowed before the mark.
 void writer_rewind(struct writer *writer, size_t mark);
 
 #endif

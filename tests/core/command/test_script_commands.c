@@ -159,3 +159,12 @@ SCRIPT_TEST(test_script_commands__a_script_lists_the_keys_that_its_token_can_see
                   "table.sort(found) return found",
                   "0", "[ci:a, ci:c]");
 }
+
+SCRIPT_TEST(test_script_commands__the_reply_limit_applies_to_the_commands_of_a_script)
+{
+    fixture.source.txn.output.max = 4096;
+    EXPECT("sadd k 0123456789012345678901234567890123456789", ":1");
+    EXPECT_SCRIPT("eval", "return #redis.call(\"srandmember\", \"k\", -10)", "0", ":10");
+    EXPECT_SCRIPT("eval", "return #redis.call(\"srandmember\", \"k\", -100)", "0",
+                  "-ERR the command exceeds a size limit...");
+}
