@@ -51,7 +51,7 @@ static void fill_table(struct lcs *lcs)
 static bool write_match(const struct lcs *lcs, const struct match *match, struct writer *out)
 {
     int64_t length = match->last[0] - match->first[0] + 1;
-    if (match->first[0] == NONE || length < lcs->least_length)
+    if (!lcs->wants_matches || match->first[0] == NONE || length < lcs->least_length)
         return false;
     writer_array(out, 2 + (size_t)lcs->wants_match_lengths);
     for (int i = 0; i < 2; i++) {
@@ -65,7 +65,7 @@ static bool write_match(const struct lcs *lcs, const struct match *match, struct
 }
 
 // Backtracks through the table of LCS lengths. Writes the longest common subsequence to `common`
-// and its byte ranges in the two values to `matches`.
+// and, with IDX, its byte ranges in the two values to `matches`.
 static size_t walk_back(const struct lcs *lcs, uint8_t *common, struct writer *matches)
 {
     uint32_t i = (uint32_t)lcs->values[0].length;
@@ -113,7 +113,6 @@ static void write_result(const struct lcs *lcs, struct writer *out)
         writer_text(out, "len");
         writer_integer(out, length);
     } else {
-        writer_rewind(out, mark);
         writer_bytes(out, slice_of(common, length));
     }
     free(common);

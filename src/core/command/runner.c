@@ -59,6 +59,8 @@ static void run_command(struct runner *runner, bool is_skipped)
         command_resolve(&call->context->table, call->arguments, call->out);
     if (command != NULL)
         command_call(call, command);
+    if (call->out->bytes.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
 }
 
 static enum result_kind run_commands(struct runner *runner)

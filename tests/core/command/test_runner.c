@@ -100,3 +100,18 @@ COMMAND_TEST(test_runner__a_truncated_multi_writes_nothing)
     assert_int_equal(submit(), ERR_INVALID);
     EXPECT("exists a", ":0");
 }
+
+COMMAND_TEST(test_runner__a_later_command_does_not_hide_a_reply_that_was_too_large)
+{
+    EXPECT("setrange large 5000 x", ":5001");
+    buf_release(&fixture.source.txn.output);
+    buf_init(&fixture.source.txn.output, 4096);
+    begin();
+    program_append_multi(&program, slice_of(NULL, 0), 3);
+    fixture_append(&program, "set a 1");
+    fixture_append(&program, "get large");
+    fixture_append(&program, "lcs a a");
+    assert_int_equal(submit(), ERR_OK);
+    assert_int_equal(next_result(RESULT_FAILED).bytes[0], ERR_TOO_LARGE);
+    EXPECT("exists a", ":0");
+}
