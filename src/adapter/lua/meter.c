@@ -14,7 +14,10 @@ enum {
     CHECK_BYTES = 32 << 20,
     // One interval between checks uses up at most this fraction of the budget. A short script thus
     // survives if the operating system suspends the process once.
-    INTERVALS_MIN = 3
+    INTERVALS_MIN = 3,
+    ELAPSED_PER_BUSY_MAX = 10,
+    // Reading the CPU clock is a system call, so it is done only this often per budget.
+    SAMPLES_PER_BUDGET = 100
 };
 
 static uint64_t now_us(const struct meter *meter)
@@ -47,13 +50,40 @@ static void set_verdict(struct meter *meter, enum script_outcome verdict)
         memset((void *)meter->shielded_input.bytes, 0, meter->shielded_input.length);
 }
 
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+// Estimates the CPU time of the interval that ends `now`. The first sampling period of an interval
+// always counts, which also stops a script that keeps waiting for a slow disk.
+static uint64_t measure_busy_us(struct meter *meter, uint64_t now, uint64_t interval_us)
+{
+    const struct clock *clock = &meter->clock;
+    uint64_t period_us = meter->budget->limit_us / SAMPLES_PER_BUDGET;
+    if (now - meter->sampled_us <= period_us || clock->ops->cpu_us == NULL)
+        return interval_us;
+    uint64_t cpu_us = clock->ops->cpu_us(clock->self);
+    uint64_t spent_us = cpu_us - meter->sampled_cpu_us;
+    meter->sampled_us = now;
+    meter->sampled_cpu_us = cpu_us;
+    return smaller(interval_us, spent_us > period_us ? spent_us : period_us);
+}
+
+static uint64_t charged_us(const struct meter *meter)
+{
+    return smaller(meter->elapsed_us, meter->busy_us * ELAPSED_PER_BUSY_MAX);
+}
+
 static void update_budget(struct meter *meter)
 {
     struct script_budget *budget = meter->budget;
     uint64_t now = now_us(meter);
-    uint64_t elapsed_us = now - meter->checked_us;
-    uint64_t elapsed_us_max = budget->limit_us / INTERVALS_MIN + 1;
-    budget->used_us += elapsed_us < elapsed_us_max ? elapsed_us : elapsed_us_max;
+    uint64_t interval_us = smaller(now - meter->checked_us, budget->limit_us / INTERVALS_MIN + 1);
+    uint64_t charged_before_us = charged_us(meter);
+    meter->elapsed_us += interval_us;
+    meter->busy_us += measure_busy_us(meter, now, interval_us);
+    budget->used_us += charged_us(meter) - charged_before_us;
     budget->used_steps += meter->steps;
     meter->checked_us = now;
     meter->steps = 0;
@@ -116,6 +146,8 @@ void meter_start(struct meter *meter, lua_State *lua, struct script_budget *budg
     CHECK(meter->budget == NULL && meter->verdict == SCRIPT_DONE);
     meter->budget = budget;
     meter->checked_us = now_us(meter);
+    meter->elapsed_us = 0;
+    meter->busy_us = measure_busy_us(meter, meter->checked_us, 0);
     meter_switch(meter, lua);
 }
 

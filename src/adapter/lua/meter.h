@@ -3,6 +3,10 @@
 // Work is counted in three places: a hook that the interpreter calls every few instructions, the
 // allocator, and library functions whose work is not bounded by the size of their input.
 //
+// A script is charged its elapsed time, because that is what endangers the node's lease. The charge
+// is at most ten times the script's CPU time, so that a short script is not stopped because the
+// operating system ran other processes.
+//
 // Invariants
 //  1. Once a script is stopped, every allocation fails and the hook fires on every instruction.
 //     pcall therefore cannot keep the script alive.
@@ -31,6 +35,10 @@ struct meter {
     int calls;          // meter_count_call calls since the last check
     uint64_t steps;     // steps since the last check
     uint64_t checked_us;
+    uint64_t elapsed_us; // of the running script
+    uint64_t busy_us;    // the part of `elapsed_us` in which the script had the CPU
+    uint64_t sampled_us; // when the CPU clock was last read
+    uint64_t sampled_cpu_us;
     bool is_shielded;
     struct slice shielded_input;
 };

@@ -8,9 +8,15 @@ static uint64_t read_clock(void *clock)
     return fixture.now_us += fixture.tick_us;
 }
 
+static uint64_t read_cpu_clock(void *clock)
+{
+    (void)clock;
+    return fixture.now_us - fixture.waited_us;
+}
+
 int fixture_open(void **state)
 {
-    static const struct clock_ops clock_ops = {.now_us = read_clock};
+    static const struct clock_ops clock_ops = {.now_us = read_clock, .cpu_us = read_cpu_clock};
     (void)state;
     fixture = (struct script_fixture){.engine = script_lua_open((struct clock){.ops = &clock_ops}),
                                       .limit_us = 4000};
@@ -32,6 +38,7 @@ static bool execute(void *context, const struct script_command *command, struct 
 {
     struct buf *out = context;
     fixture.now_us += fixture.pause_us;
+    fixture.waited_us += fixture.wait_us;
     buf_clear(out);
     buf_append_format(out, "*%zu\r\n", command->count);
     for (size_t i = 0; i < command->count; i++) {

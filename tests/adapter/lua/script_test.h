@@ -16,6 +16,8 @@ struct script_fixture {
     uint64_t now_us;
     uint64_t tick_us;  // how far the clock advances at each reading
     uint64_t pause_us; // how far the clock advances during each command
+    uint64_t wait_us;  // the part of `pause_us` that is not CPU time
+    uint64_t waited_us;
     struct buf reply;
     struct buf command_reply;
 };

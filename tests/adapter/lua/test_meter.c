@@ -65,6 +65,20 @@ SCRIPT_TEST(test_meter__tolerates_one_long_pause_of_the_process)
     EXPECT("redis.call('ping') for i = 1, 10000 do end return 1", ":1|");
 }
 
+SCRIPT_TEST(test_meter__tolerates_several_pauses_of_a_short_script)
+{
+    fixture.pause_us = fixture.wait_us = fixture.limit_us;
+    EXPECT("for i = 1, 9 do redis.call('ping') end", "$-1|");
+}
+
+SCRIPT_TEST(test_meter__stops_a_runaway_script_that_gets_little_cpu_time)
+{
+    fixture.pause_us = fixture.wait_us = fixture.limit_us / 20;
+    assert_int_equal(run_script("while true do redis.call('ping') end", NULL, 0),
+                     SCRIPT_OUT_OF_TIME);
+    assert_true(fixture.now_us <= fixture.limit_us + fixture.pause_us);
+}
+
 SCRIPT_TEST(test_meter__reads_the_clock_more_often_when_strings_are_large)
 {
     struct slice large = slice_of(memory_zeroed(1, 8 << 20), 8 << 20);
