@@ -44,6 +44,18 @@ class MonitoringTest(cluster.ClusterTest):
             self.assertGreater(commands["cmdstat_set"]["usec"], 0)
             self.assertNotIn("cmdstat_get", client.info())
 
+    def test_info_counts_the_lookups_of_every_type(self) -> None:
+        for node in self.cluster.numbers():
+            client = self.connect(node)
+            client.config_resetstat()
+            client.hset("hash", "field", 1)
+            client.hget("hash", "absent")
+            client.exists("hash", "absent")
+            client.pipeline().rpush("list", 1).lrange("list", 0, -1).smembers("absent").getdel("absent").execute()
+            client.eval("redis.call('hlen', 'hash') redis.call('zcard', 'absent') redis.call('del', 'list')", 0)
+            stats = client.info("stats")
+            self.assertEqual((stats["keyspace_hits"], stats["keyspace_misses"]), (4, 4))
+
     def test_info_counts_expired_keys_on_every_replica(self) -> None:
         clients = [self.connect(node) for node in self.cluster.numbers()]
         for client in clients:

@@ -39,6 +39,7 @@ struct call_effects {
     uint64_t script_us;   // the time that the transaction's scripts have taken
     bool is_stopped;      // a script has exceeded its budget
     struct slice missing; // the attachment that the gateway must send; empty if there is none
+    struct lookups lookups; // of the commands that have the flag READS
 };
 
 struct command;

@@ -180,6 +180,14 @@ static bool is_allowed_in_script(struct call *call, const struct command *comman
     return true;
 }
 
+static void run_counting_lookups(struct call *call)
+{
+    struct lookups before = call->txn->lookups;
+    call->command->run(call);
+    call->effects->lookups.hits += call->txn->lookups.hits - before.hits;
+    call->effects->lookups.misses += call->txn->lookups.misses - before.misses;
+}
+
 void command_call(struct call *call, const struct command *command)
 {
     bool in_script = call->origin >= ORIGIN_SCRIPT;
@@ -189,6 +197,8 @@ void command_call(struct call *call, const struct command *command)
         return;
     if (!in_script && (command->flags & GROWS) != 0 && call->txn->setting.is_full)
         txn_fail(call->txn, ERR_FULL);
+    else if ((command->flags & (READS | SCRIPTED)) == READS)
+        run_counting_lookups(call);
     else
         command->run(call);
 }

@@ -16,7 +16,7 @@
 #include "core/command/call.h"
 
 enum command_flag {
-    READS = 1 << 0,
+    READS = 1 << 0,     // the keys that it opens count as keyspace hits and misses
     WRITES = 1 << 1,    // may write; requires the write role and runs at the primary
     GROWS = 1 << 2,     // may need more space, so it is refused while a replica is low on space
     BLOCKS = 1 << 3,    // may call call_block

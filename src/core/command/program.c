@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 
-enum { MULTI_MARKER = 0, HAS_MESSAGES = 0x80, LENGTH_BYTES = 4 };
+enum { MULTI_MARKER = 0, HAS_MESSAGES = 0x80, HAS_LOOKUPS = 0x40, LENGTH_BYTES = 4 };
 
 void program_append_header(struct buf *out, const struct program_header *header)
 {
@@ -108,10 +108,16 @@ void result_end(struct buf *out, size_t start, const struct result *result)
 {
     if (out->overflown)
         return;
-    out->bytes[start] = (uint8_t)(result->kind | (result->messages.length > 0 ? HAS_MESSAGES : 0));
+    bool has_lookups = result->lookups.hits + result->lookups.misses > 0;
+    out->bytes[start] = (uint8_t)(result->kind | (result->messages.length > 0 ? HAS_MESSAGES : 0) |
+                                  (has_lookups ? HAS_LOOKUPS : 0));
     result_end_reply(out, start + 1);
     if (result->messages.length > 0)
         buf_append_counted(out, result->messages);
+    if (has_lookups) {
+        buf_append_varint(out, result->lookups.hits);
+        buf_append_varint(out, result->lookups.misses);
+    }
     if (result->kind == RESULT_BLOCKED) {
         buf_append_varint(out, result->timeout_ms);
         buf_append_counted(out, result->retry);
@@ -128,10 +134,14 @@ bool result_next(struct cursor *in, struct result *out)
     if (cursor_left(in) == 0)
         return false;
     uint8_t first = cursor_u8(in);
-    *out = (struct result){.kind = (enum result_kind)(first & ~HAS_MESSAGES),
+    *out = (struct result){.kind = (enum result_kind)(first & ~(HAS_MESSAGES | HAS_LOOKUPS)),
                            .body = result_next_reply(in)};
     if ((first & HAS_MESSAGES) != 0)
         out->messages = cursor_counted(in);
+    if ((first & HAS_LOOKUPS) != 0) {
+        out->lookups.hits = cursor_varint(in);
+        out->lookups.misses = cursor_varint(in);
+    }
     if (out->kind == RESULT_BLOCKED) {
         out->timeout_ms = cursor_varint(in);
         out->retry = cursor_counted(in);

@@ -9,7 +9,8 @@
 //   transaction: command | 0, watches, number of commands, command...
 //   command:     number of arguments, argument...
 //   watch:       key, whether it existed, its version or watermark
-//   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [timeout, retry]
+//   result:      kind and flags (1 byte), length (4 bytes), body, [messages], [hits, misses],
+//                [timeout, retry]
 //
 // Numbers are varints, and strings are length-prefixed. Decoding is safe on any bytes.
 #ifndef BRUSIO_CORE_COMMAND_PROGRAM_H
@@ -69,6 +70,7 @@ struct result {
     enum result_kind kind;
     struct slice body;
     struct slice messages; // see struct call_effects
+    struct lookups lookups;
     uint64_t timeout_ms;   // of RESULT_BLOCKED
     struct slice retry;    // of RESULT_BLOCKED: the encoded command to send instead; may be empty
 };

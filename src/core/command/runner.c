@@ -90,8 +90,10 @@ static enum err run_transaction(struct runner *runner)
     size_t start = result_begin(out);
     buf_clear(&runner->effects.messages);
     runner->effects.script_us = 0;
+    runner->effects.lookups = (struct lookups){0};
     struct result result = {.kind = run_commands(runner)};
     result.messages = buf_slice(&runner->effects.messages);
+    result.lookups = runner->effects.lookups;
     result.timeout_ms = runner->effects.timeout_ms;
     result.retry = buf_slice(&runner->effects.retry);
     result_end(out, start, &result);

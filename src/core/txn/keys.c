@@ -95,7 +95,10 @@ static bool open_key(struct txn *txn, struct slice text, struct key *key, bool w
         txn_fail(txn, ERR_FORBIDDEN);
     key->text = text;
     store_key_of_key(&key->name, txn->setting.keyspace, text);
-    return read_key(txn, key, wants_value);
+    bool exists = read_key(txn, key, wants_value);
+    txn->lookups.hits += exists;
+    txn->lookups.misses += !exists;
+    return exists;
 }
 
 bool key_open(struct txn *txn, struct slice text, struct key *key)

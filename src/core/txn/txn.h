@@ -90,6 +90,12 @@ struct txn_setting {
     struct stamp stamp; // the version of the next transaction that writes
 };
 
+// Counts how often an opened key existed (a hit) or was absent (a miss).
+struct lookups {
+    uint64_t hits;
+    uint64_t misses;
+};
+
 struct txn {
     struct txn_setting setting;
     // The first error of the current transaction. ERR_ILLEGAL: it used a second slot. ERR_BUSY and
@@ -97,6 +103,7 @@ struct txn {
     // ERR_FORBIDDEN: it used a key outside `scope`.
     enum err error;
     struct slice scope; // every user key must start with this prefix; the executor sets it
+    struct lookups lookups; // of all user keys since txn_init
     size_t reads;
     size_t read_bytes;
     size_t written_bytes;

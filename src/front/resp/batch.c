@@ -152,6 +152,8 @@ static void deliver(struct client *client, const struct result *result)
     struct batch *batch = &client->batch;
     if (batch->is_measured)
         measure(client, result);
+    client->resp->stats.hits += result->lookups.hits;
+    client->resp->stats.misses += result->lookups.misses;
     if (result->messages.length > 0)
         buf_append_slice(&batch->messages, result->messages);
     if (batch->finish != NULL)

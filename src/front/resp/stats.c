@@ -5,11 +5,7 @@
 
 static bool is_lookup(const struct command *command)
 {
-    static const char *const names[] = {"get", "getdel", "getex", "getset", "mget"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (strcmp(command->name, names[i]) == 0)
-            return true;
-    return false;
+    return strcmp(command->name, "get") == 0 || strcmp(command->name, "mget") == 0;
 }
 
 struct command_stats *stats_of(struct stats *stats, const struct command *command)
@@ -57,9 +53,14 @@ static void count_lookups(struct stats *stats, struct slice reply)
     }
 }
 
+static bool is_error(struct slice reply)
+{
+    return reply.length > 0 && reply.bytes[0] == '-';
+}
+
 void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply)
 {
-    if (reply.length > 0 && reply.bytes[0] == '-')
+    if (is_error(reply))
         command->failed++;
     else if (command->is_lookup && reply.length > 0 && reply.bytes[0] != '+') // not QUEUED
         count_lookups(stats, reply);
@@ -104,10 +105,7 @@ uint64_t stats_end_in_batch(struct client *client, const struct result *result)
     uint64_t duration_us = meter->unshared_us / client->batch.count;
     meter->unshared_us -= duration_us;
     command->total_us += duration_us;
-    if (result->kind == RESULT_FAILED)
-        command->failed++;
-    else
-        stats_count_reply(stats, command, result->body);
+    command->failed += result->kind == RESULT_FAILED || is_error(result->body);
     return duration_us;
 }
 

@@ -17,7 +17,7 @@ struct resp;
 
 struct command_stats {
     const struct command *command; // NULL if the slot is free
-    bool is_lookup;                // its replies count as keyspace hits and misses
+    bool is_lookup;                // a GET or MGET, which the front may serve without a batch
     uint64_t calls;
     uint64_t total_us;
     uint64_t rejected;
@@ -49,7 +49,8 @@ struct command_stats *stats_of(struct stats *stats, const struct command *comman
 void stats_begin(struct client *client, const struct command *command);
 // Returns the time since the client's measurement started, and restarts it.
 uint64_t stats_lap(struct client *client);
-// Counts `reply` as a failure, or as hits and misses.
+// Counts a reply that the front has written as a failure, or as hits and misses. The result of a
+// batch contains its own counts of hits and misses.
 void stats_count_reply(struct stats *stats, struct command_stats *command, struct slice reply);
 // Ends the measurement of the command that the front has served, if there is one.
 void stats_end(struct client *client);
