@@ -30,6 +30,13 @@ class TransactionsTest(test_redis.RedisTest):
         self.assertEqual(pipeline.execute(), [True, 10.6, 1])
         self.assertEqual(self.new_client(3).mget("a", "c", "d"), [None, b"\r\n", b"\0\0z"])
 
+    def test_dbsize_and_keys_see_the_earlier_writes_of_a_transaction(self) -> None:
+        with redis.Redis(port=self.port(2), password=self.cluster.token, db=7) as client:
+            self.assertEqual(client.pipeline().dbsize().keys().execute(), [0, []])
+            self.assertEqual(client.pipeline().dbsize().set("a", 1).rpush("b", 1).dbsize().keys("a*").execute(),
+                             [0, True, 1, 2, [b"a"]])
+            self.assertEqual(client.pipeline().dbsize().execute(), [2])
+
     def test_an_error_ends_no_transaction_that_runs(self) -> None:
         client = self.new_client(1)
         answers = client.pipeline().set("text", "x").incr("text").set("after", 1).execute(raise_on_error=False)

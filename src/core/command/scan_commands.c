@@ -1,5 +1,5 @@
-// KEYS, SCAN and DBSIZE for scripts. These versions run inside one transaction, so they are subject
-// to its limits. Clients get the Redis front's versions, which list keys in pages.
+// KEYS, SCAN and DBSIZE for scripts and MULTI. These versions run inside one transaction, so they
+// are subject to its limits. Otherwise clients get the Redis front's versions, which use pages.
 //
 // A SCAN cursor is a slot number, and a reply holds whole slots.
 #include "core/command/command.h"

@@ -3,11 +3,25 @@
 #include "core/command/runner.h"
 #include "front/resp/remote_view.h"
 
+static enum err scan_nothing(void *source, struct slice first, struct slice end, txn_visit *visit,
+                             void *context)
+{
+    (void)source;
+    (void)first;
+    (void)end;
+    (void)visit;
+    (void)context;
+    return ERR_OK;
+}
+
 static struct reply run_on_empty_view(struct resp *resp, struct slice program)
 {
     struct remote_view view;
     remote_view_init(&view, KEYSPACE_NOT_CREATED);
     remote_view_begin(&view, &resp->txn, &resp->rng, resp_utc_ms(resp));
+    struct txn_source_ops ops = *resp->txn.setting.ops;
+    ops.scan = scan_nothing;
+    resp->txn.setting.ops = &ops;
     resp->txn.setting.may_write = false;
     struct reply reply = {.error = runner_run(&resp->commands, &resp->txn, program)};
     if (reply.error == ERR_OK)

@@ -87,8 +87,9 @@ static bool queue(struct client *client, const struct command *command)
         writer_error(&client->out, "ERR '%s' is not supported within a transaction", command->name);
         return false;
     }
-    // The front's FLUSHDB is not atomic with other commands, so the command layer's is used.
-    if (command_is_local(command) && (command->flags & WRITES) == 0) {
+    // The front's FLUSHDB, DBSIZE and KEYS are not atomic with other commands, so the command
+    // layer's are used.
+    if (command_is_local(command) && (command->flags & (READS | WRITES)) == 0) {
         buf_append_varint(&transaction->locals, transaction->command_count);
         program_append_command(&transaction->locals, client->arguments);
     } else if (!queue_on_keys(client, command)) {
