@@ -27,13 +27,50 @@ static enum err compare(void *context, struct key_reader *reader,
     return ERR_OK;
 }
 
+static enum err compare_chunk(void *context, struct key_reader *reader,
+                              const struct snapshot_entry *entry)
+{
+    const struct snapshot_entry *original = context;
+    (void)reader;
+    CHECK(entry->type == original->type && slice_equal(entry->key, original->key));
+    // A stream's groups may be numbered anew, and Redis commands lose the consumers' times.
+    CHECK(entry->type == VALUE_STREAM || slice_equal(entry->value, original->value));
+    return ERR_OK;
+}
+
+static void round_trip_chunk(const struct snapshot_entry *entry)
+{
+    struct snapshot_entry original = *entry;
+    struct chunk_header header = snapshot_entry_chunk(entry);
+    for (size_t i = 0; i < PATHS && header.position == 0 && header.is_last; i++) {
+        const struct key_format *format = key_file_format(paths[i]);
+        struct element_decoder decoder;
+        struct key_reader again;
+        struct buf file;
+        buf_init(&file, SIZE_MAX);
+        buf_append_slice(&file, slice_of_text(format->header));
+        element_decoder_init(&decoder);
+        element_decoder_open(&decoder, entry);
+        format->write_chunk(&file, entry, &decoder);
+        CHECK(!decoder.in.failed);
+        CHECK(read_bytes(&again, paths[i], buf_slice(&file), compare_chunk, &original) == ERR_OK);
+        CHECK(again.entry_count == 1 && again.report.count == 0);
+        element_decoder_release(&decoder);
+        buf_release(&file);
+    }
+}
+
 static enum err round_trip(void *context, struct key_reader *reader,
                            const struct snapshot_entry *entry)
 {
     struct snapshot_entry original = *entry;
     (void)context;
     (void)reader;
-    CHECK(key_is_valid(entry->key) && entry->value.length <= VALUE_BYTES_MAX &&
+    if (entry->type != VALUE_STRING) {
+        round_trip_chunk(entry);
+        return ERR_OK;
+    }
+    CHECK(entry->key.length <= LONG_KEY_BYTES_MAX && entry->value.length <= VALUE_BYTES_MAX &&
           entry->expiry_ms <= UTC_TIME_MS_MAX);
     for (size_t i = 0; i < PATHS; i++) {
         const struct key_format *format = key_file_format(paths[i]);

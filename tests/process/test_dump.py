@@ -138,7 +138,7 @@ class Dump(cluster.ClusterTest):
             with self.subTest(bad):
                 ran = self.cluster.command("import", self.write(b'{"key":"a","value":"1"}\n' + bad + b"\n"))
                 self.assertEqual(ran.status, 1)
-                self.assertRegex(ran.errors, "line 2: .*(an object such as|1 to 480 bytes)")
+                self.assertRegex(ran.errors, "line 2: .*(an object such as|the key is empty)")
 
     def test_an_export_that_fails_leaves_the_former_file(self) -> None:
         path = os.path.join(self.scratch, "kept")

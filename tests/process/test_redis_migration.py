@@ -1,5 +1,6 @@
-"""Moving data between a real Redis server and Brusio: DUMP, RESTORE, RDB files and redis:// URLs."""
+"""Moving data between a real Redis server and Brusio: DUMP, RESTORE, RDB files, redis:// URLs and exports."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -187,11 +188,56 @@ class MigrationTest(test_redis.RedisTest):
                                        environment={"REDISCLI_AUTH": ""})
             self.assertEqual((ran.status != 0, message in ran.errors, "secret" in ran.errors), (True, True, False), ran)
 
-    def test_an_export_names_what_it_skips(self) -> None:
-        self.target.mset({"kept": 1, "": 1, "k" * 5000: 1})
-        self.target.rpush("queue", "job")
-        ran = self.cluster.succeed("export", "-")
-        self.assertEqual(ran.output, '{"key":"kept","value":"1"}\n')
-        for message in ('"queue": the value is not a string', "the key is empty", 'k...": the key exceeds',
-                        "skipped 3 keys"):
-            self.assertIn(message, ran.errors)
+    def test_every_type_survives_export_and_import(self) -> None:
+        fill(self.target, 4200)
+        self.target.rpush(b"\xff" * 65536, "longest key")
+        self.target.xdel("stream", "4-1")  # a pending entry
+        expected = contents(self.target)
+        for name in ("keys.jsonl", "keys.csv", "keys.resp"):
+            path = os.path.join(self.scratch, name)
+            self.assertEqual(self.cluster.succeed("--json", "export", path).json()["keys"], len(expected))
+            self.target.flushdb()
+            self.target.set("list", "replaced")
+            report = self.cluster.succeed("--json", "import", path).json()
+            self.assertEqual((report["keys"], report["warnings"]), (len(expected), []))
+            self.assertEqual(contents(self.target), expected, name)
+
+    def test_redis_runs_the_commands_of_an_export(self) -> None:
+        fill(self.target, 20)
+        path = os.path.join(self.scratch, "keys.resp")
+        self.cluster.succeed("export", path)
+        subprocess.run(["redis-cli", "-p", str(self.source_port), "--pipe"], input=pathlib.Path(path).read_bytes(),
+                       env={**os.environ, "REDISCLI_AUTH": PASSWORD}, check=True, capture_output=True)
+        self.assertEqual(contents(self.source), contents(self.target))
+
+    def test_a_large_collection_is_exported_as_it_was_at_one_moment(self) -> None:
+        jobs = [f"{number:03}" + "x" * 10000 for number in range(300)]
+        self.target.rpush("queue", *jobs)
+        token = self.cluster.client(1).post("/v1/tokens", {"name": "reader", "role": "read"}).json()["token"]
+        threads = cluster.Threads()
+
+        def exported(*options: str) -> list[str]:
+            rows = self.cluster.succeed("export", "-", *options).output.splitlines()
+            return [item["value"] for row in rows for item in json.loads(row)["items"]]
+
+        def rotate() -> None:
+            while not threads.stopping.is_set():
+                self.target.rpoplpush("queue", "queue")
+
+        self.assertEqual(exported("--token", token), jobs)
+        threads.start(rotate)
+        self.addCleanup(threads.stop)
+        rotated = exported()
+        start = rotated.index(jobs[0])
+        self.assertEqual(rotated[start:] + rotated[:start], jobs)
+        cluster.wait_for("an export by pages notices a change", lambda: "changed during the export" in
+                         self.cluster.command("export", os.devnull, "--token", token).errors)
+
+    def test_an_import_that_cannot_take_a_collection_changes_nothing(self) -> None:
+        rows = b'{"key":"a","value":"1"}\n{"key":"b","type":"set","items":[{"member":"1"}]}'
+        self.cluster.succeed("keyspaces", "create", "notes", "--mode", "optimistic")
+        for options, message in ((("--if-absent",), "only strings"), (("--keyspace", "notes"), "only strong")):
+            ran = self.cluster.command("import", "-", *options, standard_input=rows)
+            self.assertEqual((ran.status != 0, message in ran.errors), (True, True), ran)
+        self.assertEqual((self.target.dbsize(), self.cluster.succeed("export", "-", "--keyspace", "notes").output),
+                         (0, ""))

@@ -233,6 +233,8 @@ enum err cut_begin(struct session *session, const char *const *names, size_t cou
     for (unsigned i = 0; i < TRIES && !interrupt_seen(); i++) {
         if (error == ERR_OK && is_complete(cut) && (cut->one_moment || i + 1 == TRIES))
             break;
+        if (i > 0 && error == ERR_DENIED)
+            break;
         if (i > 1)
             interrupt_sleep(PAUSE_MS);
         drop_shares(cut);

@@ -1,9 +1,11 @@
 // `brusio export` and `brusio delete --prefix`. Both list the keys and hand them to a worker pool.
 #include "cli/backup/dump_commands.h"
 
+#include "base/check.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
 #include "cli/backup/convergence.h"
+#include "cli/backup/cut.h"
 #include "cli/client/kv.h"
 #include "cli/client/space.h"
 #include "cli/client/values.h"
@@ -11,7 +13,6 @@
 #include "cli/session/batch.h"
 #include "cli/session/key_pages.h"
 #include "cli/util/interrupt.h"
-#include "cli/util/omissions.h"
 #include "cli/util/part_file.h"
 #include "json/members.h"
 #include "model/value_type.h"
@@ -20,7 +21,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 
-enum { CONVERGENCE_WAIT_MS = 10000, OMISSIONS_NAMED_MAX = 100, NAME_BYTES = 64 };
+enum { CONVERGENCE_WAIT_MS = 10000, SHOWN_KEY_BYTES = 60 };
 
 struct dump {
     struct session *session;
@@ -33,24 +34,13 @@ struct dump {
     bool may_be_stale;
     pthread_mutex_t mutex; // guards the fields below
     FILE *file;
-    struct buf text;   // the current entry, encoded in the output format
-    uint64_t done;     // keys exported or deleted
-    uint64_t skipped;  // keys that no export format can hold
-    json_t *omissions; // owned; names the first of those keys
+    struct buf text; // the current entry, encoded in the output format
+    struct element_decoder decoder;
+    uint64_t done; // keys exported or deleted
+    // Owned; its member names are the keys of the collections that exceed one page. They are
+    // exported last, one at a time, so that other keys do not separate their rows.
+    json_t *large;
 };
-
-// The caller holds the mutex.
-static void skip_key(struct dump *dump, struct slice key, const char *reason)
-{
-    char name[NAME_BYTES] = "";
-    if (dump->skipped++ >= OMISSIONS_NAMED_MAX)
-        return;
-    if (key.length > 0)
-        memcpy(name, key.bytes, utf8_prefix(key, sizeof name - 1));
-    utf8_mend(name);
-    omissions_add(dump->omissions, "key \"%s%s\": %s", name, strlen(name) < key.length ? "..." : "",
-                  reason);
-}
 
 // Submits the collected keys to the worker pool as one job. `job.key` holds the keys, and
 // `job.number` is the index of the endpoint that listed them. `job.value` holds a cursor over the
@@ -78,14 +68,11 @@ static struct cursor remaining_keys(const struct worker_job *job)
 static bool add_key(void *context, struct slice key)
 {
     struct dump *dump = context;
-    if (dump->format != NULL && !key_is_valid(key)) {
-        pthread_mutex_lock(&dump->mutex);
-        skip_key(dump, key, key.length == 0 ? "the key is empty" : "the key exceeds 480 bytes");
-        pthread_mutex_unlock(&dump->mutex);
-        return true;
-    }
+    // An empty or long key cannot be part of a URL, so it gets a job of its own.
+    if (!key_is_valid(key) && !submit_keys(dump))
+        return false;
     buf_append_counted(&dump->keys, key);
-    return ++dump->key_count < dump->keys_per_job || submit_keys(dump);
+    return (++dump->key_count < dump->keys_per_job && key_is_valid(key)) || submit_keys(dump);
 }
 
 // Runs `work` on all keys of the keyspace that start with --prefix.
@@ -123,18 +110,8 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         members_put_number(object, "keys", dump->done);
         if (dump->may_be_stale)
             members_put(object, "converged", json_false());
-        if (dump->skipped > 0) {
-            members_put_number(object, "skipped", dump->skipped);
-            members_put(object, "omissions", json_incref(dump->omissions));
-        }
         output_json(object);
     } else {
-        omissions_print(dump->omissions, "not exported");
-        if (dump->skipped > 0)
-            fprintf(stderr,
-                    "brusio: warning: skipped %" PRIu64
-                    " key%s; 'brusio backup' saves keys of every type and length\n",
-                    dump->skipped, dump->skipped == 1 ? "" : "s");
         if (dump->may_be_stale)
             fprintf(stderr,
                     "brusio: warning: could not confirm that all members agree on this keyspace; "
@@ -147,19 +124,27 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
 
 // --- export
 
-static enum err write_entry(struct dump *dump, struct snapshot_entry *entry, struct errmsg *detail)
+static enum err malformed(struct errmsg *detail)
 {
-    if (entry->type != VALUE_STRING) {
-        skip_key(dump, entry->key, "the value is not a string");
-        return ERR_OK;
-    }
+    return errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
+}
+
+static enum err write_entry(struct dump *dump, struct snapshot_entry entry, struct errmsg *detail)
+{
     // Cap the expiry time. Redis clients can set times that are too far ahead for the export
     // formats.
-    if (entry->expiry_ms > UTC_TIME_MS_MAX)
-        entry->expiry_ms = UTC_TIME_MS_MAX;
+    if (entry.expiry_ms > UTC_TIME_MS_MAX)
+        entry.expiry_ms = UTC_TIME_MS_MAX;
     buf_clear(&dump->text);
-    dump->format->write(&dump->text, entry);
-    dump->done++;
+    if (entry.type == VALUE_STRING) {
+        dump->format->write(&dump->text, &entry);
+    } else {
+        element_decoder_open(&dump->decoder, &entry);
+        dump->format->write_chunk(&dump->text, &entry, &dump->decoder);
+        if (dump->decoder.in.failed)
+            return malformed(detail);
+    }
+    dump->done += snapshot_entry_chunk(&entry).is_last;
     if (fwrite(dump->text.bytes, 1, dump->text.length, dump->file) == dump->text.length)
         return ERR_OK;
     return errmsg_set(detail, ERR_IO, "cannot write %.300s: %s", dump->session->words[0],
@@ -173,9 +158,67 @@ static enum err write_entries(struct dump *dump, struct slice entries, struct er
     enum err error = ERR_OK;
     pthread_mutex_lock(&dump->mutex);
     while (error == ERR_OK && snapshot_entry_next(&in, &entry))
-        error = write_entry(dump, &entry, detail);
+        error = write_entry(dump, entry, detail);
     pthread_mutex_unlock(&dump->mutex);
-    return in.failed ? errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values") : error;
+    return in.failed ? malformed(detail) : error;
+}
+
+static const char *name_of(struct slice key)
+{
+    return key.length > 0 ? (const char *)key.bytes : "";
+}
+
+// Exports a key of any type and length. Unless `is_alone`, a key of several pages is postponed.
+static enum err export_pages(struct dump *dump, struct client *client, struct slice key,
+                             bool is_alone, struct errmsg *detail)
+{
+    struct buf cursor;
+    struct buf entries;
+    enum err error;
+    buf_init(&cursor, ANSWER_BYTES_MAX);
+    buf_init(&entries, ANSWER_BYTES_MAX);
+    do {
+        buf_clear(&entries);
+        error = values_read_page(client, session_keyspace(dump->session), key, &cursor, &entries,
+                                 detail);
+        if (error == ERR_OK && (is_alone || cursor.length == 0))
+            error = write_entries(dump, buf_slice(&entries), detail);
+    } while (error == ERR_OK && is_alone && cursor.length > 0);
+    if (error == ERR_OK && cursor.length > 0) {
+        pthread_mutex_lock(&dump->mutex);
+        CHECK(json_object_setn_new_nocheck(dump->large, name_of(key), key.length, json_true()) ==
+              0);
+        pthread_mutex_unlock(&dump->mutex);
+    }
+    buf_release(&entries);
+    buf_release(&cursor);
+    return error;
+}
+
+// Advances `keys` until `key` is the next one.
+static void skip_to(struct cursor *keys, struct slice key)
+{
+    struct cursor next = *keys;
+    while (cursor_left(&next) > 0 && !slice_equal(cursor_counted(&next), key))
+        *keys = next;
+}
+
+// Exports the entries that values_read returned for `keys`. After an error, `keys` starts with the
+// key that failed.
+static enum err export_values(struct dump *dump, struct client *client, struct slice entries,
+                              struct cursor *keys, struct errmsg *detail)
+{
+    struct cursor in = cursor_of(entries);
+    struct snapshot_entry entry;
+    enum err error = ERR_OK;
+    for (const uint8_t *start = in.next; error == ERR_OK && snapshot_entry_next(&in, &entry);
+         start = in.next) {
+        skip_to(keys, entry.key);
+        error = entry.type == VALUE_STRING
+                    ? write_entries(dump, slice_of(start, (size_t)(in.next - start)), detail)
+                    : export_pages(dump, client, entry.key, false, detail);
+    }
+    return in.failed ? malformed(detail) : error;
 }
 
 static enum err export_keys(void *context, struct client *client, const struct worker_job *job,
@@ -183,21 +226,79 @@ static enum err export_keys(void *context, struct client *client, const struct w
 {
     struct dump *dump = context;
     struct cursor keys = remaining_keys(job);
+    struct cursor unread = keys;
     struct buf entries;
     bool has_route = true;
     enum err error = ERR_OK;
-    buf_init(&entries, SIZE_MAX);
     // Read from the node that listed the keys: in an optimistic keyspace, other nodes may not have
     // them yet.
     client->current = job->number;
-    while (error == ERR_OK && cursor_left(&keys) > 0) {
-        error = values_read(client, session_keyspace(dump->session), &keys, &has_route, &entries,
+    struct slice first = cursor_counted(&unread);
+    if (!key_is_valid(first))
+        return export_pages(dump, client, first, false, detail);
+    buf_init(&entries, SIZE_MAX);
+    for (unread = keys; error == ERR_OK && cursor_left(&unread) > 0; buf_release(&entries)) {
+        keys = unread;
+        error = values_read(client, session_keyspace(dump->session), &unread, &has_route, &entries,
                             detail);
         if (error == ERR_OK)
-            error = write_entries(dump, buf_slice(&entries), detail);
-        buf_release(&entries);
+            error = export_values(dump, client, buf_slice(&entries), &keys, detail);
     }
     memcpy(job->value.bytes, &keys, sizeof keys);
+    return error;
+}
+
+static enum err write_if_large(void *context, size_t keyspace, const struct snapshot_entry *entry,
+                               uint64_t left, struct errmsg *detail)
+{
+    struct dump *dump = context;
+    (void)keyspace;
+    (void)left;
+    bool is_large = json_object_getn(dump->large, name_of(entry->key), entry->key.length) != NULL;
+    return is_large ? write_entry(dump, *entry, detail) : ERR_OK;
+}
+
+static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
+{
+    for (void *at = json_object_iter(dump->large); at != NULL;
+         at = json_object_iter_next(dump->large, at)) {
+        struct slice key = slice_of(json_object_iter_key(at), json_object_iter_key_len(at));
+        enum err error = export_pages(dump, &dump->session->client, key, true, detail);
+        if (error == ERR_MISMATCH)
+            return errmsg_set(detail, ERR_RETRY,
+                              "the large collection \"%.*s\" changed during the export; stop its "
+                              "writers, or use a token that has the role admin and no scope",
+                              (int)utf8_prefix(key, SHOWN_KEY_BYTES), name_of(key));
+        if (error != ERR_OK)
+            return error;
+    }
+    return ERR_OK;
+}
+
+// A snapshot shows one version of a large collection even while it is written. A token that may not
+// take snapshots reads the collection in pages instead.
+static enum err export_large(struct dump *dump, struct errmsg *detail)
+{
+    const char *keyspace = session_keyspace(dump->session);
+    struct cut *cut = NULL;
+    if (cut_begin(dump->session, &keyspace, 1, &cut, detail) != ERR_OK)
+        return export_large_by_pages(dump, detail);
+    enum err error = cut_read(cut, write_if_large, dump, detail);
+    cut_end(cut);
+    return error;
+}
+
+static enum err export_all(struct dump *dump, struct errmsg *detail)
+{
+    buf_init(&dump->text, SIZE_MAX);
+    element_decoder_init(&dump->decoder);
+    dump->large = json_object();
+    enum err error = work_on_keys(dump, export_keys, detail);
+    if (error == ERR_OK && json_object_size(dump->large) > 0)
+        error = export_large(dump, detail);
+    json_decref(dump->large);
+    element_decoder_release(&dump->decoder);
+    buf_release(&dump->text);
     return error;
 }
 
@@ -232,19 +333,14 @@ enum exit_code export_command(struct session *session)
     if (part_file_is_stdout(path) && session->output.json)
         return session_usage(session, "an export to standard output is JSON already; omit --json");
     interrupt_init();
-    dump.omissions = json_array();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {
         dump.may_be_stale = !await_convergence(session);
         dump.file = file.stream;
         fputs(dump.format->header, dump.file); // part_file_end reports a failure
-        buf_init(&dump.text, SIZE_MAX);
-        error = part_file_end(&file, work_on_keys(&dump, export_keys, &detail), &detail);
-        buf_release(&dump.text);
+        error = part_file_end(&file, export_all(&dump, &detail), &detail);
     }
-    enum exit_code code = finish(&dump, "exported", error, &detail);
-    json_decref(dump.omissions);
-    return code;
+    return finish(&dump, "exported", error, &detail);
 }
 
 // --- delete

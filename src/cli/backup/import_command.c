@@ -39,6 +39,8 @@ struct import {
     bool is_snapshot;      // the input is an RDB file
     int64_t only_database; // the database in a Redis URL, or -1
     struct import_databases databases;
+    // An expired entry for the file's first collection, empty key or long key; see check_keyspace.
+    struct buf probe;
 
     struct key_reader reader; // reinitialized for each pass
     struct progress progress;
@@ -126,6 +128,18 @@ static enum err read_input(struct import *import)
 
 // --- the first pass
 
+static enum err note_special_key(struct import *import, const struct snapshot_entry *entry)
+{
+    const struct snapshot_entry probe = {.type = entry->type, .expiry_ms = 1, .key = entry->key};
+    if (import->probe.length == 0)
+        snapshot_entry_append(&import->probe, &probe);
+    if (!import->if_absent)
+        return ERR_OK;
+    return errmsg_set(&import->reader.problem, ERR_INVALID,
+                      "--if-absent supports only strings whose keys have 1 to %u bytes",
+                      KEY_BYTES_MAX);
+}
+
 static enum err note_key(void *context, struct key_reader *reader,
                          const struct snapshot_entry *entry)
 {
@@ -135,6 +149,10 @@ static enum err note_key(void *context, struct key_reader *reader,
             import->only_database < 0 || import->only_database == entry->keyspace;
         return ERR_OK;
     }
+    bool is_special = entry->type != VALUE_STRING || !key_is_valid(entry->key);
+    enum err error = is_special ? note_special_key(import, entry) : ERR_OK;
+    if (error != ERR_OK || !snapshot_entry_chunk(entry).is_last)
+        return error;
     if (repeated_keys_add(&import->repeated, entry->key, reader->entry_count) == ERR_OK)
         return ERR_OK;
     return errmsg_set(&reader->problem, ERR_FULL,
@@ -235,7 +253,8 @@ static enum err import_entry(void *context, struct key_reader *reader,
     progress_step(&import->progress, import->bytes > read ? import->bytes - read : 0);
     if (!import->is_snapshot &&
         repeated_keys_is_replaced(&import->repeated, entry->key, reader->entry_count))
-        key_reader_warn(reader, KEY_WARNING_REPEATED);
+        key_report_add(&reader->report, KEY_WARNING_REPEATED, reader->line,
+                       snapshot_entry_chunk(entry).is_last);
     else if (interrupt_seen() || !submit(import, entry))
         return errmsg_set(&reader->problem, ERR_TIMEOUT, "interrupted");
     return ERR_OK;
@@ -360,13 +379,12 @@ static enum exit_code print_report(struct import *import)
     return session_finish(import->session);
 }
 
-// An empty batch of keys writes nothing, but fails if the keyspace is missing or the API token
-// cannot write.
-static enum err check_keyspace(struct session *session, struct errmsg *detail)
+// Sends a batch that is empty or has expired. It writes nothing, but fails if the keyspace is
+// missing, if the API token cannot write, or if the keyspace does not support such an entry.
+static enum err check_keyspace(struct session *session, struct slice entries, struct errmsg *detail)
 {
     uint64_t written;
-    return kv_put_many(&session->client, session_keyspace(session), slice_of_text(""), &written,
-                       detail);
+    return kv_put_many(&session->client, session_keyspace(session), entries, &written, detail);
 }
 
 enum exit_code import_command(struct session *session)
@@ -377,16 +395,20 @@ enum exit_code import_command(struct session *session)
                             .only_database = -1,
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
+    buf_init(&import.probe, SIZE_MAX);
     enum err error = open_input(&import, &detail);
     if (error == ERR_OK && import.dry_run)
-        error = check_keyspace(session, &detail);
+        error = check_keyspace(session, slice_of_text(""), &detail);
     if (error == ERR_OK)
         error = check_file(&import, &detail);
+    if (error == ERR_OK && import.probe.length > 0)
+        error = check_keyspace(session, buf_slice(&import.probe), &detail);
     if (error == ERR_OK && import.is_snapshot)
         error = import_databases_prepare(&import.databases, session, &detail);
     if (error == ERR_OK)
         error = write_file(&import, &detail);
     repeated_keys_release(&import.repeated);
+    buf_release(&import.probe);
     if (import.copy != NULL)
         fclose(import.copy);
     if (import.file != NULL && import.file != stdin)

@@ -77,3 +77,37 @@ enum err values_read(struct client *client, const char *keyspace, struct cursor 
     *has_route = error != ERR_NOT_FOUND;
     return *has_route ? error : read_one(client, keyspace, keys, entries, detail);
 }
+
+enum err values_read_page(struct client *client, const char *keyspace, struct slice key,
+                          struct buf *cursor, struct buf *entries, struct errmsg *detail)
+{
+    struct buf path;
+    struct buf body;
+    struct answer answer;
+    buf_init(&path, SIZE_MAX);
+    buf_append_slice(&path, slice_of_text("/v1/values/"));
+    percent_append(&path, slice_of_text(keyspace));
+    buf_append_u8(&path, 0);
+    buf_init(&body, SIZE_MAX);
+    buf_append_counted(&body, key);
+    buf_append_slice(&body, buf_slice(cursor));
+    answer_init(&answer);
+    struct request request = {.method = METHOD_POST,
+                              .path = (const char *)path.bytes,
+                              .body = buf_slice(&body),
+                              .content_type = "application/octet-stream"};
+    enum err error = client_ask(client, &request, &answer, detail);
+    if (error == ERR_OK) {
+        struct cursor in = cursor_of(buf_slice(&answer.body));
+        buf_clear(cursor);
+        buf_append_slice(cursor, cursor_counted(&in));
+        buf_append_slice(entries, cursor_bytes(&in, cursor_left(&in)));
+        if (in.failed)
+            error = errmsg_set(detail, ERR_CORRUPT, "the server sent malformed values");
+    }
+    answer_release(&answer);
+    buf_release(&body);
+    buf_release(&path);
+    // The request changes nothing, so it can be repeated if its reply was lost.
+    return error == ERR_UNKNOWN ? ERR_RETRY : error;
+}

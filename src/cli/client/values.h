@@ -1,4 +1,4 @@
-// Reads the values of many keys per request, through GET /v1/values.
+// Reads keys through /v1/values, as the entries of a backup (model/snapshot_entry.h).
 #ifndef BRUSIO_CLI_CLIENT_VALUES_H
 #define BRUSIO_CLI_CLIENT_VALUES_H
 
@@ -9,12 +9,19 @@ enum { VALUES_KEYS_MAX = 128 };
 
 // Reads the values of one or more keys from the front of `keys`, and advances `keys` past them. The
 // keys are encoded by buf_append_counted. `entries` must be empty, and receives one entry (see
-// snapshot_entry_append) for each key that exists. After an error, `keys` and `entries` are
-// unchanged.
+// snapshot_entry_append) for each key that exists; that of a collection has no value. After an
+// error, `keys` and `entries` are unchanged.
 //
 // Older servers lack /v1/values. The caller initializes `*has_route` to true. After a 404 reply it
 // becomes false, and each call then reads a single key.
 WARN_UNUSED enum err values_read(struct client *client, const char *keyspace, struct cursor *keys,
                                  bool *has_route, struct buf *entries, struct errmsg *detail);
+
+// Reads one page of a key of any type and length in a strong keyspace, and appends its entries to
+// `entries`. `cursor` is empty for the first page, and is empty again after the last. Returns
+// ERR_MISMATCH if the key has changed since the first page.
+WARN_UNUSED enum err values_read_page(struct client *client, const char *keyspace, struct slice key,
+                                      struct buf *cursor, struct buf *entries,
+                                      struct errmsg *detail);
 
 #endif

@@ -4,12 +4,16 @@
 // encoding and expires. If the key or the value is not text, both are written in Base64 and the
 // encoding column is "base64". A table with those four columns is treated as a Brusio export. The
 // reader removes spreadsheet formula guards (leading apostrophes, base/csv.h) only from exports.
+//
+// In a row of a collection, the value is a JSON array (element_json.h) and the encoding is the
+// type. The word "base64" follows if the key is in Base64, and "more" if the next row continues it.
 #include "cli/keyfile/key_format.h"
 
 #include "base/base64.h"
 #include "base/csv.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
+#include "cli/keyfile/element_json.h"
 
 struct table {
     struct key_reader *reader;
@@ -58,7 +62,7 @@ static void describe_columns(struct table *table, const size_t columns[])
         field->name = charset_trim(table->header.cells[i]);
         field->role = key_role_of(field->name);
         table->is_padded |=
-            field->role != KEY_ROLE_NONE && has_spaces_around(table->header.cells[i]);
+            field->role <= KEY_ROLE_TTL_MS && has_spaces_around(table->header.cells[i]);
         if (field->role <= KEY_ROLE_VALUE_BASE64)
             table->required_cells = i + 1;
         if (field->name.length == 0) {
@@ -270,17 +274,44 @@ static void append_base64_cell(struct buf *out, struct slice bytes)
     buf_release(&text);
 }
 
+// The empty key is marked as Base64, which distinguishes it from a blank cell.
+static bool is_plain_key(struct slice key)
+{
+    return key.length > 0 && is_text(key);
+}
+
+static void end_row(struct buf *out, uint64_t expiry_ms)
+{
+    if (expiry_ms != 0)
+        utc_time_append(out, expiry_ms);
+    buf_append_slice(out, slice_of_text("\r\n"));
+}
+
 static void write_row(struct buf *out, const struct snapshot_entry *entry, char separator)
 {
-    bool plain = is_text(entry->key) && is_text(entry->value);
+    bool plain = is_plain_key(entry->key) && is_text(entry->value);
     void (*append_cell)(struct buf *, struct slice) = plain ? csv_append : append_base64_cell;
     append_cell(out, entry->key);
     buf_append_u8(out, (uint8_t)separator);
     append_cell(out, entry->value);
     buf_append_format(out, "%c%s%c", separator, plain ? "" : "base64", separator);
-    if (entry->expiry_ms != 0)
-        utc_time_append(out, entry->expiry_ms);
-    buf_append_slice(out, slice_of_text("\r\n"));
+    end_row(out, entry->expiry_ms);
+}
+
+static void write_chunk(struct buf *out, const struct snapshot_entry *entry,
+                        struct element_decoder *decoder, char separator)
+{
+    bool plain = is_plain_key(entry->key);
+    struct buf items;
+    buf_init(&items, SIZE_MAX);
+    element_json_write(&items, decoder);
+    (plain ? csv_append : append_base64_cell)(out, entry->key);
+    buf_append_u8(out, (uint8_t)separator);
+    csv_append(out, buf_slice(&items));
+    buf_append_format(out, "%c%s%s%s%c", separator, value_type_name(entry->type),
+                      plain ? "" : " base64", decoder->header.is_last ? "" : " more", separator);
+    end_row(out, entry->expiry_ms);
+    buf_release(&items);
 }
 
 static void write_csv(struct buf *out, const struct snapshot_entry *entry)
@@ -293,14 +324,28 @@ static void write_tsv(struct buf *out, const struct snapshot_entry *entry)
     write_row(out, entry, '\t');
 }
 
+static void write_csv_chunk(struct buf *out, const struct snapshot_entry *entry,
+                            struct element_decoder *decoder)
+{
+    write_chunk(out, entry, decoder, ',');
+}
+
+static void write_tsv_chunk(struct buf *out, const struct snapshot_entry *entry,
+                            struct element_decoder *decoder)
+{
+    write_chunk(out, entry, decoder, '\t');
+}
+
 const struct key_format key_format_csv = {.extension = ".csv",
                                           .header = "key,value,encoding,expires\r\n",
                                           .recognizes = recognizes,
                                           .read = read_table,
-                                          .write = write_csv};
+                                          .write = write_csv,
+                                          .write_chunk = write_csv_chunk};
 
 const struct key_format key_format_tsv = {.extension = ".tsv",
                                           .header = "key\tvalue\tencoding\texpires\r\n",
                                           .recognizes = recognizes,
                                           .read = read_table,
-                                          .write = write_tsv};
+                                          .write = write_tsv,
+                                          .write_chunk = write_tsv_chunk};

@@ -1,7 +1,8 @@
 // Keys in JSON: a sequence or an array of objects such as {"key":"a","value":"1"}.
 //
 // Brusio writes one object per line, with "key_base64" or "value_base64" for bytes that are not
-// UTF-8. Two other programs are recognized by their fields:
+// UTF-8. A collection is one or more objects with "type" and "items" (element_json.h), and all but
+// the last have "more". Two other programs are recognized by their fields:
 //
 //   consul kv export      [{"key":"a","flags":0,"value":BASE64}]
 //   etcdctl get -w json   {"header":{...},"kvs":[{"key":BASE64,"mod_revision":2,"value":BASE64}]}
@@ -10,6 +11,7 @@
 #include "base/check.h"
 #include "base/csv.h"
 #include "base/text.h"
+#include "cli/keyfile/element_json.h"
 #include "cli/keyfile/json_tokens.h"
 #include "cli/util/output.h"
 #include "json/members.h"
@@ -241,19 +243,49 @@ static enum err read_json(struct key_reader *reader)
 
 // --- writing
 
-static void write_line(struct buf *out, const struct snapshot_entry *entry)
+static json_t *begin_object(struct slice key)
 {
     json_t *object = json_object();
-    output_json_bytes(object, "key", entry->key);
+    if (key.length > 0)
+        output_json_bytes(object, "key", key);
+    else
+        members_put(object, "key_base64", json_string(""));
+    return object;
+}
+
+static void put_expiry(json_t *object, uint64_t expiry_ms)
+{
+    if (expiry_ms != 0)
+        members_put(object, "expires", members_new_time(expiry_ms));
+}
+
+static void write_line(struct buf *out, const struct snapshot_entry *entry)
+{
+    json_t *object = begin_object(entry->key);
     output_json_bytes(object, "value", entry->value);
-    if (entry->expiry_ms != 0)
-        members_put(object, "expires", members_new_time(entry->expiry_ms));
+    put_expiry(object, entry->expiry_ms);
     members_write(out, object);
     buf_append_u8(out, '\n');
+}
+
+static void write_chunk(struct buf *out, const struct snapshot_entry *entry,
+                        struct element_decoder *decoder)
+{
+    json_t *object = begin_object(entry->key);
+    members_put(object, "type", json_string(value_type_name(entry->type)));
+    put_expiry(object, entry->expiry_ms);
+    if (!decoder->header.is_last)
+        members_put(object, "more", json_true());
+    members_write(out, object);
+    out->length--; // the closing brace
+    buf_append_slice(out, slice_of_text(",\"items\":"));
+    element_json_write(out, decoder);
+    buf_append_slice(out, slice_of_text("}\n"));
 }
 
 const struct key_format key_format_json = {.extension = ".jsonl",
                                            .header = "",
                                            .recognizes = recognizes,
                                            .read = read_json,
-                                           .write = write_line};
+                                           .write = write_line,
+                                           .write_chunk = write_chunk};

@@ -1,25 +1,26 @@
 // Keys as Redis commands, the input of `redis-cli --pipe`.
 //
 // A command is either a RESP array of bulk strings or an inline command: one line of words, with
-// the quoting of redis-cli. Only commands that set one string unconditionally can be imported.
+// the quoting of redis-cli. Only commands that replace a whole key can be imported: those that set
+// a string unconditionally, and the series of element_commands.h.
 #include "cli/keyfile/key_format.h"
 
 #include "base/csv.h"
 #include "base/integer.h"
 #include "base/text.h"
+#include "cli/keyfile/element_commands.h"
 
 enum {
-    WORDS_MAX = 5,
     COUNT_LINE_BYTES_MAX = 16,
     LINE_BYTES_MAX = 33 << 20, // enough for the largest value with every byte written as \xFF
-    COMMAND_BYTES_MAX = VALUE_BYTES_MAX + 4096,
+    COMMAND_BYTES_MAX = CHUNK_BYTES_MAX + LONG_KEY_BYTES_MAX + 4096,
 };
 
 struct parser {
     struct key_reader *reader;
-    uint64_t line;   // the line number of the next unread byte
-    struct buf text; // the words of the current command
-    size_t ends[WORDS_MAX];
+    uint64_t line;      // the line number of the next unread byte
+    struct buf word;    // the word of an inline command that is being read
+    struct buf command; // the length-prefixed words of the current command
     size_t count;
 };
 
@@ -28,7 +29,8 @@ static bool recognizes(struct slice start)
     start = charset_trim(start);
     return (start.length > 1 && start.bytes[0] == '*' && text_is_digit(start.bytes[1])) ||
            text_begins(start, "set ") || text_begins(start, "setex ") ||
-           text_begins(start, "psetex ") || text_begins(start, "select 0");
+           text_begins(start, "psetex ") || text_begins(start, "del ") ||
+           text_begins(start, "select 0");
 }
 
 static void consume(struct parser *parser, struct slice bytes)
@@ -40,25 +42,25 @@ static void consume(struct parser *parser, struct slice bytes)
 
 static enum err unsupported(struct parser *parser)
 {
-    return errmsg_set(&parser->reader->problem, ERR_INVALID,
-                      "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX and PSETEX can be "
-                      "imported; send other commands to a Redis port with 'redis-cli --pipe'");
+    return errmsg_set(
+        &parser->reader->problem, ERR_INVALID,
+        "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX, PSETEX and collections as "
+        "'export' writes them can be imported; send other commands to a Redis port with 'redis-cli --pipe'");
 }
 
 static enum err too_large(struct parser *parser)
 {
     return errmsg_set(
         &parser->reader->problem, ERR_TOO_LARGE,
-        "the command is too long; a key has 1 to %u bytes, and a value at most %u MiB",
-        KEY_BYTES_MAX, VALUE_BYTES_MAX >> 20);
+        "the command is too long; a key has at most %u KiB, and a value at most %u MiB",
+        LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20);
 }
 
-static enum err end_word(struct parser *parser)
+static enum err add_word(struct parser *parser, struct slice word)
 {
-    if (parser->count == WORDS_MAX)
-        return unsupported(parser);
-    parser->ends[parser->count++] = parser->text.length;
-    return parser->text.overflown ? too_large(parser) : ERR_OK;
+    parser->count++;
+    buf_append_counted(&parser->command, word);
+    return parser->command.overflown ? too_large(parser) : ERR_OK;
 }
 
 // --- RESP arrays
@@ -104,9 +106,9 @@ static enum err read_bulk_string(struct parser *parser)
     if (text.length < length + line_end.length ||
         !slice_equal(slice_of(text.bytes + length, line_end.length), line_end))
         return malformed(parser);
-    buf_append(&parser->text, text.bytes, length);
+    enum err error = add_word(parser, slice_of(text.bytes, length));
     consume(parser, slice_of(text.bytes, length + line_end.length));
-    return end_word(parser);
+    return error;
 }
 
 static enum err read_array(struct parser *parser)
@@ -183,10 +185,11 @@ static enum err read_inline(struct parser *parser)
     if (is_comment)
         key_reader_warn(parser->reader, KEY_WARNING_NOT_DATA);
     while (error == ERR_OK && !is_comment && cursor_left(&in) > 0) {
+        buf_clear(&parser->word);
         if (at_space(&in))
             in.next++;
-        else if (take_word(&in, &parser->text))
-            error = end_word(parser);
+        else if (take_word(&in, &parser->word))
+            error = add_word(parser, buf_slice(&parser->word));
         else
             error = errmsg_set(&parser->reader->problem, ERR_INVALID,
                                "a quote is not closed, or text follows the closing quote");
@@ -199,9 +202,10 @@ static enum err read_inline(struct parser *parser)
 
 static struct slice word_at(const struct parser *parser, size_t index)
 {
-    size_t from = index > 0 ? parser->ends[index - 1] : 0;
-    size_t length = parser->ends[index] - from;
-    return slice_of(length > 0 ? parser->text.bytes + from : NULL, length);
+    struct cursor in = cursor_of(buf_slice(&parser->command));
+    for (size_t i = 0; i < index; i++)
+        (void)cursor_counted(&in);
+    return cursor_counted(&in);
 }
 
 // One accepted syntax of a Redis command, with the word positions of its arguments. The key is
@@ -237,8 +241,11 @@ static enum err convert_command(struct parser *parser)
                                csv_is_named(word_at(parser, 1), "0")))
         return ERR_OK;
     const struct form *form = find_form(parser);
-    if (form == NULL)
-        return unsupported(parser);
+    enum err error = form != NULL
+                         ? element_commands_finish(parser->reader)
+                         : element_commands_read(parser->reader, buf_slice(&parser->command));
+    if (error != ERR_OK || form == NULL)
+        return error == ERR_NOT_FOUND ? unsupported(parser) : error;
     int64_t time;
     if (form->time > 0 && (!integer_read(word_at(parser, form->time), &time) || time <= 0))
         return errmsg_set(&parser->reader->problem, ERR_INVALID,
@@ -255,43 +262,43 @@ static enum err read_commands(struct key_reader *reader)
 {
     struct parser parser = {.reader = reader, .line = 1};
     enum err error = ERR_OK;
-    buf_init(&parser.text, COMMAND_BYTES_MAX);
+    buf_init(&parser.word, LINE_BYTES_MAX);
+    buf_init(&parser.command, COMMAND_BYTES_MAX);
     for (struct slice next; error == ERR_OK && (next = input_peek(&reader->input, 1)).length > 0;) {
         reader->line = parser.line;
         parser.count = 0;
-        buf_clear(&parser.text);
+        buf_clear(&parser.command);
         error = next.bytes[0] == '*' ? read_array(&parser) : read_inline(&parser);
         if (error == ERR_OK)
             error = convert_command(&parser);
     }
-    buf_release(&parser.text);
-    return error;
+    buf_release(&parser.word);
+    buf_release(&parser.command);
+    return error != ERR_OK ? error : element_commands_finish(reader);
 }
 
 // --- writing
 
-static void append_bulk_string(struct buf *out, struct slice bytes)
-{
-    buf_append_format(out, "$%zu\r\n", bytes.length);
-    buf_append_slice(out, bytes);
-    buf_append_slice(out, slice_of_text("\r\n"));
-}
-
 static void write_command(struct buf *out, const struct snapshot_entry *entry)
 {
     char time[INTEGER_TEXT_BYTES_MAX];
-    buf_append_slice(out, slice_of_text(entry->expiry_ms != 0 ? "*5\r\n" : "*3\r\n"));
-    append_bulk_string(out, slice_of_text("SET"));
-    append_bulk_string(out, entry->key);
-    append_bulk_string(out, entry->value);
+    struct buf command;
+    buf_init(&command, SIZE_MAX);
+    buf_append_counted(&command, slice_of_text("SET"));
+    buf_append_counted(&command, entry->key);
+    buf_append_counted(&command, entry->value);
     if (entry->expiry_ms != 0) {
-        append_bulk_string(out, slice_of_text("PXAT"));
-        append_bulk_string(out, slice_of(time, integer_write((int64_t)entry->expiry_ms, time)));
+        buf_append_counted(&command, slice_of_text("PXAT"));
+        buf_append_counted(&command,
+                           slice_of(time, integer_write((int64_t)entry->expiry_ms, time)));
     }
+    element_commands_append(out, buf_slice(&command));
+    buf_release(&command);
 }
 
 const struct key_format key_format_resp = {.extension = ".resp",
                                            .header = "",
                                            .recognizes = recognizes,
                                            .read = read_commands,
-                                           .write = write_command};
+                                           .write = write_command,
+                                           .write_chunk = element_commands_write};

@@ -50,6 +50,9 @@ enum err key_file_read(struct key_reader *reader, const char *path)
                                        &reader->problem);
     if (error == ERR_OK)
         error = read_text(reader, path);
+    if (error == ERR_OK && reader->collection.is_open)
+        error = errmsg_set(&reader->problem, ERR_INVALID,
+                           "the file ends inside a collection: its last row is marked \"more\"");
     // The parsers see a read error as an early end of file, so report the read error instead.
     if (reader->input.error != ERR_OK) {
         reader->problem = reader->input.problem;

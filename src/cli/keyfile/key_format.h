@@ -5,6 +5,7 @@
 #ifndef BRUSIO_CLI_KEYFILE_KEY_FORMAT_H
 #define BRUSIO_CLI_KEYFILE_KEY_FORMAT_H
 
+#include "cli/keyfile/element_decoder.h"
 #include "cli/keyfile/key_reader.h"
 
 struct key_format {
@@ -19,6 +20,9 @@ struct key_format {
     enum err (*read)(struct key_reader *reader);
 
     void (*write)(struct buf *out, const struct snapshot_entry *entry);
+    // Writes one chunk of a collection. The decoder has opened `entry`.
+    void (*write_chunk)(struct buf *out, const struct snapshot_entry *entry,
+                        struct element_decoder *decoder);
 };
 
 // The number of leading bytes that are examined to recognize a file's format or to find its header

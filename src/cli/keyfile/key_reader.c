@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/utc_time.h"
 #include "base/utf8.h"
+#include "cli/keyfile/element_json.h"
 #include "model/request.h"
 
 enum { SHOWN_BYTES_MAX = 60 };
@@ -24,15 +25,27 @@ enum { SHOWN_BYTES_MAX = 60 };
 struct row {
     const struct key_field *fields[KEY_ROLE_NONE];
     enum key_origin origin;
+    bool is_base64;
+    enum value_type type;
+    bool has_more; // the next row continues the collection
 };
+
+static enum err visit_entry(void *context, const struct snapshot_entry *entry)
+{
+    struct key_reader *reader = context;
+    enum err error = reader->visit(reader->context, reader, entry);
+    reader->entry_count += snapshot_entry_chunk(entry).is_last;
+    return error;
+}
 
 void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
                      void *context)
 {
     *reader = (struct key_reader){.now_ms = now_ms, .visit = visit, .context = context};
     input_init(&reader->input, stream);
-    buf_init(&reader->key, KEY_BYTES_MAX);
+    buf_init(&reader->key, LONG_KEY_BYTES_MAX);
     buf_init(&reader->value, VALUE_BYTES_MAX);
+    element_encoder_init(&reader->collection, now_ms, visit_entry, reader, &reader->problem);
 }
 
 void key_reader_release(struct key_reader *reader)
@@ -40,6 +53,7 @@ void key_reader_release(struct key_reader *reader)
     input_release(&reader->input);
     buf_release(&reader->key);
     buf_release(&reader->value);
+    element_encoder_release(&reader->collection);
 }
 
 enum key_role key_role_of(struct slice name)
@@ -59,6 +73,9 @@ enum key_role key_role_of(struct slice name)
         {"ttl seconds", KEY_ROLE_TTL_S},
         {"ttl ms", KEY_ROLE_TTL_MS},
         {"pttl", KEY_ROLE_TTL_MS},
+        {"type", KEY_ROLE_TYPE},
+        {"items", KEY_ROLE_ITEMS},
+        {"more", KEY_ROLE_MORE},
     };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (csv_is_named(name, names[i].name))
@@ -112,43 +129,76 @@ static enum err decode(struct key_reader *reader, const struct key_field *field,
     }
     if (room->overflown || out->length > room->max)
         return errmsg_set(&reader->problem, ERR_TOO_LARGE,
-                          "the field \"%.*s\" is too long; a key has 1 to %u bytes, and a value "
+                          "the field \"%.*s\" is too long; a key has at most %u KiB, and a value "
                           "at most %u MiB",
-                          SHOWN(field->name), KEY_BYTES_MAX, VALUE_BYTES_MAX >> 20);
+                          SHOWN(field->name), LONG_KEY_BYTES_MAX >> 10, VALUE_BYTES_MAX >> 20);
     return ERR_OK;
 }
 
-static enum err take_encoding(struct key_reader *reader, struct row *row, bool *is_base64)
+// Returns VALUE_STRING unless `name` is the type of a collection.
+static enum value_type collection_type(struct slice name)
+{
+    for (uint8_t type = 0; type < VALUE_TYPE_COUNT; type++)
+        if (csv_is_named(name, value_type_name(type)))
+            return type;
+    return VALUE_STRING;
+}
+
+// Removes `suffix` from the end of `text` if it is there.
+static bool take_suffix(struct slice *text, const char *suffix)
+{
+    size_t length = strlen(suffix);
+    bool found =
+        text->length > length && memcmp(text->bytes + text->length - length, suffix, length) == 0;
+    text->length -= found ? length : 0;
+    return found;
+}
+
+// A table describes a collection in its column "encoding", as "TYPE[ base64][ more]".
+static bool parse_collection_encoding(struct row *row, struct slice text)
+{
+    row->has_more = take_suffix(&text, " more");
+    row->is_base64 = take_suffix(&text, " base64");
+    row->type = collection_type(text);
+    return row->type != VALUE_STRING;
+}
+
+static enum err take_encoding(struct key_reader *reader, struct row *row)
 {
     const struct key_field *field = take(row, KEY_ROLE_ENCODING);
     struct slice name = field != NULL ? charset_trim(field->content) : slice_of(NULL, 0);
-    *is_base64 = csv_is_named(name, "base64");
-    if (*is_base64 && row->origin != KEY_ORIGIN_BRUSIO)
+    row->is_base64 = csv_is_named(name, "base64");
+    if (row->is_base64 && row->origin != KEY_ORIGIN_BRUSIO)
         key_reader_warn(reader, KEY_WARNING_BASE64_KEY);
-    if (*is_base64 || name.length == 0 || csv_is_named(name, "utf 8") ||
-        csv_is_named(name, "utf8") || csv_is_named(name, "text"))
+    if (row->is_base64 || name.length == 0 || csv_is_named(name, "utf 8") ||
+        csv_is_named(name, "utf8") || csv_is_named(name, "text") ||
+        parse_collection_encoding(row, name))
         return ERR_OK;
     return errmsg_set(&reader->problem, ERR_INVALID,
                       "unknown encoding \"%.*s\"; use \"base64\", or leave it empty for text",
                       SHOWN(name));
 }
 
-static enum err take_key(struct key_reader *reader, struct row *row, bool is_base64,
-                         struct slice *out)
+static enum err take_key(struct key_reader *reader, struct row *row, struct slice *out)
 {
     const struct key_field *field = take_either(row, KEY_ROLE_KEY, KEY_ROLE_KEY_BASE64);
     if (field == NULL || field->type == KEY_FIELD_JSON)
         return errmsg_set(&reader->problem, ERR_INVALID,
                           "the row has no \"key\" that is a string or a number");
-    enum err error = decode(reader, field, is_base64, &reader->key, out);
-    if (error == ERR_OK && out->length == 0)
+    enum err error =
+        decode(reader, field, row->is_base64 || row->origin == KEY_ORIGIN_ETCD, &reader->key, out);
+    // An empty key is usually a blank cell, so it is accepted only as `export` writes it.
+    bool is_deliberate = field->type == KEY_FIELD_BYTES ||
+                         (field->type == KEY_FIELD_TEXT && field->role == KEY_ROLE_KEY_BASE64) ||
+                         (row->is_base64 && row->origin == KEY_ORIGIN_BRUSIO);
+    if (error == ERR_OK && out->length == 0 && !is_deliberate)
         return errmsg_set(&reader->problem, ERR_TOO_LARGE,
-                          "the key is empty; a key has 1 to %u bytes", KEY_BYTES_MAX);
+                          "the key is empty; to import the empty key, write \"key_base64\":\"\"");
     return error;
 }
 
-static enum err take_value(struct key_reader *reader, struct row *row, bool is_base64,
-                           struct slice *out, bool *is_null)
+static enum err take_value(struct key_reader *reader, struct row *row, struct slice *out,
+                           bool *is_null)
 {
     const struct key_field *field = take_either(row, KEY_ROLE_VALUE, KEY_ROLE_VALUE_BASE64);
     bool omits_empty = row->origin == KEY_ORIGIN_CONSUL || row->origin == KEY_ORIGIN_ETCD;
@@ -161,7 +211,7 @@ static enum err take_value(struct key_reader *reader, struct row *row, bool is_b
     *is_null = field->type == KEY_FIELD_NULL;
     if (field->type == KEY_FIELD_JSON)
         key_reader_warn(reader, KEY_WARNING_JSON_VALUE);
-    return decode(reader, field, is_base64, &reader->value, out);
+    return decode(reader, field, row->is_base64 || omits_empty, &reader->value, out);
 }
 
 // --- expiry
@@ -247,6 +297,58 @@ static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t
     return ERR_OK;
 }
 
+// --- collections
+
+// A JSON object describes a collection with the members "type", "items" and "more".
+static enum err take_type(struct key_reader *reader, struct row *row)
+{
+    if (row->fields[KEY_ROLE_VALUE] != NULL || row->fields[KEY_ROLE_VALUE_BASE64] != NULL ||
+        row->fields[KEY_ROLE_ITEMS] == NULL)
+        return ERR_OK;
+    const struct key_field *type = take(row, KEY_ROLE_TYPE);
+    const struct key_field *more = take(row, KEY_ROLE_MORE);
+    row->fields[KEY_ROLE_VALUE] = take(row, KEY_ROLE_ITEMS);
+    row->type = type != NULL ? collection_type(type->content) : VALUE_STRING;
+    row->has_more = more != NULL && csv_is_named(more->content, "true");
+    if (row->type != VALUE_STRING)
+        return ERR_OK;
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "a row with \"items\" needs the \"type\" list, set, zset, hash or stream");
+}
+
+static enum err check_continuation(struct key_reader *reader, const struct snapshot_entry *entry)
+{
+    const struct snapshot_entry *open = &reader->collection.chunker.entry;
+    if (!reader->collection.is_open ||
+        (entry->type == open->type && slice_equal(entry->key, open->key)))
+        return ERR_OK;
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "the previous row is marked \"more\", but this row does not continue its "
+                      "collection; keep the rows of a collection together and in order");
+}
+
+static enum err take_items(struct key_reader *reader, struct row *row, struct slice *out)
+{
+    const struct key_field *field = take(row, KEY_ROLE_VALUE);
+    *out = field != NULL ? field->content : slice_of(NULL, 0);
+    if (utf8_is_valid(*out))
+        return ERR_OK;
+    return errmsg_set(&reader->problem, ERR_INVALID,
+                      "the items are not UTF-8; save the file as UTF-8");
+}
+
+// The value of `entry` is a JSON array of elements.
+static enum err add_items(struct key_reader *reader, const struct snapshot_entry *entry,
+                          bool has_more)
+{
+    struct element_encoder *encoder = &reader->collection;
+    if (!encoder->is_open)
+        element_encoder_begin(encoder, entry->key, entry->type);
+    encoder->chunker.entry.expiry_ms = entry->expiry_ms;
+    enum err error = element_json_read(entry->value, encoder);
+    return error != ERR_OK || has_more ? error : element_encoder_finish(encoder);
+}
+
 // --- rows
 
 static void report_unused(struct key_reader *reader, const struct key_field *field)
@@ -271,24 +373,37 @@ static enum err sort_fields(struct key_reader *reader, const struct key_field *f
     return ERR_OK;
 }
 
+static enum err add_string(struct key_reader *reader, const struct snapshot_entry *entry)
+{
+    // A long key is stored with its value, after a length of up to three bytes.
+    if (key_is_valid(entry->key) || 3 + entry->key.length + entry->value.length <= VALUE_BYTES_MAX)
+        return visit_entry(reader, entry);
+    return errmsg_set(&reader->problem, ERR_TOO_LARGE,
+                      "a key of more than %u bytes and its value may together have at most %u MiB",
+                      KEY_BYTES_MAX, VALUE_BYTES_MAX >> 20);
+}
+
 enum err key_reader_row(struct key_reader *reader, const struct key_field *fields, size_t count,
                         enum key_origin origin)
 {
     struct row row = {.origin = origin};
     struct snapshot_entry entry = {0};
-    bool is_base64 = false;
     bool is_null = false;
-    bool is_etcd = origin == KEY_ORIGIN_ETCD;
-    bool is_consul = origin == KEY_ORIGIN_CONSUL;
-    if (is_etcd || is_consul)
-        key_reader_warn(reader, is_etcd ? KEY_WARNING_ETCD : KEY_WARNING_CONSUL);
+    if (origin == KEY_ORIGIN_ETCD || origin == KEY_ORIGIN_CONSUL)
+        key_reader_warn(reader, origin == KEY_ORIGIN_ETCD ? KEY_WARNING_ETCD : KEY_WARNING_CONSUL);
     enum err error = sort_fields(reader, fields, count, &row);
     if (error == ERR_OK)
-        error = take_encoding(reader, &row, &is_base64);
+        error = take_encoding(reader, &row);
     if (error == ERR_OK)
-        error = take_key(reader, &row, is_base64 || is_etcd, &entry.key);
+        error = take_type(reader, &row);
+    entry.type = (uint8_t)row.type;
     if (error == ERR_OK)
-        error = take_value(reader, &row, is_base64 || is_etcd || is_consul, &entry.value, &is_null);
+        error = take_key(reader, &row, &entry.key);
+    if (error == ERR_OK)
+        error = check_continuation(reader, &entry);
+    if (error == ERR_OK)
+        error = row.type == VALUE_STRING ? take_value(reader, &row, &entry.value, &is_null)
+                                         : take_items(reader, &row, &entry.value);
     if (error == ERR_OK)
         error = take_expiry(reader, &row, &entry.expiry_ms);
     if (error != ERR_OK)
@@ -299,7 +414,6 @@ enum err key_reader_row(struct key_reader *reader, const struct key_field *field
         key_reader_warn(reader, KEY_WARNING_NULL_VALUE);
         return ERR_OK;
     }
-    error = reader->visit(reader->context, reader, &entry);
-    reader->entry_count++;
-    return error;
+    return row.type == VALUE_STRING ? add_string(reader, &entry)
+                                    : add_items(reader, &entry, row.has_more);
 }

@@ -9,6 +9,7 @@
 #define BRUSIO_CLI_KEYFILE_KEY_READER_H
 
 #include "base/input.h"
+#include "cli/keyfile/element_encoder.h"
 #include "cli/keyfile/key_report.h"
 #include "model/snapshot_entry.h"
 
@@ -23,6 +24,10 @@ enum key_role {
     KEY_ROLE_EXPIRES_MS, // Unix time in milliseconds
     KEY_ROLE_TTL_S,
     KEY_ROLE_TTL_MS,
+    // The next three describe a collection, and are used only in a row that has no value.
+    KEY_ROLE_TYPE,
+    KEY_ROLE_ITEMS,
+    KEY_ROLE_MORE, // the next row continues the collection
     KEY_ROLE_NONE, // the field is not imported
 };
 
@@ -47,7 +52,8 @@ enum key_origin { KEY_ORIGIN_UNKNOWN, KEY_ORIGIN_BRUSIO, KEY_ORIGIN_CONSUL, KEY_
 
 struct key_reader;
 
-// Called for each entry. `entry` is valid only during the call. An error stops the reading.
+// Called for each string and for each chunk of a collection. `entry` is valid only during the call.
+// An error stops the reading.
 typedef enum err key_visit(void *context, struct key_reader *reader,
                            const struct snapshot_entry *entry);
 
@@ -58,14 +64,15 @@ struct key_reader {
     void *context;
 
     uint64_t line;        // where the current row starts; 0 for a problem with the whole file
-    uint64_t entry_count; // entries visited before the current one
+    uint64_t entry_count; // keys visited before the current one
     struct key_report report;
     struct errmsg problem;
     struct buf key; // holds the current key if it was decoded from Base64
     struct buf value;
+    struct element_encoder collection; // passes its chunks to `visit`
 };
 
-// Borrows `stream` and `context` until key_reader_release.
+// Borrows `stream` and `context` until key_reader_release. The address of `reader` must not change.
 void key_reader_init(struct key_reader *reader, FILE *stream, uint64_t now_ms, key_visit *visit,
                      void *context);
 void key_reader_release(struct key_reader *reader);
@@ -76,7 +83,7 @@ enum key_role key_role_of(struct slice name);
 // Records a warning about the current row.
 void key_reader_warn(struct key_reader *reader, enum key_warning_kind kind);
 
-// Converts a row to a key-value entry and passes the entry to the reader's visitor. Returns
+// Converts a row to a string or to a part of a collection, for the reader's visitor. Returns
 // ERR_INVALID or ERR_TOO_LARGE with `problem` set, or the visitor's error.
 WARN_UNUSED enum err key_reader_row(struct key_reader *reader, const struct key_field *fields,
                                     size_t count, enum key_origin origin);

@@ -22,23 +22,15 @@ enum opcode {
 
 enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5 };
 
-// Members arrive in no useful order, so each may change a different page. These limits keep the
-// changes of one chunk well within a transaction's size.
-enum { CHUNK_ITEMS = 1024, CHUNK_BYTES = 256 << 10 };
-
 struct parser {
     struct key_reader *reader;
     struct rdb_reader rdb;
     uint64_t opcode;
     bool has_problem; // reader->problem describes the error
 
-    struct snapshot_entry entry; // the current key
     struct buf key;
     struct rdb_value value;
-    struct buf items; // of the next chunk
-    uint64_t position;
-    uint64_t item_count;
-    struct buf chunk;
+    struct chunker chunker; // its entry describes the current key
 };
 
 // Returns the version in a header such as "REDIS0011" or "VALKEY080", or 0 for any other bytes.
@@ -70,47 +62,29 @@ static void refuse(struct parser *parser, const char *problem)
 
 // --- keys
 
-static enum err visit(struct parser *parser, struct slice value)
+static enum err visit(void *context, const struct snapshot_entry *entry)
 {
+    struct parser *parser = context;
     struct key_reader *reader = parser->reader;
-    parser->entry.type = (uint8_t)parser->value.type;
-    parser->entry.value = value;
     reader->input.bytes_read = parser->rdb.offset;
-    enum err error = reader->visit(reader->context, reader, &parser->entry);
+    enum err error = reader->visit(reader->context, reader, entry);
     parser->has_problem = error != ERR_OK;
-    reader->entry_count++;
+    reader->entry_count += snapshot_entry_chunk(entry).is_last;
     return error;
-}
-
-static enum err visit_chunk(struct parser *parser, bool is_last)
-{
-    buf_clear(&parser->chunk);
-    chunk_append_header(&parser->chunk, &(struct chunk_header){.is_last = is_last,
-                                                               .position = parser->position,
-                                                               .series = parser->reader->now_ms});
-    buf_append_slice(&parser->chunk, buf_slice(&parser->items));
-    buf_clear(&parser->items);
-    parser->position += parser->item_count;
-    parser->item_count = 0;
-    return visit(parser, buf_slice(&parser->chunk));
 }
 
 static enum err take_item(void *context, const struct chunk_item *item)
 {
     struct parser *parser = context;
-    if (parser->value.type == VALUE_STRING)
-        return visit(parser, item->value);
-    bool is_full = parser->item_count == CHUNK_ITEMS ||
-                   parser->items.length + item->key.length + item->value.length > CHUNK_BYTES;
-    enum err error = is_full && parser->item_count > 0 ? visit_chunk(parser, false) : ERR_OK;
-    chunk_append_item(&parser->items, item);
-    parser->item_count++;
-    return error;
+    struct snapshot_entry *entry = &parser->chunker.entry;
+    entry->type = (uint8_t)parser->value.type;
+    entry->value = item->value;
+    return entry->type == VALUE_STRING ? visit(parser, entry) : chunker_add(&parser->chunker, item);
 }
 
 static void warn_of_key(struct parser *parser, enum key_warning_kind kind)
 {
-    key_report_key(&parser->reader->report, kind, parser->entry.key);
+    key_report_key(&parser->reader->report, kind, parser->chunker.entry.key);
 }
 
 static void finish_key(struct parser *parser)
@@ -127,21 +101,20 @@ static void finish_key(struct parser *parser)
     } else if (value->type != VALUE_STRING) {
         if (value->has_field_ttls)
             warn_of_key(parser, KEY_WARNING_FIELD_TTL);
-        rdb_fail(&parser->rdb, visit_chunk(parser, true));
+        rdb_fail(&parser->rdb, chunker_finish(&parser->chunker));
     }
 }
 
 static void read_key(struct parser *parser)
 {
     rdb_read_string(&parser->rdb, &parser->key);
-    parser->entry.key = buf_slice(&parser->key);
+    parser->chunker.entry.key = buf_slice(&parser->key);
     parser->value.visit = parser->key.overflown ? NULL : take_item;
-    parser->position = parser->item_count = 0;
-    buf_clear(&parser->items);
+    chunker_begin(&parser->chunker);
     rdb_value_read(&parser->rdb, parser->opcode, &parser->value);
     if (parser->rdb.error == ERR_OK)
         finish_key(parser);
-    parser->entry.expiry_ms = 0;
+    parser->chunker.entry.expiry_ms = 0;
 }
 
 // --- the other records
@@ -149,15 +122,15 @@ static void read_key(struct parser *parser)
 static void set_expiry(struct parser *parser, uint64_t time_ms)
 {
     // An `expiry_ms` of 0 means that the key never expires.
-    parser->entry.expiry_ms = (int64_t)time_ms <= 0             ? 1
-                              : time_ms > REQUEST_EXPIRY_MS_MAX ? REQUEST_EXPIRY_MS_MAX
-                                                                : time_ms;
+    parser->chunker.entry.expiry_ms = (int64_t)time_ms <= 0             ? 1
+                                      : time_ms > REQUEST_EXPIRY_MS_MAX ? REQUEST_EXPIRY_MS_MAX
+                                                                        : time_ms;
 }
 
 static void select_database(struct parser *parser, uint64_t number)
 {
     if (number < RDB_DATABASES_MAX)
-        parser->entry.keyspace = (uint32_t)number;
+        parser->chunker.entry.keyspace = (uint32_t)number;
     else
         refuse(parser, "the RDB file has a database number above 1023, which is the limit");
 }
@@ -250,8 +223,7 @@ enum err rdb_file_read(struct key_reader *reader)
 {
     struct parser parser = {.reader = reader, .value.context = &parser};
     buf_init(&parser.key, LONG_KEY_BYTES_MAX);
-    buf_init(&parser.items, CHUNK_BYTES_MAX);
-    buf_init(&parser.chunk, CHUNK_BYTES_MAX);
+    chunker_init(&parser.chunker, reader->now_ms, visit, &parser);
     reader->report.is_of_snapshot = true;
     rdb_reader_init(&parser.rdb, reader->input, reader->now_ms);
     parser.rdb.version = version_of(rdb_read_bytes(&parser.rdb, HEADER_BYTES));
@@ -261,7 +233,6 @@ enum err rdb_file_read(struct key_reader *reader)
     }
     reader->input = parser.rdb.input;
     buf_release(&parser.key);
-    buf_release(&parser.items);
-    buf_release(&parser.chunk);
+    chunker_release(&parser.chunker);
     return describe_error(&parser);
 }

@@ -32,13 +32,13 @@ enum call_origin {
 
 // The results of a transaction other than its writes and its replies.
 struct call_effects {
-    struct buf messages;  // the length-prefixed channel and text of each message to publish
-    bool is_blocked;      // set by call_block
-    uint64_t timeout_ms;  // of the blocked command; 0 means no timeout
-    struct buf retry;     // the encoded command of call_block_as; empty if there is none
-    uint64_t script_us;   // the time that the transaction's scripts have taken
-    bool is_stopped;      // a script has exceeded its budget
-    struct slice missing; // the attachment that the gateway must send; empty if there is none
+    struct buf messages;    // the length-prefixed channel and text of each message to publish
+    bool is_blocked;        // set by call_block
+    uint64_t timeout_ms;    // of the blocked command; 0 means no timeout
+    struct buf retry;       // the encoded command of call_block_as; empty if there is none
+    uint64_t script_us;     // the time that the transaction's scripts have taken
+    bool is_stopped;        // a script has exceeded its budget
+    struct slice missing;   // the attachment that the gateway must send; empty if there is none
     struct lookups lookups; // of the commands that have the flag READS
 };
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "core/command/collection_page.h"
 #include "core/command/conditional.h"
+#include "core/command/entry_page.h"
 #include "core/command/families.h"
 #include "core/command/load.h"
 #include "core/command/long_key.h"
@@ -24,6 +25,8 @@ static enum err run_value(void *context, struct txn *txn, const struct request *
         return conditional_run(txn, request);
     if (collection_page_is_request(request))
         return collection_page_run(txn, request);
+    if (entry_page_is_request(request))
+        return entry_page_run(txn, request);
     return runner_run(context, txn, request->value);
 }
 

@@ -6,10 +6,11 @@
 #include "model/request.h"
 
 enum run_marker {
-    MARKER_LOAD = 0,           // load.h
-    MARKER_LONG_KEY = 1,       // long_key.h
-    MARKER_CONDITIONAL = 4,    // conditional.h
-    MARKER_COLLECTION_PAGE = 5 // collection_page.h
+    MARKER_LOAD = 0,            // load.h
+    MARKER_LONG_KEY = 1,        // long_key.h
+    MARKER_CONDITIONAL = 4,     // conditional.h
+    MARKER_COLLECTION_PAGE = 5, // collection_page.h
+    MARKER_ENTRY_PAGE = 6       // entry_page.h
 };
 
 static inline bool request_has_marker(const struct request *request, enum run_marker marker)

@@ -71,8 +71,8 @@ struct result {
     struct slice body;
     struct slice messages; // see struct call_effects
     struct lookups lookups;
-    uint64_t timeout_ms;   // of RESULT_BLOCKED
-    struct slice retry;    // of RESULT_BLOCKED: the encoded command to send instead; may be empty
+    uint64_t timeout_ms; // of RESULT_BLOCKED
+    struct slice retry;  // of RESULT_BLOCKED: the encoded command to send instead; may be empty
 };
 
 // To write a result, call result_begin, append the body, and pass the returned position to

@@ -102,7 +102,7 @@ struct txn {
     // ERR_RETRY: it cannot run at this time or on this node. ERR_TOO_LARGE: it exceeded a limit.
     // ERR_FORBIDDEN: it used a key outside `scope`.
     enum err error;
-    struct slice scope; // every user key must start with this prefix; the executor sets it
+    struct slice scope;     // every user key must start with this prefix; the executor sets it
     struct lookups lookups; // of all user keys since txn_init
     size_t reads;
     size_t read_bytes;

@@ -71,7 +71,12 @@ static const struct route own[] = {
      .allow = "POST",
      .handlers = {[METHOD_POST] = handle_txn}},
     {.path = "/v1/collections/", .allow = "GET", .handlers = {[METHOD_GET] = handle_collection}},
-    {.path = "/v1/values/", .allow = "GET", .handlers = {[METHOD_GET] = handle_values}},
+    {.path = "/v1/values/",
+     .changer = ROLE_READ, // the POST only reads
+     .untagged = true,
+     .body = BODY_VALUE,
+     .allow = "GET, POST",
+     .handlers = {[METHOD_GET] = handle_values, [METHOD_POST] = handle_entries}},
     {.path = "/v1/nodes",
      .allow = "GET, HEAD",
      .handlers = {[METHOD_GET] = handle_v1_nodes, [METHOD_HEAD] = handle_v1_nodes}},

@@ -275,8 +275,7 @@ static void handle_scan(struct client *client)
 }
 
 const struct command walk_commands[] = {
-    {"dbsize", NULL, 1, READS, .serve = handle_dbsize, .syntax = "",
-     .summary = "Count the keys"},
+    {"dbsize", NULL, 1, READS, .serve = handle_dbsize, .syntax = "", .summary = "Count the keys"},
     {"keys", NULL, 2, READS, .serve = handle_keys, .syntax = "pattern",
      .summary = "List the keys that match a pattern"},
     {"scan", NULL, -2, READS | NO_MULTI, .serve = handle_scan,

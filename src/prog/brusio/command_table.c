@@ -166,9 +166,8 @@ static const struct command files[] = {
      .summary = "export keys and values to a file",
      .detail = "Writes one JSON object per line, such as {\"key\":\"a\",\"value\":\"1\"}, in\n"
                "no particular order. If FILE ends in .csv or .tsv, writes a table instead. If\n"
-               "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Expiry times are\n"
-               "included. Collections, and keys that are empty or longer than 480 bytes, are\n"
-               "skipped and named in a warning.\n"
+               "FILE ends in .resp, writes commands for 'redis-cli --pipe'. Every format holds\n"
+               "keys of all types with their expiry times.\n"
                "An export is not a snapshot: it may or may not contain concurrent writes. Use\n"
                "'brusio backup' for a consistent copy.",
      .examples = "brusio export keys.jsonl\n"

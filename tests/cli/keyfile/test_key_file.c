@@ -2,6 +2,7 @@
 
 #include "base/random.h"
 #include "base/utc_time.h"
+#include "cli/keyfile/element_json.h"
 #include "testing.h"
 
 enum { NOW_MS = 1000000 };
@@ -23,7 +24,15 @@ static enum err render_entry(void *context, struct key_reader *reader,
     (void)reader;
     buf_append_slice(out, entry->key);
     buf_append_u8(out, '=');
-    buf_append_slice(out, entry->value);
+    if (entry->type == VALUE_STRING) {
+        buf_append_slice(out, entry->value);
+    } else {
+        struct element_decoder decoder;
+        element_decoder_init(&decoder);
+        element_decoder_open(&decoder, entry);
+        element_json_write(out, &decoder);
+        element_decoder_release(&decoder);
+    }
     if (entry->expiry_ms != 0)
         buf_append_format(out, "@%llu", (unsigned long long)entry->expiry_ms);
     buf_append_u8(out, ';');
@@ -190,6 +199,49 @@ TEST(test_key_file__reads_redis_commands)
     expect_error("a.resp", "SET a 1\nSET a 1 NX\n", 2, "redis-cli --pipe");
     expect_error("a.resp", "SET a 1 EX 0\n", 1, "positive");
     expect_error("a.resp", "SET a \"1\n", 1, "not closed");
+}
+
+// --- collections
+
+#define ROW(type, items) "{\"key\":\"k\",\"type\":\"" type "\",\"items\":[" items "]}\n"
+#define UNFINISHED "{\"key\":\"k\",\"type\":\"list\",\"more\":true,\"items\":[{\"value\":1}]}\n"
+#define ENTRY(id) "{\"id\":\"" id "\",\"fields\":[{\"field\":\"a\",\"value\":\"b\"}]}"
+
+TEST(test_key_file__reads_collections)
+{
+    expect("-", UNFINISHED ROW("list", "{\"value_base64\":\"Yg==\"}"),
+           "k=[{\"value\":\"1\"},{\"value\":\"b\"}];");
+    expect("-", ROW("zset", "{\"score\":1.50,\"member\":\"a\"}"),
+           "k=[{\"member\":\"a\",\"score\":\"1.5\"}];");
+    expect("-", ROW("stream", ENTRY("1-2")),
+           "k=[" ENTRY("1-2") ",{\"last_id\":\"1-2\",\"max_deleted_id\":\"0-0\","
+                              "\"entries_added\":\"1\"}];");
+    expect("a.csv", "key,value,encoding,expires\n,\"[{\"\"member\"\":1}]\",set base64,\n",
+           "=[{\"member\":\"1\"}];");
+    expect("-", "del k\nsadd k a\npexpireat k 7\nSET b 1", "k=[{\"member\":\"a\"}]@7;b=1;");
+}
+
+TEST(test_key_file__reads_a_row_with_a_value_as_a_string_whatever_its_type)
+{
+    expect("-", "{\"key\":\"a\",\"value\":1,\"type\":\"list\",\"items\":[]}",
+           "a=1; ignored_field:type ignored_field:items");
+}
+
+TEST(test_key_file__rejects_incomplete_and_malformed_collections)
+{
+    expect_error("-", UNFINISHED, 1, "ends inside a collection");
+    expect_error("-", UNFINISHED "{\"key\":\"k\",\"value\":1}", 2, "does not continue");
+    expect_error("-", ROW("tree", ""), 1, "needs the \"type\"");
+    expect_error("-", ROW("set", ""), 1, "no items");
+    expect_error("-", ROW("hash", "{\"field\":1}"), 1, "members \"field\" and \"value\"");
+    expect_error("-", ROW("set", "{\"member\":1,\"note\":2}"), 1, "only the member \"member\"");
+    expect_error("-", ROW("zset", "{\"member\":1,\"score\":\"nan\"}"), 1, "not a number");
+    expect_error("-", ROW("stream", ENTRY("2-0") "," ENTRY("1-0")), 1, "ascending");
+    expect_error("a.resp", "DEL k\nXGROUP CREATECONSUMER k g c\n", 2, "before it is used");
+    expect_error("a.resp", "DEL k\nXADD k 1-1 a\n", 2, "fields with values");
+    expect_error("a.resp", "RPUSH k a\n", 1, "redis-cli --pipe");
+    expect_error("a.resp", "DEL k\nRPUSH k a\nSADD k a\n", 3, "redis-cli --pipe");
+    expect_error("a.resp", "DEL k\nSET a 1\n", 2, "DEL can be imported only");
 }
 
 // --- round trips

@@ -88,6 +88,9 @@ void handle_collection(struct exchange *exchange);
 // values.c: the values of many keys in one request.
 void handle_values(struct exchange *exchange);
 
+// entries.c: one key of any type, as the entries of a backup.
+void handle_entries(struct exchange *exchange);
+
 // keyspaces.c
 void handle_keyspaces(struct exchange *exchange);
 void handle_keyspace(struct exchange *exchange);

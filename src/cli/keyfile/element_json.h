@@ -1,0 +1,17 @@
+// The elements of a collection as a JSON array, which JSON Lines and tables both use.
+//
+// Each element is an object such as {"field":"a","value":"1"}, whose members element_forms names.
+// The name of a member gets the suffix "_base64" if its bytes are not written as text.
+#ifndef BRUSIO_CLI_KEYFILE_ELEMENT_JSON_H
+#define BRUSIO_CLI_KEYFILE_ELEMENT_JSON_H
+
+#include "cli/keyfile/element_decoder.h"
+#include "cli/keyfile/element_encoder.h"
+
+// Appends the array of the elements in the decoder's current chunk.
+void element_json_write(struct buf *out, struct element_decoder *decoder);
+
+// Passes the elements of an array to an open encoder, and returns its errors. Accepts any bytes.
+WARN_UNUSED enum err element_json_read(struct slice text, struct element_encoder *encoder);
+
+#endif
