@@ -25,6 +25,8 @@ struct stream_reader {
     uint64_t next_number;  // for the next group or consumer
     struct buf deliveries; // the pending entries of the current group, in the order of their ids
     struct buf name;       // of the current consumer
+    bool has_nameless;     // the current group has a consumer whose name is empty
+    uint64_t nameless;     // the number of that consumer
 };
 
 // Also compares structs that start with an id.
@@ -162,26 +164,51 @@ static void read_pending(struct stream_reader *stream, uint64_t group, uint64_t 
     rdb_items_emit(items, CONSUMER_PENDING);
 }
 
-// Returns the number of the consumer's pending entries.
-static uint64_t read_consumer(struct stream_reader *stream, uint64_t group)
+// Visits a consumer that has the current name, and returns its number.
+static uint64_t emit_consumer(struct stream_reader *stream, uint64_t group, uint64_t seen_ms,
+                              uint64_t active_ms)
 {
     struct rdb_items *items = stream->items;
-    struct rdb_reader *reader = stream->reader;
     uint64_t number = stream->next_number++;
-    rdb_read_string(reader, &stream->name);
-    items->value->is_too_large |= stream->name.overflown;
-    uint64_t seen_ms = rdb_read_little_endian(reader, 8);
-    uint64_t active_ms =
-        stream->rdb_type == RDB_STREAM_3 ? rdb_read_little_endian(reader, 8) : seen_ms;
+    if (stream->name.length == 0) {
+        stream->has_nameless = true;
+        stream->nameless = number;
+    }
     buf_append_u64_be(&items->key, group);
     buf_append_slice(&items->key, buf_slice(&stream->name));
     buf_append_varint(&items->content, number);
     buf_append_varint(&items->content, seen_ms);
     buf_append_varint(&items->content, active_ms == UINT64_MAX ? 0 : active_ms);
     rdb_items_emit(items, CONSUMERS);
+    return number;
+}
+
+// Returns the number of the consumer's pending entries.
+static uint64_t read_consumer(struct stream_reader *stream, uint64_t group)
+{
+    struct rdb_reader *reader = stream->reader;
+    rdb_read_string(reader, &stream->name);
+    stream->items->value->is_too_large |= stream->name.overflown;
+    uint64_t seen_ms = rdb_read_little_endian(reader, 8);
+    uint64_t active_ms =
+        stream->rdb_type >= RDB_STREAM_3 ? rdb_read_little_endian(reader, 8) : seen_ms;
+    uint64_t number = emit_consumer(stream, group, seen_ms, active_ms);
     uint64_t count = rdb_read_length(reader);
     for (uint64_t i = 0; i < count && reader->error == ERR_OK; i++)
         read_pending(stream, group, number);
+    return count;
+}
+
+// Reads the pending entries that XNACK has released, and returns their number. They have no owner
+// in Redis. Here they go to the consumer with the empty name, from which others can claim them.
+static uint64_t read_released(struct stream_reader *stream, uint64_t group)
+{
+    uint64_t count = rdb_read_length(stream->reader);
+    buf_clear(&stream->name);
+    if (count > 0 && !stream->has_nameless)
+        (void)emit_consumer(stream, group, 0, 0);
+    for (uint64_t i = 0; i < count && stream->reader->error == ERR_OK; i++)
+        read_pending(stream, group, stream->nameless);
     return count;
 }
 
@@ -199,9 +226,30 @@ static void read_group(struct stream_reader *stream)
     buf_append_varint(&items->content, entries_read + 1);
     rdb_items_emit(items, GROUPS);
     read_deliveries(stream);
+    stream->has_nameless = false;
     for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--)
         pending += read_consumer(stream, number);
+    if (stream->rdb_type >= RDB_STREAM_5)
+        pending += read_released(stream, number);
     (void)rdb_require(reader, pending == count_deliveries(stream));
+}
+
+// Skips the ids with which XADD IDMP recognizes a repeated entry. Returns true if there are any.
+static bool skip_producers(struct rdb_reader *reader)
+{
+    (void)rdb_read_length(reader); // how long ids are kept
+    (void)rdb_read_length(reader); // how many are kept
+    uint64_t count = rdb_read_length(reader);
+    for (uint64_t i = 0; i < count && reader->error == ERR_OK; i++) {
+        rdb_skip_string(reader);
+        for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--) {
+            rdb_skip_string(reader);
+            (void)read_id(reader);
+        }
+    }
+    (void)rdb_read_length(reader); // the number of ids ever added
+    (void)rdb_read_length(reader); // the number of duplicates
+    return count > 0;
 }
 
 void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type)
@@ -225,6 +273,7 @@ void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type)
                                   compare_ids(&stream.top_id, &last_id) <= 0);
     for (uint64_t left = rdb_read_length(reader); left > 0 && reader->error == ERR_OK; left--)
         read_group(&stream);
+    items->value->has_producers = rdb_type >= RDB_STREAM_4 && skip_producers(reader);
     append_value_id(&items->content, last_id);
     append_value_id(&items->content, max_deleted_id);
     buf_append_varint(&items->content, entries_added);

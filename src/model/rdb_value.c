@@ -5,6 +5,7 @@
 
 enum { NODE_PLAIN = 1, NODE_PACKED = 2 };
 enum { TEXT_SCORE_INFINITY = 254, TEXT_SCORE_MINUS_INFINITY = 255 };
+enum { ARRAY_STRING, ARRAY_INTEGER, ARRAY_DOUBLE, ARRAY_SHORT_STRING };
 enum { MODULE_END, MODULE_SIGNED, MODULE_UNSIGNED, MODULE_FLOAT, MODULE_DOUBLE, MODULE_STRING };
 
 struct encoding {
@@ -140,7 +141,25 @@ static void read_quicklist(struct rdb_items *items, uint64_t rdb_type)
     }
 }
 
-// --- modules
+// --- values that are skipped
+
+static void read_array(struct rdb_items *items, uint64_t rdb_type)
+{
+    struct rdb_reader *reader = items->reader;
+    (void)rdb_type;
+    items->value->is_array = true;
+    uint64_t left = rdb_read_length(reader);
+    if (rdb_read_length(reader) != 0)
+        (void)rdb_read_length(reader); // the index of the next insertion
+    for (; left > 0 && reader->error == ERR_OK; left--) {
+        (void)rdb_read_length(reader); // the index
+        uint64_t kind = rdb_read_length(reader);
+        if (kind == ARRAY_INTEGER || kind == ARRAY_DOUBLE)
+            (void)rdb_read_bytes(reader, 8);
+        else if (rdb_require(reader, kind == ARRAY_STRING || kind == ARRAY_SHORT_STRING))
+            rdb_skip_string(reader);
+    }
+}
 
 void rdb_skip_module(struct rdb_reader *reader)
 {
@@ -188,6 +207,9 @@ static const struct encoding *encoding_of(uint64_t rdb_type)
         [RDB_STREAM_1] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
         [RDB_STREAM_2] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
         [RDB_STREAM_3] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+        [RDB_STREAM_4] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+        [RDB_STREAM_5] = {rdb_stream_read, VALUE_STREAM, PACKING_LISTPACK},
+        [RDB_ARRAY] = {read_array, VALUE_STRING, PACKING_NONE},
     };
     bool is_known =
         rdb_type < sizeof encodings / sizeof *encodings && encodings[rdb_type].read != NULL;

@@ -21,8 +21,10 @@ struct rdb_value {
     enum value_type type; // is set before the first visit
     uint64_t item_count;
     bool is_module;      // the value belongs to a module, and has no items
+    bool is_array;       // the value is an array of Redis 8.8, and has no items
     bool is_too_large;   // an element exceeds a limit, so it and all later ones were not visited
     bool has_field_ttls; // hash fields with a TTL were visited without it
+    bool has_producers;  // the stream's record of idempotent producers (IDMP) was skipped
 };
 
 // Reads a value whose encoding is `rdb_type`. Fails the reader with ERR_VERSION if that is unknown.

@@ -36,6 +36,8 @@
     X(TOO_LARGE, "too_large", "skipped because its value or one of its elements exceeds 8 MiB")    \
     X(LONG_KEY, "long_key", "skipped because the key exceeds 64 KiB")                              \
     X(MODULE_VALUE, "module_value", "skipped because its type belongs to a Redis module")          \
+    X(ARRAY, "array", "skipped because arrays are not supported")                                  \
+    X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")       \
     X(FIELD_TTL, "field_ttl", "imported without the TTLs of its hash fields")                      \
     X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")           \
     X(FUNCTION, "function", "skipped because function libraries are not supported")                \

@@ -94,6 +94,8 @@ static void finish_key(struct parser *parser)
         key_reader_warn(parser->reader, KEY_WARNING_LONG_KEY);
     } else if (value->is_module) {
         warn_of_key(parser, KEY_WARNING_MODULE_VALUE);
+    } else if (value->is_array) {
+        warn_of_key(parser, KEY_WARNING_ARRAY);
     } else if (value->is_too_large) {
         warn_of_key(parser, KEY_WARNING_TOO_LARGE);
     } else if (value->item_count == 0) {
@@ -101,6 +103,8 @@ static void finish_key(struct parser *parser)
     } else if (value->type != VALUE_STRING) {
         if (value->has_field_ttls)
             warn_of_key(parser, KEY_WARNING_FIELD_TTL);
+        if (value->has_producers)
+            warn_of_key(parser, KEY_WARNING_PRODUCERS);
         rdb_fail(&parser->rdb, chunker_finish(&parser->chunker));
     }
 }

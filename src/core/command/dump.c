@@ -93,7 +93,8 @@ static enum err read_payload(struct restoration *restoration, struct slice paylo
     if (reader.error == ERR_TOO_LARGE || (reader.error == ERR_OK && value->is_too_large))
         return ERR_TOO_LARGE;
     bool is_whole = reader.error == ERR_OK && reader.input.window.length == 0;
-    return is_whole && value->item_count > 0 && !value->has_field_ttls ? ERR_OK : ERR_INVALID;
+    bool is_supported = !value->has_field_ttls && !value->has_producers;
+    return is_whole && value->item_count > 0 && is_supported ? ERR_OK : ERR_INVALID;
 }
 
 // The first pass over the payload only checks it, so that an error leaves the key unchanged.
