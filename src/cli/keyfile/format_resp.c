@@ -42,10 +42,10 @@ static void consume(struct parser *parser, struct slice bytes)
 
 static enum err unsupported(struct parser *parser)
 {
-    return errmsg_set(
-        &parser->reader->problem, ERR_INVALID,
-        "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX, PSETEX and collections as "
-        "'export' writes them can be imported; send other commands to a Redis port with 'redis-cli --pipe'");
+    return errmsg_set(&parser->reader->problem, ERR_INVALID,
+                      "only SET KEY VALUE [EX|PX|EXAT|PXAT TIME], SETEX, PSETEX and collections "
+                      "as 'export' writes them can be imported; send other commands to a Redis "
+                      "port with 'redis-cli --pipe'");
 }
 
 static enum err too_large(struct parser *parser)
