@@ -2,6 +2,8 @@
 // are subject to its limits. Otherwise clients get the Redis front's versions, which use pages.
 //
 // A SCAN cursor is a slot number, and a reply holds whole slots.
+#include "core/command/scan_commands.h"
+
 #include "core/command/command.h"
 #include "core/command/glob.h"
 #include "core/txn/flush.h"
@@ -76,13 +78,13 @@ static void walk_from(struct walk *walk, unsigned slot)
         writer_array_at(walk->call->out, mark, walk->count);
 }
 
-static void keys(struct call *call)
+void scan_commands_keys(struct call *call)
 {
     const struct slice *pattern = &call->arguments.items[1];
     walk_from(&(struct walk){.call = call, .pattern = pattern, .visits_wanted = UINT64_MAX}, 0);
 }
 
-static void dbsize(struct call *call)
+void scan_commands_dbsize(struct call *call)
 {
     walk_from(&(struct walk){.call = call, .only_counts = true, .visits_wanted = UINT64_MAX}, 0);
 }
@@ -130,8 +132,10 @@ static void scan(struct call *call)
 }
 
 const struct command scan_commands[] = {
-    {"dbsize", dbsize, 1, READS, .syntax = "", .summary = "Count the keys of the database"},
-    {"keys", keys, 2, READS, .syntax = "pattern", .summary = "List the keys that match a pattern"},
+    {"dbsize", scan_commands_dbsize, 1, READS, .syntax = "",
+     .summary = "Count the keys of the database"},
+    {"keys", scan_commands_keys, 2, READS, .syntax = "pattern",
+     .summary = "List the keys that match a pattern"},
     {"scan", scan, -2, READS, .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
      .summary = "Iterate over the keys of the database"},
     {0},

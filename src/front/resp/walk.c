@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/integer.h"
 #include "core/command/glob.h"
+#include "core/command/scan_commands.h"
 #include "front/resp/key_count.h"
 #include "front/resp/routes.h"
 #include "model/value_type.h"
@@ -275,8 +276,9 @@ static void handle_scan(struct client *client)
 }
 
 const struct command walk_commands[] = {
-    {"dbsize", NULL, 1, READS, .serve = handle_dbsize, .syntax = "", .summary = "Count the keys"},
-    {"keys", NULL, 2, READS, .serve = handle_keys, .syntax = "pattern",
+    {"dbsize", scan_commands_dbsize, 1, READS, .serve = handle_dbsize, .syntax = "",
+     .summary = "Count the keys"},
+    {"keys", scan_commands_keys, 2, READS, .serve = handle_keys, .syntax = "pattern",
      .summary = "List the keys that match a pattern"},
     {"scan", NULL, -2, READS | NO_MULTI, .serve = handle_scan,
      .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
