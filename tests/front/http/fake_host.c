@@ -526,6 +526,6 @@ static void wake_at(void *clock, uint64_t at_us)
 
 struct clock fake_host_clock(struct host *host)
 {
-    static const struct clock_ops ops = {now_us, wall_ms, wake_at};
+    static const struct clock_ops ops = {.now_us = now_us, .wall_ms = wall_ms, .wake_at = wake_at};
     return (struct clock){.ops = &ops, .self = host};
 }
