@@ -289,11 +289,8 @@ enum err cluster_stop_nodes(struct cluster *cluster, const bool *chosen, bool *f
     // Recorded first, so that whoever watches sees an orderly stop and no death.
     enum err saved = cluster_save(cluster, detail);
     for (size_t i = 0; i < cluster->file.node_count; i++) {
-        if (!chosen[i])
-            continue;
-        process_signal(&cluster->file.nodes[i].process, SIGTERM);
-        // A frozen process takes notice only once it goes on.
-        process_signal(&cluster->file.nodes[i].process, SIGCONT);
+        if (chosen[i])
+            process_terminate(&cluster->file.nodes[i].process);
     }
     for (size_t i = 0; i < cluster->file.node_count; i++) {
         if (!chosen[i])

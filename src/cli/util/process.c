@@ -185,6 +185,16 @@ void process_signal(const struct process *process, int signal)
         close(descriptor);
 }
 
+// A running process gets no SIGCONT, because it may already be exiting. That signal would cancel
+// the stop for which LeakSanitizer waits during the exit, and the process would hang.
+void process_terminate(const struct process *process)
+{
+    bool is_frozen = process_state(process) == PROCESS_FROZEN;
+    process_signal(process, SIGTERM);
+    if (is_frozen)
+        process_signal(process, SIGCONT);
+}
+
 bool process_wait(const struct process *process, uint64_t limit_ms)
 {
     uint64_t end_ms = interrupt_now_ms() + limit_ms;

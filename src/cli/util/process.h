@@ -40,6 +40,9 @@ bool process_running(const struct process *process);
 // Sends a signal if the process still runs.
 void process_signal(const struct process *process, int signal);
 
+// Sends SIGTERM. Also resumes the process if it is frozen, so that it can handle the signal.
+void process_terminate(const struct process *process);
+
 // True once it has ended, false after `limit_ms`.
 bool process_wait(const struct process *process, uint64_t limit_ms);
 

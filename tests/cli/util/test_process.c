@@ -8,6 +8,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { PATIENCE_MS = 20000 };
@@ -154,5 +156,31 @@ TEST(test_process__tells_why_it_cannot_run)
     assert_non_null(strstr(detail.text, "/nonexistent/program"));
     assert_int_equal(process.pid, 0);
     assert_false(process_running(&process));
+    remove_place(&place);
+}
+
+TEST(test_process__termination_resumes_only_a_frozen_process)
+{
+    struct place place;
+    struct process process;
+    int status;
+    make_place(&place);
+    spawn(&process,
+          "trap '' TERM; trap 'exit 1' CONT; trap 'exit 0' WINCH; echo ready; "
+          "while :; do sleep 0.01; done",
+          &place);
+    for (struct stat log = {0}; log.st_size == 0; usleep(1000))
+        assert_int_equal(stat(place.log, &log), 0);
+    process_terminate(&process);
+    // the shell runs pending traps in the order of their numbers
+    process_signal(&process, SIGWINCH);
+    assert_int_equal(waitpid(process.pid, &status, 0), process.pid);
+    assert_int_equal(status, 0);
+
+    spawn(&process, "kill -STOP $$; exec sleep 60", &place);
+    assert_int_equal(waitpid(process.pid, &status, WUNTRACED), process.pid);
+    process_terminate(&process);
+    assert_true(process_wait(&process, PATIENCE_MS));
+    assert_int_equal(waitpid(process.pid, &status, 0), process.pid);
     remove_place(&place);
 }
