@@ -3,8 +3,8 @@
 //
 // Guarantees
 //  1. A change is pure. The caller supplies all random values in the argument.
-//  2. A change can run any number of times with the same argument. Running it again after it has
-//     been committed creates no second person, credential or invitation.
+//  2. A change can run any number of times with the same argument until it is committed. A client
+//     can also repeat a committed redemption, which creates no second person or credential.
 //  3. An invitation is redeemed by at most one credential, and only before it expires.
 //  4. A revoked device is never accepted again.
 //

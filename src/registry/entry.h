@@ -3,6 +3,7 @@
 //     root                            the cluster's secrets (struct registry_root)
 //     count                           the number of people, as a varint
 //     revision                        rewritten by every change; only its version matters
+//     receipt/ID                      a random value that identifies the member's last commit
 //     person/ID                       a person (person.h)
 //     device/ID                       the id of the person who owns the device
 //     invitation/ID                   an invitation (invitation.h)
@@ -27,6 +28,7 @@ enum entry_kind {
     ENTRY_INVITATION,
     ENTRY_CHANNEL,
     ENTRY_MODERATION,
+    ENTRY_RECEIPT,
     ENTRY_UNKNOWN
 };
 
@@ -57,7 +59,7 @@ const char *entry_prefix(enum entry_kind kind);
 
 // Returns the prefix of `kind`, followed by `rest`.
 struct entry_key entry_key_of(enum entry_kind kind, struct slice rest);
-// Returns the key of a device or an invitation.
+// Returns the key of a device, an invitation or a member's receipt.
 struct entry_key entry_key_of_id(enum entry_kind kind, uint64_t id);
 struct entry_key entry_key_of_moderation(const struct moderation *moderation);
 

@@ -13,6 +13,7 @@ enum {
     JOB_US = 20 * 1000 * 1000,    // a job starts no attempt this long after its submission
     PUBLISH_US = 2 * 1000 * 1000, // after this long, publishing is left to the repair
     STEPS_PER_RUN = 128,
+    RECEIPT_BYTES = 16,
 };
 
 struct job {
@@ -27,7 +28,16 @@ struct job {
 };
 
 // The next step of the first job.
-enum phase { PHASE_START, PHASE_DRAFT, PHASE_CONFIRM, PHASE_PUBLISH, PHASE_PUBLISHED };
+enum phase {
+    PHASE_START,
+    PHASE_DRAFT,
+    PHASE_COMMIT,
+    PHASE_COMMITTED,
+    PHASE_RECEIPT,
+    PHASE_CONFIRM,
+    PHASE_PUBLISH,
+    PHASE_PUBLISHED
+};
 
 struct registry {
     struct host *host;
@@ -40,9 +50,10 @@ struct registry {
     unsigned listed_count;       // a listing's keys are the first items of the draft
     uint16_t next_slot;          // with `next_key`, the cursor after those keys
     struct entry_key next_key;
-    bool is_waiting;    // a request other than the publisher's has no reply yet
-    enum err error;     // the reply to that request
-    uint64_t resume_us; // the job pauses until then; 0 if it does not pause
+    uint8_t receipt[RECEIPT_BYTES]; // identifies the draft's commit
+    bool is_waiting;                // a request other than the publisher's has no reply yet
+    enum err error;                 // the reply to that request
+    uint64_t resume_us;             // the job pauses until then; 0 if it does not pause
     uint64_t publish_deadline_us;
     struct publisher publisher;
     bool is_closed;
@@ -212,6 +223,15 @@ static void on_committed(void *context, const struct reply *reply)
     end_request(context, reply->error);
 }
 
+// Reports ERR_MISMATCH if the draft's commit was not applied.
+static void on_receipt(void *context, const struct reply *reply)
+{
+    struct registry *registry = context;
+    bool is_read = reply->error == ERR_OK || reply->error == ERR_NOT_FOUND;
+    bool is_applied = slice_equal(reply->value, slice_of(registry->receipt, RECEIPT_BYTES));
+    end_request(registry, !is_read ? reply->error : is_applied ? ERR_OK : ERR_MISMATCH);
+}
+
 static void on_confirmed(void *context, const struct reply *reply)
 {
     (void)reply;
@@ -268,19 +288,21 @@ static void finish(struct registry *registry, enum err error, const struct errms
     free(job);
 }
 
-// Handles a failed request. Running a change again is safe even if its commit may have succeeded,
-// because every commit is conditional and every change is idempotent.
-static void retry_or_fail(struct registry *registry, struct job *job, enum err error)
+// Pauses the job and continues it at `phase` if the error is transient. Otherwise fails the job.
+static void retry_or_fail(struct registry *registry, struct job *job, enum err error,
+                          enum phase phase)
 {
     bool is_unknown = error == ERR_UNKNOWN || error == ERR_UNDECIDED;
     bool is_transient =
         is_unknown || error == ERR_MISMATCH || error == ERR_RETRY || error == ERR_BUSY;
     job->may_have_committed |= is_unknown;
-    registry->phase = PHASE_START;
-    if (is_transient)
+    registry->phase = phase;
+    if (is_transient && now_us(registry) < job->deadline_us)
         registry->resume_us = now_us(registry) + RETRY_US;
+    else if (job->may_have_committed)
+        finish(registry, ERR_UNKNOWN, NULL);
     else
-        finish(registry, job->may_have_committed ? ERR_UNKNOWN : error, NULL);
+        finish(registry, is_transient ? ERR_BUSY : error, NULL);
 }
 
 static void start(struct registry *registry, const struct job *job)
@@ -331,6 +353,60 @@ static void commit(struct registry *registry, host_reply *on_reply)
     buf_release(&parts);
 }
 
+// --- commits with an unknown outcome
+//
+// A change must not run again after its commit was applied: it would see its own writes, and fail
+// or take effect twice. Each commit therefore replaces this member's receipt with a random value,
+// on the condition that the receipt is unchanged. After an unknown outcome, the same commit is sent
+// again. Once it is rejected, no earlier copy can be applied later, and the receipt shows whether
+// one was applied before.
+
+static struct entry_key receipt_key(const struct registry *registry)
+{
+    return entry_key_of_id(ENTRY_RECEIPT, host_status(registry->host).store_id);
+}
+
+static void add_receipt(struct registry *registry)
+{
+    struct entry_key key = receipt_key(registry);
+    struct slice previous;
+    draft_get(&registry->draft, &key, &previous);
+    if (draft_next_wanted(&registry->draft) != NULL) {
+        registry->phase = PHASE_DRAFT;
+        return;
+    }
+    registry_random(registry->receipt, RECEIPT_BYTES);
+    buf_append(draft_put(&registry->draft, &key, 0), registry->receipt, RECEIPT_BYTES);
+    registry->phase = PHASE_COMMIT;
+}
+
+static void send_commit(struct registry *registry)
+{
+    registry->phase = PHASE_COMMITTED;
+    commit(registry, on_committed);
+}
+
+static void end_commit(struct registry *registry, struct job *job, enum err error)
+{
+    if (error == ERR_OK) {
+        registry->phase = PHASE_CONFIRM;
+    } else if (error != ERR_MISMATCH) {
+        retry_or_fail(registry, job, error, PHASE_COMMIT);
+    } else if (registry->phase == PHASE_COMMITTED && job->may_have_committed) {
+        struct entry_key key = receipt_key(registry);
+        struct request request = {.kind = REQUEST_READ,
+                                  .keyspace = keyspace_of(registry)->keyspace.id,
+                                  .key = entry_key_slice(&key)};
+        registry->phase = PHASE_RECEIPT;
+        ask(registry, &request, on_receipt);
+    } else {
+        job->may_have_committed = false;
+        retry_or_fail(registry, job, error, PHASE_START);
+    }
+}
+
+// --- running a change
+
 static void create_keyspace(struct registry *registry)
 {
     struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
@@ -378,7 +454,7 @@ static void conclude(struct registry *registry, const struct entry_key *root_key
     bool has_writes = draft_has_writes(&registry->draft);
     if (has_root && error == ERR_OK)
         registry->publisher.control = root.control;
-    registry->phase = has_writes ? PHASE_CONFIRM : PHASE_PUBLISH;
+    registry->phase = PHASE_PUBLISH;
     registry->publish_deadline_us = 0;
     if (error != ERR_OK || (!has_root && !has_writes))
         finish(registry, error, NULL);
@@ -393,7 +469,7 @@ static void conclude(struct registry *registry, const struct entry_key *root_key
     else if (cluster_map_optimistic_named(map, slice_of_text(KEYSPACE_CONTROL)) == NULL)
         create_control_family(registry);
     else if (has_writes)
-        commit(registry, on_committed);
+        add_receipt(registry);
 }
 
 static void run_change(struct registry *registry, const struct job *job)
@@ -460,12 +536,16 @@ static void step(struct registry *registry, struct job *job)
 {
     enum err error = registry->error;
     registry->error = ERR_OK;
-    if (error != ERR_OK)
-        retry_or_fail(registry, job, error);
+    if (registry->phase == PHASE_COMMITTED || registry->phase == PHASE_RECEIPT)
+        end_commit(registry, job, error);
+    else if (error != ERR_OK)
+        retry_or_fail(registry, job, error, PHASE_START);
     else if (registry->phase == PHASE_START)
         start(registry, job);
     else if (registry->phase == PHASE_DRAFT)
         run_change(registry, job);
+    else if (registry->phase == PHASE_COMMIT)
+        send_commit(registry);
     else if (registry->phase == PHASE_CONFIRM)
         confirm(registry);
     else if (registry->phase == PHASE_PUBLISH)

@@ -3,8 +3,8 @@
 // copy. docs/internals/people.md describes the design.
 //
 // Guarantees
-//  1. Changes are serializable and need a quorum. Lookups read the local copy, so people can sign
-//     in at a member that is cut off.
+//  1. Changes are serializable, take effect at most once, and need a quorum. Lookups read the local
+//     copy, so people can sign in at a member that is cut off.
 //  2. Every job gets exactly one call of its `done` function, from registry_run or registry_close.
 //  3. The control records that follow from a change are published. Normally, they are in this
 //     member's control channels when `done` is called. After a crash, the repair (repair.h)

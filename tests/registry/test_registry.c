@@ -113,3 +113,54 @@ TEST(test_registry__a_failed_change_creates_no_keyspace)
     assert_int_equal(cluster_sim_map(&rig->cluster)->keyspace_count, 1);
     rig_free(rig);
 }
+
+static void block(struct rig *rig, unsigned from, unsigned to)
+{
+    net_sim_block(rig->cluster.net, host_store_id(rig->cluster.nodes[from].host),
+                  host_store_id(rig->cluster.nodes[to].host), true);
+}
+
+// Submits a change at a member that is not the primary. The primary commits it, but the member
+// receives nothing until it is too late to learn the outcome.
+static enum err change_with_lost_reply(struct rig *rig, registry_change *change, void *argument)
+{
+    const struct map_keyspace *keyspace = cluster_map_keyspace_named(
+        cluster_sim_map(&rig->cluster), slice_of_text(KEYSPACE_REGISTRY));
+    unsigned primary = 0;
+    while (sim_node_status(&rig->cluster.nodes[primary]).self != keyspace->sets[0].primary)
+        primary++;
+    unsigned member = (primary + 1) % MEMBERS;
+    unsigned third = (primary + 2) % MEMBERS;
+    struct rig_job job;
+    block(rig, third, primary); // delays the commit
+    rig_submit(rig, member, change, argument, &job);
+    rig_run(rig, RIG_SECOND_STEPS / 10);
+    net_sim_unblock_all(rig->cluster.net);
+    block(rig, primary, member);
+    block(rig, third, member);
+    rig_run(rig, 9 * RIG_SECOND_STEPS / 2);
+    assert_int_equal(job.error, ERR_COUNT);
+    net_sim_unblock_all(rig->cluster.net);
+    rig_run(rig, 10 * RIG_SECOND_STEPS);
+    return job.error;
+}
+
+TEST(test_registry__a_change_with_a_lost_reply_takes_effect_once)
+{
+    static struct person_edit edit;
+    struct channel_name films = {.name = "films"};
+    struct rig *rig = rig_new(MEMBERS, 4);
+    edit = (struct person_edit){.creates = true,
+                                .secret = {{1}},
+                                .adds_credential = true,
+                                .credential = {.kind = CREDENTIAL_TOKEN, .id = 7}};
+    assert_int_equal(rig_change(rig, 0, change_person, &edit), ERR_OK);
+    rig_run(rig, 5 * RIG_SECOND_STEPS);
+    assert_int_equal(change_with_lost_reply(rig, change_delete_channel, &films), ERR_OK);
+    assert_int_equal(films.generation, 1);
+    edit.adds_credential = false;
+    edit.revokes_credential = true;
+    assert_int_equal(change_with_lost_reply(rig, change_person, &edit), ERR_OK);
+    assert_int_equal(edit.person.credential_count, 0);
+    rig_free(rig);
+}
