@@ -2,6 +2,7 @@
 
 import json
 import socket
+import time
 import urllib.parse
 from typing import Any
 
@@ -50,13 +51,15 @@ def follow(client: cluster.Client, path: str) -> socket.socket:
 
 
 def read_until(connection: socket.socket, text: str) -> str:
-    seen = ""
-    while text not in seen:
-        piece = connection.recv(65536)
+    """Returns what was read. The socket's timeout is not enough, because a stream sends keep-alive comments."""
+    deadline = time.monotonic() + cluster.DEADLINE_SECONDS
+    seen = b""
+    while text.encode() not in seen:
+        piece = connection.recv(65536) if time.monotonic() < deadline else b""
         if not piece:
-            raise AssertionError(f"the stream ends without {text!r}: {seen[-500:]!r}")
-        seen += piece.decode()
-    return seen
+            raise AssertionError(f"the stream has ended or timed out without {text!r}: {seen[-500:]!r}")
+        seen += piece
+    return seen.decode(errors="replace")
 
 
 class PeopleTest(cluster.ClusterTest):

@@ -115,3 +115,13 @@ class Moderation(people.PeopleTest):
         self.start_roaming_peer()
         people.write(self.cluster.client(ROAMING), "doomed", "after a restart")
         self.await_everywhere("doomed", "new", "after a restart")
+
+    def test_a_feed_reports_that_its_reader_has_lost_the_channel(self) -> None:
+        owner = self.cluster.client(1)
+        for channel, method, path in (("own-ban", "PUT", "/v1/moderation/own-ban/bans/{}"),
+                                      ("vanishing", "POST", "/v1/channels/vanishing/delete")):
+            person_id, person = self.add_person("Fay", channel)
+            with people.follow(person, "/v1/annotations/feed?channel=" + channel) as feed:
+                people.read_until(feed, "id: ")
+                ask(owner, method, path.format(person_id))
+                people.read_until(feed, "event: lagged")

@@ -6,7 +6,7 @@
 //     event: lagged       data: {}: something was missed: read the lists again
 //
 // A note that a moderator hides is reported as deleted. A ban or the deletion of a channel affects
-// many notes, and is reported as `lagged`.
+// many notes, and is reported as `lagged`. So is a change of the reader's own access.
 //
 // Ids are "<node>.<run>-<number>": a reader that comes back with one in Last-Event-ID, as browsers
 // do, is told what it missed, or that it lagged: because this node was started again, or because
@@ -31,8 +31,9 @@ enum { CHANGES_PER_TURN = 64 };
 struct work {
     struct annotation_query query;
     struct event_run run;
-    uint64_t told;                   // the last change that was told of, or is in hand
-    bool lagged;                     // something was missed
+    uint64_t told;  // the last change that was told of, or is in hand
+    bool lagged;    // something was missed
+    uint64_t roles; // personal_hash_roles at the start or at the last `lagged` event
     struct annotation_change change; // in hand
 };
 
@@ -133,8 +134,15 @@ static void tell_lagged(struct exchange *exchange, uint64_t last)
 {
     struct work *work = exchange->work;
     work->lagged = false;
+    work->roles = personal_hash_roles(exchange);
     work->told = last;
     append_event(exchange, "lagged", json_object());
+}
+
+static bool must_reload(const struct exchange *exchange)
+{
+    const struct work *work = exchange->work;
+    return work->lagged || work->roles != personal_hash_roles(exchange);
 }
 
 static void fill(struct exchange *exchange)
@@ -142,7 +150,7 @@ static void fill(struct exchange *exchange)
     struct work *work = exchange->work;
     const struct recent *feed = feed_of(exchange);
     struct feed_change change;
-    if (work->lagged)
+    if (must_reload(exchange))
         tell_lagged(exchange, feed->last);
     for (unsigned i = 0; i < CHANGES_PER_TURN && exchange->asked == 0 &&
                          stream_out(exchange)->length < STREAM_BYTES;
@@ -167,7 +175,7 @@ static bool is_ready(const struct exchange *exchange)
 {
     const struct work *work = exchange->work;
     const struct recent *feed = feed_of(exchange);
-    return feed != NULL && (work->lagged || work->told < feed->last);
+    return feed != NULL && (work->told < feed->last || must_reload(exchange));
 }
 
 // --- the beginning
@@ -195,6 +203,7 @@ void handle_annotation_feed(struct exchange *exchange)
         return;
     }
     work->run = event_run_of(host);
+    work->roles = personal_hash_roles(exchange);
     work->lagged = !event_id_resume(exchange, &work->run, feed_of(exchange)->last, &work->told);
     if (!stream_begin(exchange, &source))
         return;

@@ -11,7 +11,6 @@
 //
 // event_id.h describes the event ids.
 #include "base/check.h"
-#include "base/hash.h"
 #include "front/http/admin/cluster_publisher.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
@@ -26,26 +25,13 @@ struct subscriber {
     struct event_run run;
     uint64_t last_sent;
     bool lagged;
-    uint64_t roles; // hash_roles at the start of the stream or at the last "lagged" event
+    uint64_t roles; // personal_hash_roles at the start of the stream or at the last "lagged" event
 };
-
-// Returns a value that changes with a person's role in any channel. A person who loses access to a
-// channel no longer receives its events, so the stream reports such a change as "lagged".
-static uint64_t hash_roles(const struct exchange *exchange)
-{
-    const struct person *person = exchange->person;
-    uint64_t hash = 0;
-    for (unsigned i = 0; person != NULL && i < person->grant_count; i++) {
-        struct slice channel = slice_of_text(person->grants[i].channel.name);
-        hash = hash64(channel, hash + personal_role(exchange, channel));
-    }
-    return hash;
-}
 
 static bool must_reload(const struct exchange *exchange)
 {
     const struct subscriber *subscriber = exchange->work;
-    return subscriber->lagged || subscriber->roles != hash_roles(exchange);
+    return subscriber->lagged || subscriber->roles != personal_hash_roles(exchange);
 }
 
 static void append_cluster_state(struct exchange *exchange)
@@ -61,7 +47,7 @@ static void send_lagged(struct exchange *exchange)
     struct subscriber *subscriber = exchange->work;
     struct buf *out = stream_out(exchange);
     subscriber->lagged = false;
-    subscriber->roles = hash_roles(exchange);
+    subscriber->roles = personal_hash_roles(exchange);
     subscriber->last_sent = exchange->front->event_buffer.last;
     event_id_append(out, &subscriber->run, subscriber->last_sent);
     buf_append_slice(out, slice_of_text("event: lagged\ndata: {}\n\n"));
@@ -119,7 +105,7 @@ void handle_events(struct exchange *exchange)
         front->report = front->reporter->begin(front);
     cluster_publisher_run(front);
     subscriber->run = event_run_of(front->host);
-    subscriber->roles = hash_roles(exchange);
+    subscriber->roles = personal_hash_roles(exchange);
     subscriber->lagged = !event_id_resume(exchange, &subscriber->run, front->event_buffer.last,
                                           &subscriber->last_sent);
     if (!stream_begin(exchange, &source))

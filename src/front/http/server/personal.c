@@ -1,6 +1,7 @@
 #include "front/http/server/personal.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "core/gossip/control.h"
 #include "front/entry/token.h"
@@ -191,6 +192,17 @@ enum channel_role personal_role(const struct exchange *exchange, struct slice ch
     if (cluster_map_node_of_store(host_map(host), gossip->config.self) == NULL)
         return role_of_roaming_peer(gossip, channel);
     return role == ROLE_ADMIN ? CHANNEL_ROLE_MODERATE : CHANNEL_ROLE_WRITE;
+}
+
+uint64_t personal_hash_roles(const struct exchange *exchange)
+{
+    const struct person *person = exchange->person;
+    uint64_t hash = 0;
+    for (unsigned i = 0; person != NULL && i < person->grant_count; i++) {
+        struct slice channel = slice_of_text(person->grants[i].channel.name);
+        hash = hash64(channel, hash + personal_role(exchange, channel));
+    }
+    return hash;
 }
 
 void personal_append_settings_prefix(struct buf *out, const struct exchange *exchange)

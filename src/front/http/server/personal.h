@@ -51,6 +51,11 @@ WARN_UNUSED enum err personal_load(struct exchange *exchange);
 // exist.
 enum channel_role personal_role(const struct exchange *exchange, struct slice channel);
 
+// Returns a value that changes with a person's role in any channel, and 0 for other callers. A
+// person who loses access to a channel no longer receives its events, so a stream reports a change
+// of this value as "lagged".
+uint64_t personal_hash_roles(const struct exchange *exchange);
+
 // Appends the prefix of the keys under which this node stores the caller's own settings
 // (REQUEST_KEEP). The prefix is empty for callers who are not persons.
 void personal_append_settings_prefix(struct buf *out, const struct exchange *exchange);
