@@ -9,7 +9,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { JOBS_MAX = 64 };
+enum {
+    JOBS_MAX = 64,
+    STATUS_REPORTED = 3 // a seed's process has printed its failure; sanitizers exit with 1
+};
 enum { OPTION_SEEDS, OPTION_JOBS, OPTION_VERBOSE, OPTION_TRACE, OPTION_BREAK, OPTION_COUNT };
 
 static const struct option_spec specs[OPTION_COUNT] = {
@@ -73,7 +76,7 @@ static pid_t start_seed(uint64_t seed, const uint64_t *numbers)
     if (result.violation[0] != '\0')
         print_failure(seed, result.violation);
     fflush(stdout);
-    _exit(result.violation[0] != '\0');
+    _exit(result.violation[0] != '\0' ? STATUS_REPORTED : 0);
 }
 
 static bool await_seed(uint64_t seed, pid_t pid)
@@ -82,6 +85,8 @@ static bool await_seed(uint64_t seed, pid_t pid)
     CHECK(waitpid(pid, &status, 0) == pid);
     if (!WIFEXITED(status))
         print_failure(seed, "the run was killed by a signal");
+    else if (WEXITSTATUS(status) != 0 && WEXITSTATUS(status) != STATUS_REPORTED)
+        print_failure(seed, "the run crashed; see the report above");
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 

@@ -1,5 +1,6 @@
 """Runs a few seeds of each simulator under the sanitizers. tests/long runs many more in an optimized build."""
 
+import os
 import subprocess
 import unittest
 
@@ -39,6 +40,15 @@ class Epidemic(seeds.SeedsTest):
 
     def test_some_seeds(self) -> None:
         self.run_all(seeds.CHECKED, 1, 40)
+
+
+class Guests(unittest.TestCase):
+    def test_a_sanitizer_error_names_its_seed(self) -> None:
+        ran = subprocess.run([seeds.CHECKED, "guests", "--seeds", "7"], capture_output=True, text=True, check=False,
+                             env={**os.environ, "ASAN_OPTIONS": "max_allocation_size_mb=1"})
+        self.assertIn("AddressSanitizer", ran.stderr)
+        self.assertEqual(ran.returncode, 1)
+        self.assertIn("reproduce it: brusio-sim guests --seeds 7", ran.stdout)
 
 
 if __name__ == "__main__":
