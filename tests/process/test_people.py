@@ -1,6 +1,8 @@
 """People and invitations in a cluster of three members."""
 
+import contextlib
 import json
+import re
 import socket
 from typing import Any
 
@@ -46,6 +48,23 @@ class People(people.PeopleTest):
         ask(bob, "PUT", f"/v1/authors/{ada_id}/mute")
         self.assertEqual([list(people.notes(client, "muting")) for client in (bob, ada, self.owner)],
                          [[], ["loud"], ["loud"]])
+
+    def test_events_follow_the_mutes_and_the_author_of_each_client(self) -> None:
+        ada_id, ada = self.add_person("Ada", "events")
+        bob_id, bob = self.add_person("Bob", "events")
+        _, eve = self.add_person("Eve", "events")
+        ask(self.owner, "PUT", f"/v1/authors/{ada_id}/mute")
+        ask(eve, "PUT", f"/v1/authors/{bob_id}/mute")
+        with contextlib.ExitStack() as stack:
+            streams = [stack.enter_context(people.follow(client, "/v1/events")) for client in (ada, eve, self.owner)]
+            for stream in streams:
+                people.read_until(stream, "id: ")
+            question = people.write(ada, "events", "question")
+            people.write(bob, "events", "answer", replies_to=question["id"])
+            last = people.write(self.owner, "events", "last")
+            seen = [re.findall(f'"author":"({ada_id}|{bob_id})","deleted".*"answers_me":(true|false)',
+                               people.read_until(stream, last["id"])) for stream in streams]
+        self.assertEqual(seen, [[(ada_id, "false"), (bob_id, "true")], [(ada_id, "false")], [(bob_id, "false")]])
 
     def test_roles_can_be_changed_and_removed(self) -> None:
         person_id, reader = self.add_person("Rae", "roles", "read")

@@ -1,6 +1,7 @@
 #include "app/annotations/http/annotation_report.h"
 
 #include "app/annotations/annotation_json.h"
+#include "app/annotations/annotation_proof.h"
 #include "app/annotations/author_name.h"
 #include "app/annotations/http/annotation_change.h"
 #include "app/annotations/http/annotation_mutes.h"
@@ -25,6 +26,18 @@ struct report {
     struct annotation_query mutes; // used only for its list of muted authors
 };
 
+// The clients that receive an "annotation" event. All zeros stands for every client of the channel.
+struct audience {
+    bool can_be_muted;
+    bool is_muted_by_node;                   // for the clients that are not persons
+    uint8_t writer[ANNOTATION_AUTHOR_BYTES]; // the author whom a person may have muted
+    // A reply to another author has two events. The one with `answers_me` is for that author, and
+    // the other one is for everybody else.
+    bool has_addressee;
+    bool answers_me;
+    uint8_t addressee[ANNOTATION_AUTHOR_BYTES];
+};
+
 static void free_report(struct report *report)
 {
     annotation_query_release(&report->mutes);
@@ -43,7 +56,8 @@ static bool is_by(const struct annotation_id *id, const struct annotation_id *au
 
 // Returns the data of an "annotation" event for the current change. `annotation` is NULL if the
 // annotation was deleted.
-static json_t *event_json(const struct report *report, const struct annotation *annotation)
+static json_t *event_json(const struct report *report, const struct annotation *annotation,
+                          bool answers_me)
 {
     const struct annotation_id *id = &report->change.id;
     bool replies = annotation != NULL && annotation_is_reply(annotation);
@@ -58,10 +72,37 @@ static json_t *event_json(const struct report *report, const struct annotation *
                                    : members_new_string("", annotation_identity(annotation)));
     members_put(event, "replies_to",
                 replies ? annotation_id_to_json("", &annotation->replies_to) : json_null());
-    members_put(event, "answers_me",
-                json_boolean(replies && is_by(&annotation->replies_to, &report->me) &&
-                             !is_by(id, &report->me)));
+    members_put(event, "answers_me", json_boolean(answers_me));
     return event;
+}
+
+// Returns the id under which the annotation was first written. An import gives it another one.
+static struct annotation_id original_id(const struct annotation *annotation)
+{
+    struct annotation_proof proof;
+    bool has_proof = annotation->proof.length > 0 &&
+                     annotation_proof_read(annotation->proof, &proof) == ERR_OK &&
+                     !is_by(&proof.id, &annotation->id) &&
+                     annotation_proof_is_good(annotation->proof);
+    return has_proof ? proof.id : annotation->id;
+}
+
+static void report_annotation(const struct report *report, const struct annotation *annotation)
+{
+    struct event_buffer *events = &report->front->event_buffer;
+    struct annotation_id original = original_id(annotation);
+    struct audience audience = {.can_be_muted = true,
+                                .is_muted_by_node =
+                                    annotation_query_is_muted(&report->mutes, original.author),
+                                .has_addressee = annotation_is_reply(annotation) &&
+                                                 !is_by(&annotation->replies_to, &annotation->id)};
+    struct slice bytes = slice_of(&audience, sizeof audience);
+    memcpy(audience.writer, original.author, sizeof audience.writer);
+    memcpy(audience.addressee, annotation->replies_to.author, sizeof audience.addressee);
+    event_buffer_add_for(events, "annotation", event_json(report, annotation, false), bytes);
+    audience.answers_me = true;
+    if (audience.has_addressee)
+        event_buffer_add_for(events, "annotation", event_json(report, annotation, true), bytes);
 }
 
 static void ask(struct report *report, const struct request *request, host_reply *respond)
@@ -102,15 +143,14 @@ static void on_read(void *context, const struct reply *reply)
     if (change->is_name)
         tell_name(report, reply);
     else if (reply->error == ERR_NOT_FOUND)
-        event_buffer_add(&report->front->event_buffer, "annotation", event_json(report, NULL));
+        event_buffer_add(&report->front->event_buffer, "annotation",
+                         event_json(report, NULL, false));
     else if (reply->error == ERR_OK &&
              annotation_entry_read(slice_of_text(change->channel.name), &change->id, &winner,
                                    slice_of(NULL, 0), &entry) == ERR_OK &&
-             !annotation_query_hides(&report->mutes, &entry.annotation) &&
              !moderation_hides_read(report->front->host, entry.annotation.channel, &change->id,
                                     reply))
-        event_buffer_add(&report->front->event_buffer, "annotation",
-                         event_json(report, &entry.annotation));
+        report_annotation(report, &entry.annotation);
 }
 
 static void on_mutes(void *context, const struct reply *reply)
@@ -206,7 +246,21 @@ static void end(void *context)
         free_report(report);
 }
 
-static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
+static bool is_in_audience(const struct exchange *exchange, const struct event_topic *topic)
+{
+    const struct report *report = exchange->front->report;
+    bool is_person = exchange->access.is_personal;
+    const uint8_t *me = is_person ? exchange->access.person : report->me.author;
+    struct audience audience;
+    memcpy(&audience, topic->audience, sizeof audience);
+    if (audience.has_addressee &&
+        audience.answers_me != (memcmp(me, audience.addressee, sizeof audience.addressee) == 0))
+        return false;
+    return !audience.can_be_muted || !(is_person ? annotation_mutes_has(exchange, audience.writer)
+                                                 : audience.is_muted_by_node);
+}
+
+static bool may_read(const struct exchange *exchange, const struct event_topic *topic)
 {
     const struct optimistic_keyspace *family = cluster_map_optimistic_named(
         host_map(exchange->front->host), slice_of_text(ANNOTATION_FAMILY));
@@ -214,6 +268,11 @@ static bool is_visible(const struct exchange *exchange, const struct event_topic
         return personal_role(exchange, slice_of_text(topic->channel)) != CHANNEL_ROLE_NONE;
     return !permit_is_limited(&exchange->access.permit) ||
            (family != NULL && access_has_all_of(&exchange->access, family->id));
+}
+
+static bool is_visible(const struct exchange *exchange, const struct event_topic *topic)
+{
+    return may_read(exchange, topic) && is_in_audience(exchange, topic);
 }
 
 const struct reporter annotation_reporter = {

@@ -12,7 +12,8 @@
 //           the channel was deleted
 //
 // Each change is read once, regardless of the number of subscribers. The event for a deleted
-// annotation has no link. Changes by muted authors are not reported.
+// annotation has no link. `answers_me` refers to the client's own author, and a client receives no
+// new or edited annotation of an author whom it has muted.
 //
 // Events do not include the text. A client that displays the annotation fetches it.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_REPORT_H

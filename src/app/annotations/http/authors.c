@@ -2,7 +2,9 @@
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_mutes.h"
 #include "app/annotations/http/annotation_target.h"
+#include "app/annotations/http/local_read.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "front/http/server/personal.h"
 #include "json/members.h"
 
@@ -32,6 +34,25 @@ void annotation_mutes_ask(struct exchange *exchange, exchange_respond *respond)
     request.prefix = buf_slice(&prefix);
     exchange_ask(exchange, &request, respond);
     buf_release(&prefix);
+}
+
+static void on_lookup(void *context, const struct reply *reply)
+{
+    bool *is_muted = context;
+    *is_muted = reply->entries.length > 0;
+}
+
+bool annotation_mutes_has(const struct exchange *exchange,
+                          const uint8_t author[ANNOTATION_AUTHOR_BYTES])
+{
+    bool is_muted = false;
+    struct buf key;
+    prefix_of(exchange, &key);
+    text_append_hex(&key, slice_of(author, ANNOTATION_AUTHOR_BYTES));
+    struct request request = {.kind = REQUEST_KEPT, .prefix = buf_slice(&key), .limit = 1};
+    local_read(exchange->front->host, &request, on_lookup, &is_muted);
+    buf_release(&key);
+    return is_muted;
 }
 
 // The author's digits in a key that is kept; no bytes when it is none.

@@ -26,7 +26,7 @@ void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *dat
     struct buf *event = &buffer->events[++buffer->last % EVENT_BUFFER_MAX];
     struct event_topic *topic = &buffer->topics[buffer->last % EVENT_BUFFER_MAX];
     const char *channel = json_string_value(json_object_get(data, "channel"));
-    topic->name = name;
+    *topic = (struct event_topic){.name = name};
     snprintf(topic->channel, sizeof topic->channel, "%s", channel != NULL ? channel : "");
     buffer->kept++;
     buf_init(event, EVENT_BUFFER_BYTES_MAX);
@@ -37,6 +37,15 @@ void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *dat
     buffer->bytes += event->length;
     while (buffer->bytes > EVENT_BUFFER_BYTES_MAX)
         drop_oldest(buffer);
+}
+
+void event_buffer_add_for(struct event_buffer *buffer, const char *name, json_t *data,
+                          struct slice audience)
+{
+    CHECK(audience.length <= EVENT_AUDIENCE_BYTES);
+    event_buffer_add(buffer, name, data);
+    memcpy(buffer->topics[buffer->last % EVENT_BUFFER_MAX].audience, audience.bytes,
+           audience.length);
 }
 
 enum err event_buffer_after(const struct event_buffer *buffer, uint64_t after, struct slice *text)

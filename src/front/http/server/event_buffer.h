@@ -17,11 +17,13 @@
 
 #define EVENT_BUFFER_MAX 1024u
 #define EVENT_BUFFER_BYTES_MAX (1u << 20)
+#define EVENT_AUDIENCE_BYTES 48u
 
 // What an event is about. It determines who may receive the event.
 struct event_topic {
     const char *name;                          // the event's type; a string literal
     char channel[KEYSPACE_NAME_BYTES_MAX + 1]; // the field "channel" of its data, or empty
+    uint8_t audience[EVENT_AUDIENCE_BYTES];    // only the reporter (reporter.h) interprets it
 };
 
 // A zeroed value is empty. Free it with event_buffer_release.
@@ -37,6 +39,9 @@ void event_buffer_release(struct event_buffer *buffer);
 
 // Adds an event. `name` must be a string literal. Takes ownership of `data`.
 void event_buffer_add(struct event_buffer *buffer, const char *name, json_t *data);
+// Like event_buffer_add, but copies `audience` into the topic instead of leaving zeros there.
+void event_buffer_add_for(struct event_buffer *buffer, const char *name, json_t *data,
+                          struct slice audience);
 
 // Returns the "event:" and "data:" lines of the event that follows number `after`. The text is
 // valid until the next event_buffer_add. Returns ERR_NOT_FOUND if there is no such event yet, and
