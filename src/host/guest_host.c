@@ -171,6 +171,10 @@ static void perform(const struct guest_net *net, const struct guest_action *acti
                  "of your notes",
                  action->bytes);
         break;
+    case GUEST_REPORT_DELETED:
+        log_line(LOG_WARNING, "channel \"%s\" was deleted by an administrator; removing this copy",
+                 action->bytes);
+        break;
     }
 }
 

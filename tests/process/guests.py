@@ -13,7 +13,7 @@ import people
 
 CREDENTIALS_HEAD = b"brusio guest\n\x01"
 PKCS8_ED25519_HEAD = bytes.fromhex("302e020100300506032b657004220420")
-HELLO, PULL, WELCOME, DONE, CHANGED = 0, 2, 7, 8, 13
+HELLO, PULL, INQUIRE, RENAME, WELCOME, DONE, CHANGED = 0, 2, 7, 8, 9, 10, 15
 HELLO_MESSAGE = bytes([HELLO, 1, 0, 0, 0])
 DENIED_MESSAGE = bytes([DONE, 3])
 
@@ -86,6 +86,10 @@ class Guest(cluster.Cluster):
         client: cluster.Client = self.client(1)
         return client
 
+    def await_state(self, state: str) -> None:
+        cluster.wait_for(f"the guest is {state}",
+                         lambda: people.ask(self.own(), "GET", "/v1/cluster")["state"] == state)
+
     def await_contact(self) -> None:
         cluster.wait_for("the guest knows another guest's address",
                          lambda: b"\nbrusio_guest_contacts 1\n" in self.own().ask("GET", "/metrics").body)
@@ -145,8 +149,8 @@ class Connection:
             return None
         return self.receive()
 
-    def channels(self) -> dict[str, int]:
-        """Greets the server, and returns the space ID of each granted channel."""
+    def channels(self, of_control: bool = False) -> dict[str, int]:
+        """Greets the server, and returns the space ID of each granted channel, or of its control channel."""
         reader = Reader(self.ask(HELLO_MESSAGE) or b"")
         if reader.take(2)[:1] != bytes([WELCOME]):
             raise AssertionError("the server did not answer the greeting")
@@ -154,10 +158,11 @@ class Connection:
         listed, spaces = Reader(reader.counted()), {}
         while listed.data:
             name = listed.counted().decode()
-            listed.take(8)
-            listed.varint()
-            spaces[name] = int.from_bytes(listed.take(8), "big")
-            listed.varint()
+            for is_control in (True, False):
+                space = int.from_bytes(listed.take(8), "big")
+                listed.varint()
+                if is_control == of_control:
+                    spaces[name] = space
         return spaces
 
     def pull(self, space: int) -> bytes | None:

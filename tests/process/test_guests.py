@@ -53,18 +53,23 @@ class Story(GuestTest):
             guest.await_contact()
         cluster.wait_for("Ben knows Anna", lambda: people.notes(ben.own(), "films")["by Anna"]["author_name"] == "Anna")
         self.assertEqual(list(people.channels(ben.own())), ["films"])
+        ben.await_state("healthy")
 
         nodes.stop()
         anna.stop()
-        people.write(ben.own(), "films", "by Ben, offline")
+        ben.await_state("cut_off")
+        people.ask(ben.own(), "PUT", "/v1/authors/name", {"name": "Benjamin"})
+        self.assertEqual(people.write(ben.own(), "films", "by Ben, offline")["author_name"], "Benjamin")
         anna.join()
         people.ask(anna.own(), "PATCH", f"/v1/annotations/{first['id']}?channel=films", {"text": "edited offline"})
         for guest in (anna, ben):
             people.await_texts(guest.own(), "films", "welcome", "edited offline", "by Ben, offline")
         nodes.start()
         people.await_texts(nodes.client(2), "films", "welcome", "edited offline", "by Ben, offline")
+        cluster.wait_for("Anna knows Ben's new name",
+                         lambda: people.notes(anna.own(), "films")["by Ben, offline"]["author_name"] == "Benjamin")
 
-        ban = f"/v1/moderation/films/bans/{self.person(nodes, 'Ben')['id']}"
+        ban = f"/v1/moderation/films/bans/{self.person(nodes, 'Benjamin')['id']}"
         people.ask(nodes.client(1), "PUT", ban)
         people.await_texts(anna.own(), "films", "welcome", "edited offline")
         self.await_read_only(ben, "films")
@@ -159,6 +164,28 @@ class OneMember(GuestTest):
         exported = laptop.command("bundle", "export", "--keyspace", "annotations/first", laptop.scratch + "/bundle")
         self.assertEqual(exported.status, 1, exported)
 
+    def test_a_guest_removes_a_deleted_channel_but_keeps_one_that_it_has_lost(self) -> None:
+        owner = self.cluster.client(1)
+        link = people.ask(owner, "POST", "/v1/invitations", {"channels": ["early", "late", "lost"]}, 201)["link"]
+        emil = self.new_guest().join(link, "--name", "Emil")
+        for channel in ("early", "late", "lost"):
+            people.write(owner, channel, "old")
+            people.await_texts(emil.own(), channel, "old")
+        person = self.person(self.cluster, "Emil")
+        people.ask(owner, "PATCH", "/v1/people/" + person["id"], {"channels": {"lost": None}})
+        with guests.Connection(guests.port_of(link), emil.certificate_file()) as connection:
+            control = connection.channels(of_control=True)["early"]
+            people.ask(owner, "POST", "/v1/channels/early/delete")
+            without_proof = bytes([guests.INQUIRE, 5]) + b"early" + guests.varint(control) + bytes([0])
+            self.assertEqual(connection.ask(without_proof), guests.DENIED_MESSAGE)
+        cluster.wait_for("the first channel is gone", lambda: set(people.channels(emil.own())) == {"late", "lost"})
+        emil.stop()
+        people.ask(owner, "POST", "/v1/channels/late/delete")
+        people.write(owner, "late", "in a new channel of the same name")
+        emil.join()
+        cluster.wait_for("the second channel is gone", lambda: set(people.channels(emil.own())) == {"lost"})
+        people.await_texts(emil.own(), "lost", "old")
+
     def test_a_certificate_of_another_authority_is_rejected_in_both_directions(self) -> None:
         other = self.new_cluster(1)
         link = guests.invite(self.cluster, "foreign")
@@ -218,6 +245,8 @@ class OneMember(GuestTest):
             self.assertIsNone(connection.receive())
         with guests.Connection(guests.port_of(link), dora.certificate_file()) as connection:
             self.assertIn(connection.pull(space), (guests.DENIED_MESSAGE, None))
+        with guests.Connection(guests.port_of(link), dora.certificate_file()) as connection:
+            self.assertEqual(connection.ask(bytes([guests.RENAME, 3]) + b"Eve"), guests.DENIED_MESSAGE)
         self.expect_failure(dora, guests.invite(self.cluster, "revoked"), "revoked")
 
 

@@ -299,3 +299,20 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
     buf_release(&name);
     deferred_reply(gossip, effects, handle, &reply);
 }
+
+bool answers_find_setting(struct gossip *gossip, struct slice key, struct slice *value)
+{
+    struct buf name;
+    own_name(&name, key);
+    enum err error = overlay_get(&gossip->overlay, STORE_META, buf_slice(&name), value);
+    buf_release(&name);
+    return error == ERR_OK && value->length > 0;
+}
+
+void answers_remove_setting(struct gossip *gossip, struct effects *effects, struct slice key)
+{
+    struct buf name;
+    own_name(&name, key);
+    overlay_remove(&gossip->overlay, effects, STORE_META, buf_slice(&name));
+    buf_release(&name);
+}

@@ -20,4 +20,12 @@ void answers_scan(struct gossip *gossip, struct effects *effects, struct replica
 void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle,
                  const struct request *request);
 
+// The setting in which a guest keeps a new display name until a member has stored it. The value is
+// the name followed by a NUL, because an empty value would remove the setting.
+#define SETTING_PENDING_NAME "pending-name"
+
+// Reads a setting. `*value` is not empty, and is borrowed as the result of overlay_get is.
+bool answers_find_setting(struct gossip *gossip, struct slice key, struct slice *value);
+void answers_remove_setting(struct gossip *gossip, struct effects *effects, struct slice key);
+
 #endif

@@ -74,6 +74,7 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
     if (!is_member) {
         wake_at(hub, guest_outbound_tick(&hub->outbound));
         guest_local_save(local);
+        peering_set_guest_link(node->peering, hub->outbound.state == GUEST_LINK_UP);
     }
     (void)overlay_token(&local->gossip->overlay, local->effects);
 }

@@ -240,6 +240,7 @@ void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connecti
     }
     target->is_open = true;
     guest_visit_init(&target->visit, identity);
+    target->visit.inquires_first = is_member(target) && outbound->state == GUEST_LINK_DENIED;
 }
 
 static void on_greeted(struct guest_outbound *outbound, struct guest_target *target)
@@ -276,6 +277,9 @@ void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connect
     if (message.kind != GUEST_CHANGED)
         target->next_us =
             jittered_us(outbound, target->visit.lacks_channel ? SECOND_US : GUEST_POLL_US);
+    if (target->visit.deleted[0] != '\0')
+        emit(outbound, GUEST_REPORT_DELETED, 0, slice_of_text(target->visit.deleted));
+    target->visit.deleted[0] = '\0';
     if (message.kind == GUEST_WELCOME)
         on_greeted(outbound, target);
 }

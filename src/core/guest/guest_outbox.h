@@ -17,6 +17,7 @@ enum guest_action_kind {
     GUEST_REPORT_OFFLINE,    // `bytes` is the last reason why no member could be reached
     GUEST_REPORT_NO_ACCESS,  // the member grants this device no channel
     GUEST_REPORT_OVER_QUOTA, // `bytes` is the channel's name
+    GUEST_REPORT_DELETED,    // `bytes` is the channel's name
 };
 
 struct guest_action {

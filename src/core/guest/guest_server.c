@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/guest/guest_batch.h"
+#include "core/guest/guest_deletion.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
 #include "core/guest/guest_repair.h"
@@ -231,6 +232,16 @@ static bool on_introduce(struct guest_local *local, const struct guest_message_i
     return done(GUEST_ACCEPTED, reply);
 }
 
+// A guest has no deletion records, so only a member can confirm a deletion.
+static bool on_inquire(const struct guest_local *local, const struct guest_client *client,
+                       const struct guest_message_inquire *request, struct buf *reply)
+{
+    if (!keyspace_name_is_valid(request->channel))
+        return false;
+    bool is_deleted = guest_deletion_is_confirmed(local, &client->identity, request);
+    return done(is_deleted ? GUEST_ACCEPTED : GUEST_DENIED, reply);
+}
+
 static void encode_batch(const struct guest_local *local, const struct replica *replica,
                          const struct guest_batch *batch, struct stamp stability, struct buf *reply)
 {
@@ -323,6 +334,8 @@ bool guest_server_answer(struct guest_server *server, struct guest_local *local,
         return on_hello(server, local, client, &request->hello, reply);
     if (request->kind == GUEST_INTRODUCE)
         return on_introduce(local, &request->introduce, reply);
+    if (request->kind == GUEST_INQUIRE)
+        return on_inquire(local, client, &request->inquire, reply);
     if (!space_of(request, &id))
         return false;
     struct guest_access access = guest_access_of(local, &client->identity, id);

@@ -1,6 +1,9 @@
 #include "core/guest/guest_visit.h"
 
 #include "base/check.h"
+#include "base/hash.h"
+#include "core/gossip/answers.h"
+#include "core/guest/guest_deletion.h"
 #include "core/guest/guest_intake.h"
 
 #include <stdlib.h>
@@ -22,6 +25,7 @@ void guest_visit_release(struct guest_visit *visit)
 void guest_visit_poll(struct guest_visit *visit)
 {
     visit->needs_greeting = true;
+    visit->name_was_refused = false;
     for (uint32_t i = 0; i < visit->space_count; i++)
         if (visit->spaces[i].outcome != GUEST_ACCEPTED)
             visit->spaces[i].is_synced = false;
@@ -57,6 +61,48 @@ static bool ask_introduce(struct guest_visit *visit, struct guest_local *local, 
         .introduce = {.space = next->space.id, .operations = buf_slice(&records)}};
     guest_message_encode(request, &message);
     buf_release(&records);
+    return true;
+}
+
+static bool is_listed(const struct guest_visit *visit, uint64_t space)
+{
+    for (uint32_t i = 0; i < visit->space_count; i++)
+        if (visit->spaces[i].id == space)
+            return true;
+    return false;
+}
+
+static bool ask_inquire(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    struct replica *next = NULL;
+    for (struct replica *control = guest_access_next_control(local, NULL); control != NULL;
+         control = guest_access_next_control(local, control)) {
+        uint64_t id = control->space.id;
+        if (id > visit->inquired && (next == NULL || id < next->space.id) && !is_listed(visit, id))
+            next = control;
+    }
+    if (next == NULL)
+        return false;
+    visit->inquired = next->space.id;
+    guest_deletion_ask(local, next, request);
+    return true;
+}
+
+static bool find_pending_name(struct guest_local *local, struct slice *out)
+{
+    if (!answers_find_setting(local->gossip, slice_of_text(SETTING_PENDING_NAME), out))
+        return false;
+    out->length--;
+    return true;
+}
+
+static bool ask_rename(struct guest_visit *visit, struct guest_local *local, struct buf *request)
+{
+    struct guest_message message = {.kind = GUEST_RENAME};
+    if (visit->name_was_refused || !find_pending_name(local, &message.rename.name))
+        return false;
+    visit->name_hash = hash64(message.rename.name, 0);
+    guest_message_encode(request, &message);
     return true;
 }
 
@@ -119,6 +165,8 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
 {
     if (!visit->is_greeted && !is_with_member(visit) && ask_introduce(visit, local, request))
         return true;
+    if (!visit->is_greeted && visit->inquires_first && ask_inquire(visit, local, request))
+        return true;
     if (ask_sync(visit, local, request))
         return true;
     if (visit->needs_greeting) {
@@ -126,7 +174,10 @@ static bool ask(struct guest_visit *visit, struct guest_local *local, struct buf
         return true;
     }
     visit->next = 0;
-    return ask_sync(visit, local, request);
+    if (ask_sync(visit, local, request))
+        return true;
+    return is_with_member(visit) &&
+           (ask_inquire(visit, local, request) || ask_rename(visit, local, request));
 }
 
 bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, struct buf *request)
@@ -180,9 +231,13 @@ static bool take_channels(struct guest_visit *visit, struct guest_local *local,
         take_space(visit, local, &in, name, true, &list);
         take_space(visit, local, &in, name, false, &list);
     }
-    free(visit->spaces);
+    struct space_list previous = {.items = visit->spaces, .count = visit->space_count};
     visit->spaces = list.items;
     visit->space_count = list.count;
+    for (uint32_t i = 0; i < previous.count; i++)
+        if (!is_listed(visit, previous.items[i].id))
+            visit->inquired = 0;
+    free(previous.items);
     visit->next = 0;
     return !in.failed;
 }
@@ -217,6 +272,27 @@ static bool on_welcome(struct guest_visit *visit, struct guest_local *local,
     return take_channels(visit, local, welcome->channels);
 }
 
+// --- other replies
+
+static void on_inquired(struct guest_visit *visit, struct guest_local *local, uint64_t outcome)
+{
+    const struct replica *control = replica_find(local->gossip, visit->inquired);
+    if (outcome != GUEST_ACCEPTED || control == NULL)
+        return;
+    memcpy(visit->deleted, control->channel, sizeof visit->deleted);
+    guest_deletion_apply(local, control);
+}
+
+// The user may have chosen yet another name while the request was pending.
+static void on_renamed(struct guest_visit *visit, struct guest_local *local, uint64_t outcome)
+{
+    struct slice name;
+    visit->name_was_refused = outcome != GUEST_ACCEPTED;
+    if (outcome == GUEST_ACCEPTED && find_pending_name(local, &name) &&
+        hash64(name, 0) == visit->name_hash)
+        answers_remove_setting(local->gossip, local->effects, slice_of_text(SETTING_PENDING_NAME));
+}
+
 bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local,
                             const struct guest_message *message)
 {
@@ -230,7 +306,11 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
         return false;
     if (asked == GUEST_HELLO)
         return message->kind == GUEST_WELCOME && on_welcome(visit, local, &message->welcome);
-    if (asked == GUEST_INTRODUCE)
+    if (asked == GUEST_INQUIRE && message->kind == GUEST_DONE)
+        on_inquired(visit, local, message->done.outcome);
+    if (asked == GUEST_RENAME && message->kind == GUEST_DONE)
+        on_renamed(visit, local, message->done.outcome);
+    if (asked == GUEST_INTRODUCE || asked == GUEST_INQUIRE || asked == GUEST_RENAME)
         return message->kind == GUEST_DONE;
     // The next request ends the sync if the server has lost its access in the meantime.
     struct guest_access server = guest_access_of(local, &visit->server, visit->sync.space);

@@ -22,6 +22,10 @@ struct guest_visit {
     struct guest_identity server;
     enum guest_message_kind asked; // the pending request, or GUEST_MESSAGE_KIND_COUNT
     uint64_t introduced;           // the highest space ID of the control channels introduced so far
+    uint64_t inquired;             // likewise, of the channels that a member was asked about
+    // A member closes the connection after a greeting without channels. If the caller expects such
+    // a greeting, it sets this field, and the guest asks about deleted channels first.
+    bool inquires_first;
     bool is_greeted;
     bool needs_greeting;
     bool may_stay;
@@ -33,6 +37,10 @@ struct guest_visit {
     // Set when a member starts to refuse uploads to a space because of a quota. The caller resets
     // this field to 0.
     uint64_t over_quota;
+    // The name of a channel that has just been deleted. The caller empties this field.
+    char deleted[KEYSPACE_NAME_BYTES_MAX + 1];
+    uint64_t name_hash;    // of the display name in the last RENAME
+    bool name_was_refused; // since the last poll
 };
 
 void guest_visit_init(struct guest_visit *visit, const struct guest_identity *server);

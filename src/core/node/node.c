@@ -686,6 +686,8 @@ void node_hold_writes(struct node *node, uint64_t until_us)
 struct node_status node_status(const struct node *node)
 {
     const struct strong *strong = &node->strong;
+    uint64_t cut_off_us = node->peering.guest_person != 0 ? peering_guest_cut_off_us(&node->peering)
+                                                          : router_cut_off_us(&node->router);
     return (struct node_status){.self = agreement_self(&node->agreement),
                                 .store_id = node->agreement.identity.store_id,
                                 .incarnation = node->agreement.identity.incarnation,
@@ -695,7 +697,7 @@ struct node_status node_status(const struct node *node)
                                 .roams = node->membership.roams,
                                 .is_old_copy = node->rollback_check.is_old_copy,
                                 .lease_held = lease_is_held(&node->agreement.lease),
-                                .cut_off_us = router_cut_off_us(&node->router),
+                                .cut_off_us = cut_off_us,
                                 .unheard = unheard(node),
                                 .in_flight = strong_in_flight(strong),
                                 .sync_records = strong->sync_records,

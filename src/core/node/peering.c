@@ -513,6 +513,19 @@ void peering_call(struct peering *peering, struct agreement *agreement, struct e
     effects_wake(effects, peering->gossip.wake_us);
 }
 
+void peering_set_guest_link(struct peering *peering, bool is_up)
+{
+    if (is_up)
+        peering->guest_offline_us = 0;
+    else if (peering->guest_offline_us == 0)
+        peering->guest_offline_us = peering->now_us;
+}
+
+uint64_t peering_guest_cut_off_us(const struct peering *peering)
+{
+    return peering->guest_offline_us == 0 ? 0 : peering->now_us - peering->guest_offline_us + 1;
+}
+
 // --- requests
 
 static void answer(struct effects *effects, uint64_t handle, enum err error)

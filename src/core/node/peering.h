@@ -26,6 +26,7 @@ struct peering {
     bool roams;
     uint32_t guest_person; // as in struct node_config
     uint64_t guest_device;
+    uint64_t guest_offline_us; // when a guest lost its link to the members; 0 while it has one
     const char *const *wanted; // names that a roaming peer was told to keep; borrowed
     unsigned wanted_count;     // 0: all
     space_fit *signed_fits;
@@ -78,6 +79,11 @@ void peering_call(struct peering *peering, struct agreement *agreement, struct e
 WARN_UNUSED enum err peering_keep_channel(struct peering *peering,
                                           const struct optimistic_keyspace *family,
                                           struct slice channel, uint64_t id);
+
+// Records, from within such a function, whether this guest can synchronize with a member.
+void peering_set_guest_link(struct peering *peering, bool is_up);
+// Returns for how long this guest has been unable to synchronize with a member, or 0 if it is able.
+uint64_t peering_guest_cut_off_us(const struct peering *peering);
 
 // Whether the request is about an optimistic keyspace; then it is answered here.
 bool peering_request(struct peering *peering, struct effects *effects, uint64_t handle,

@@ -9,6 +9,7 @@
 #include "prog/brusiod/daemon_addresses.h"
 #include "prog/brusiod/guest_admission.h"
 #include "prog/brusiod/guest_files.h"
+#include "prog/brusiod/guest_renaming.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,6 +30,7 @@ struct guest_service {
     struct buf file; // a guest's credentials point into it
     struct guest_credentials credentials;
     struct guest_admissions admissions; // of a member
+    struct guest_renamings renamings;   // of a member
     struct guest_tcp *tcp;
     struct guest_host *guests; // NULL until the port is open
     struct guest_net_events events;
@@ -71,7 +73,8 @@ static void on_message(void *context, uint64_t connection, const struct guest_id
     struct guest_service *service = context;
     if (can_apply(service, identity))
         guest_admissions_take(&service->admissions, connection, message);
-    else
+    else if (service->options->is_guest ||
+             !guest_renamings_take(&service->renamings, connection, identity, message))
         service->events.message(service->guests, connection, identity, message);
 }
 
@@ -154,7 +157,7 @@ static enum err open_port(struct guest_service *service, const struct signing_se
     if (!service->options->is_guest)
         set_advertised(service, &address);
     service->config.port = address.port;
-    service->admissions.net = guest_tcp_port(service->tcp);
+    service->admissions.net = service->renamings.net = guest_tcp_port(service->tcp);
     service->guests = guest_host_new(service->host, &service->config);
     service->events = guest_host_events(service->guests);
     guest_host_connect(service->guests, &service->admissions.net);
@@ -265,7 +268,7 @@ enum err guest_service_start(struct guest_service *service, struct host *host,
 {
     const struct guest_credentials *credentials = &service->credentials;
     service->host = host;
-    service->admissions.registry = registry;
+    service->admissions.registry = service->renamings.registry = registry;
     if (!service->options->is_guest)
         return ERR_OK;
     enum err error = open_port(service, &credentials->device, credentials->admission.chain, detail);

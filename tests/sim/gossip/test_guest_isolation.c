@@ -44,6 +44,8 @@ static const struct row {
     [GUEST_COMPARE] = {{GUEST_DIGESTS, GUEST_DONE}, true},
     [GUEST_LIST] = {{GUEST_ITEMS, GUEST_DONE}, true},
     [GUEST_FETCH] = {{GUEST_VERSIONS, GUEST_DONE}, true},
+    [GUEST_INQUIRE] = {{GUEST_DONE, GUEST_DONE}, true},
+    [GUEST_RENAME] = {{CLOSED, CLOSED}, false}, // a member's daemon answers it; see test_guests.py
     [GUEST_WELCOME] = {{CLOSED, CLOSED}, false},
     [GUEST_DONE] = {{CLOSED, CLOSED}, false},
     [GUEST_BATCH] = {{CLOSED, CLOSED}, false},
@@ -75,6 +77,9 @@ static struct guest_message message_of(unsigned kind, uint64_t space, struct sli
                                                    .digests = slice_of(digests, sizeof digests)};
     else if (kind == GUEST_FETCH)
         message.fetch.space = space;
+    else if (kind == GUEST_INQUIRE)
+        message.inquire = (struct guest_message_inquire){slice_of_text(GUEST_WORLD_PRIVATE_CHANNEL),
+                                                         space, operations};
     return message;
 }
 

@@ -4,35 +4,22 @@
 #include "app/annotations/author_name.h"
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
+#include "app/annotations/http/local_read.h"
 #include "base/check.h"
+#include "core/gossip/answers.h"
 #include "core/gossip/control.h"
 #include "front/http/server/personal.h"
 #include "json/members.h"
 
-#include <stdlib.h>
-
 // --- reading
-
-// A pending read of one author's display name.
-struct reading {
-    struct control_record record; // its sequence number stays 0 if the author has no name
-    // Set by on_name or author_names_read_record, whichever finishes first. The other frees this
-    // struct.
-    bool is_over;
-};
 
 static void on_name(void *context, const struct reply *reply)
 {
-    struct reading *reading = context;
+    struct control_record *record = context;
     struct slice name;
-    if (reading->is_over) {
-        free(reading);
-        return;
-    }
-    reading->is_over = true;
     if (reply->error == ERR_OK && author_name_decode(reply->value, &name) == ERR_OK) {
-        memcpy(reading->record.name, name.bytes, name.length);
-        reading->record.sequence = reply->stamp.counter;
+        memcpy(record->name, name.bytes, name.length);
+        record->sequence = reply->stamp.counter;
     }
 }
 
@@ -47,14 +34,8 @@ bool author_names_read_record(struct host *host, uint32_t family,
                               .key = slice_of(&id, sizeof id)};
     if (replica_find_named(host_gossip(host), family, request.channel) == NULL)
         return false;
-    struct reading *reading = memory_zeroed(1, sizeof *reading);
-    reading->record = control_record_of(CONTROL_NAME, slice_of(author, ANNOTATION_AUTHOR_BYTES));
-    host_request(host, &request, on_name, reading);
-    *out = reading->record;
-    if (reading->is_over)
-        free(reading);
-    else
-        reading->is_over = true;
+    *out = control_record_of(CONTROL_NAME, slice_of(author, ANNOTATION_AUTHOR_BYTES));
+    local_read(host, &request, on_name, out);
     return out->sequence > 0;
 }
 
@@ -85,6 +66,37 @@ static bool read_published(const struct exchange *exchange, struct slice channel
     return false;
 }
 
+static void on_pending_name(void *context, const struct reply *reply)
+{
+    struct control_record *record = context;
+    struct cursor entries = cursor_of(reply->entries);
+    struct scan_entry setting;
+    struct version_entry version;
+    if (!scan_entry_next(&entries, &setting))
+        return;
+    struct cursor versions = cursor_of(setting.versions);
+    if (version_entry_next(&versions, &version) && version.value.length <= sizeof record->name) {
+        memcpy(record->name, version.value.bytes, version.value.length - 1);
+        record->sequence = 1;
+    }
+}
+
+// Returns whether `author` is this guest's own, and has a new name that no member has stored yet.
+static bool read_pending(struct host *host, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
+                         struct control_record *out)
+{
+    const struct request request = {
+        .kind = REQUEST_KEPT, .prefix = slice_of_text(SETTING_PENDING_NAME), .limit = 1};
+    uint8_t own[ANNOTATION_AUTHOR_BYTES];
+    *out = (struct control_record){.sequence = 0};
+    local_read(host, &request, on_pending_name, out);
+    if (out->sequence == 0)
+        return false;
+    struct signing_key key = signing_key_of(host_gossip(host)->author);
+    space_fingerprint(&key, own);
+    return memcmp(own, author, sizeof own) == 0;
+}
+
 static json_t *name_to_json(const char *name)
 {
     return name[0] != '\0' ? json_string(name) : json_null();
@@ -104,6 +116,7 @@ json_t *author_names_read(const struct exchange *exchange, struct slice channel,
     if (family == NULL || gossip == NULL)
         return json_null();
     bool has_name =
+        (exchange->front->is_guest && read_pending(exchange->front->host, author, &record)) ||
         author_names_read_record(exchange->front->host, family->id, author, &record) ||
         read_published(exchange, channel, slice_of(author, ANNOTATION_AUTHOR_BYTES), &record);
     return has_name ? name_to_json(record.name) : json_null();
@@ -142,6 +155,20 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
+// A guest sends the name to a member when it next reaches one (core/guest/guest_visit.c).
+static void write_pending(struct exchange *exchange)
+{
+    struct buf value;
+    buf_init(&value, AUTHOR_NAME_BYTES_MAX + 1);
+    buf_append_slice(&value, exchange->key);
+    buf_append_u8(&value, 0);
+    struct request request = {.kind = REQUEST_KEEP,
+                              .key = slice_of_text(SETTING_PENDING_NAME),
+                              .value = buf_slice(&value)};
+    exchange_ask(exchange, &request, respond_write);
+    buf_release(&value);
+}
+
 // Sets the display name of this node's user to exchange->key, or deletes the name if exchange->key
 // is empty.
 static void write_own(struct exchange *exchange)
@@ -153,6 +180,10 @@ static void write_own(struct exchange *exchange)
     struct buf value;
     if (exchange->person != NULL) {
         handle_person_rename_self(exchange);
+        return;
+    }
+    if (exchange->front->is_guest) {
+        write_pending(exchange);
         return;
     }
     if (!annotation_take_family(exchange, slice_of(NULL, 0), &family) ||

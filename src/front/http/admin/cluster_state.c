@@ -15,6 +15,7 @@ struct view {
     const struct event_log *event_log;
     const struct health *health;
     struct node_status status;
+    bool is_guest;
 };
 
 // --- text fragments
@@ -296,9 +297,20 @@ static void append_live_nodes(struct buf *out, const struct cluster_map *map)
     }
 }
 
+// A guest does not know the state of the members, or the strong keyspaces.
+static const char *guest_sentence(const struct view *view)
+{
+    return view->status.cut_off_us == 0
+               ? "This node is a guest peer, and it is connected to the cluster."
+               : "This node is a guest peer, and it is not connected to the cluster: no member is "
+                 "reachable, or its access has ended.";
+}
+
 static json_t *sentence_json(const struct view *view, const struct tolerance *tolerance)
 {
     struct buf text;
+    if (view->is_guest)
+        return json_string(guest_sentence(view));
     buf_init(&text, TEXT_BYTES_MAX);
     if (view->status.cut_off_us > 0) {
         buf_append_format(&text,
@@ -322,6 +334,8 @@ static const char *overall_state(const struct view *view, const struct tolerance
 {
     if (view->status.cut_off_us > 0)
         return "cut_off";
+    if (view->is_guest)
+        return "healthy";
     if (!tolerance_is_served(tolerance))
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
@@ -347,7 +361,8 @@ json_t *cluster_state_to_json(const struct front *front)
     struct view view = {.map = host_map(front->host),
                         .event_log = &front->event_log,
                         .health = host_health(front->host),
-                        .status = host_status(front->host)};
+                        .status = host_status(front->host),
+                        .is_guest = front->is_guest};
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();

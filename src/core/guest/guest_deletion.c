@@ -1,0 +1,59 @@
+#include "core/guest/guest_deletion.h"
+
+#include "core/guest/guest_batch.h"
+
+void guest_deletion_ask(const struct guest_local *local, struct replica *control,
+                        struct buf *request)
+{
+    struct buf records;
+    buf_init(&records, GUEST_BATCH_BYTES);
+    guest_access_append_records(&records, control, &local->config.self);
+    struct guest_message message = {.kind = GUEST_INQUIRE,
+                                    .inquire = {.channel = slice_of_text(control->channel),
+                                                .space = control->space.id,
+                                                .operations = buf_slice(&records)}};
+    guest_message_encode(request, &message);
+    buf_release(&records);
+}
+
+// Returns whether the first operation is the device's record. Its signature covers the space ID.
+static bool proves_access(const struct signing_key *owner, uint64_t device,
+                          const struct guest_message_inquire *request)
+{
+    const struct control_record record = control_record_of_device(device);
+    struct cursor in = cursor_of(request->operations);
+    struct operation operation;
+    enum operation_form form;
+    struct buf key;
+    operation_decode(&in, request->space, &operation, &form);
+    buf_init(&key, CONTROL_KEY_BYTES_MAX);
+    control_key_encode(&key, owner, CONTROL_DEVICE, control_record_subject(&record));
+    bool is_proof = !in.failed && slice_equal(operation.key, buf_slice(&key)) &&
+                    operation_signature_is_good(&operation) &&
+                    memcmp(&operation.author, owner, sizeof *owner) == 0;
+    buf_release(&key);
+    return is_proof;
+}
+
+bool guest_deletion_is_confirmed(const struct guest_local *local,
+                                 const struct guest_identity *client,
+                                 const struct guest_message_inquire *request)
+{
+    const struct optimistic_keyspace *family = guest_local_family(local, true);
+    struct cluster_id cluster = local->node.agreement->map.cluster;
+    if (family == NULL || !proves_access(&family->owner, client->device, request))
+        return false;
+    for (uint64_t earlier = control_generation(local->gossip, request->channel); earlier-- > 0;)
+        if (control_space_id(cluster, family->id, request->channel, earlier) == request->space)
+            return true;
+    return false;
+}
+
+void guest_deletion_apply(struct guest_local *local, const struct replica *control)
+{
+    const struct replica *notes = replica_find_named(
+        local->gossip, guest_local_family(local, false)->id, slice_of_text(control->channel));
+    if (notes != NULL)
+        gossip_drop(local->gossip, notes->space.id);
+    gossip_drop(local->gossip, control->space.id);
+}

@@ -1,0 +1,22 @@
+// Stores the display names that guests send to a member's guest port (GUEST_RENAME).
+#ifndef BRUSIO_PROG_BRUSIOD_GUEST_RENAMING_H
+#define BRUSIO_PROG_BRUSIOD_GUEST_RENAMING_H
+
+#include "port/guest_net.h"
+#include "registry/registry.h"
+
+// Only this many names may wait in the registry's queue. A guest repeats a refused request later.
+#define GUEST_RENAMINGS_MAX 16u
+
+struct guest_renamings {
+    struct registry *registry; // borrowed
+    struct guest_net net;
+    unsigned pending;
+};
+
+// Returns false if `message` is not a guest's RENAME. Otherwise answers it, now or when the
+// registry has decided. `renamings` and its network must stay valid until the registry is closed.
+bool guest_renamings_take(struct guest_renamings *renamings, uint64_t connection,
+                          const struct guest_identity *identity, struct slice message);
+
+#endif
