@@ -39,12 +39,14 @@ static enum err read_portion(struct bundle_reader *reader, struct slice portion,
     return ERR_OK;
 }
 
-// The bytes that were read are those of the copy. A copy with a close ends in the sum already.
+// The bytes that were read are those of the copy. A copy with a close ends in the sum already. The
+// copy has no seals, because their key is unknown.
 static void check_copy(const struct bundle_reader *reader, const struct copy *copy,
                        struct slice input)
 {
     bool closed = reader->last == BUNDLE_CLOSE || reader->last == BUNDLE_OVER;
-    if (reader->last == BUNDLE_MORE)
+    CHECK(reader->sealed_bytes == 0);
+    if (reader->last == BUNDLE_MORE || reader->has_seal)
         return;
     size_t length = copy->bytes.length - (closed ? SHA256_BYTES : 0);
     CHECK(length <= input.length && memcmp(copy->bytes.bytes, input.bytes, length) == 0);
@@ -55,13 +57,14 @@ static void check_copy(const struct bundle_reader *reader, const struct copy *co
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     struct bundle_reader reader;
-    struct copy copy = {.writer = {{{0}}}};
+    struct copy copy = {.writer = {.seal_key = NULL}};
     if (length == 0 || length > BUNDLE_PORTION_BYTES_MAX)
         return 0;
     struct slice input = slice_of(bytes + 1, length - 1);
     size_t portion = 1u + bytes[0];
     enum err error = ERR_OK;
     bundle_reader_init(&reader);
+    reader.seal_key = &(struct sha256){{1}};
     buf_init(&copy.bytes, BUNDLE_PART_BYTES_MAX);
     for (size_t at = 0; at < input.length && error == ERR_OK; at += portion) {
         size_t left = input.length - at;

@@ -257,7 +257,7 @@ static void print_import(const json_t *answer)
     if (!json_is_true(json_object_get(answer, "closed")))
         fprintf(stderr,
                 "the bundle depends on operations that are missing or were rejected: sync the node "
-                "with a peer, or also import an older bundle\n");
+                "with a peer, also import an older bundle, or import with an admin token\n");
 }
 
 static enum err fail_to_read(const char *path, int code, struct errmsg *detail)

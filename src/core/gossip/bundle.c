@@ -10,13 +10,15 @@
 //       header     space, 8; keyspace, counted; channel, counted; exporter, 8; created, in ms;
 //                  since
 //       operation  as operation_encode, which counts by itself
-//       checkpoint the sum so far, 32
-//       close      known; horizon; stability record, counted
+//       checkpoint the sum so far, 32; optionally a seal, 32
+//       close      known; horizon; stability record, counted; optionally a seal, 32
 //     sum        32 bytes
 //
 // Numbers without a size are varints; sets are as knowledge_encode writes them. The sum is a chain
 // of SHA-256: that of the preamble; then, for each part, of the sum so far followed by the part. So
-// it is kept in 32 bytes, and depends on every byte before it.
+// it is kept in 32 bytes, and depends on every byte before it. A seal is the SHA-256 of the key
+// followed by another SHA-256: that of the sum so far and the part's body up to the seal. The outer
+// input has a fixed length, which rules out length extension.
 
 enum {
     MAGIC_BYTES = 14,
@@ -50,6 +52,14 @@ static void add_to_sum(struct sha256 *sum, struct slice part)
     *sum = sha256_of_pieces(pieces, 2);
 }
 
+static struct sha256 seal_of(const struct sha256 *key, struct sha256 sum, struct slice body)
+{
+    add_to_sum(&sum, body);
+    struct sha256 seal = *key;
+    add_to_sum(&seal, slice_of(sum.bytes, SHA256_BYTES));
+    return seal;
+}
+
 // --- writing
 
 // Takes the part that begins at `offset` of `out` into the sum.
@@ -72,6 +82,16 @@ static enum err write_part(struct bundle_writer *writer, uint8_t tag, const stru
     return finish_part(writer, out, offset);
 }
 
+static enum err write_sealed_part(struct bundle_writer *writer, uint8_t tag, struct buf *body,
+                                  struct buf *out)
+{
+    if (writer->seal_key != NULL) {
+        struct sha256 seal = seal_of(writer->seal_key, writer->sum, buf_slice(body));
+        buf_append(body, seal.bytes, SHA256_BYTES);
+    }
+    return write_part(writer, tag, body, out);
+}
+
 enum err bundle_write_header(struct bundle_writer *writer, const struct bundle_header *header,
                              struct buf *out)
 {
@@ -85,7 +105,8 @@ enum err bundle_write_header(struct bundle_writer *writer, const struct bundle_h
     buf_append_u16_be(out, BUNDLE_VERSION);
     if (out->overflown)
         return ERR_TOO_LARGE;
-    writer->sum = sha256_of(slice_of(out->bytes + offset, PREAMBLE_BYTES));
+    *writer =
+        (struct bundle_writer){.sum = sha256_of(slice_of(out->bytes + offset, PREAMBLE_BYTES))};
     buf_init(&body, BUNDLE_PART_BYTES_MAX);
     buf_append_u64_be(&body, header->space);
     buf_append_counted(&body, keyspace);
@@ -109,10 +130,12 @@ enum err bundle_write_operation(struct bundle_writer *writer, const struct opera
 
 enum err bundle_write_checkpoint(struct bundle_writer *writer, struct buf *out)
 {
-    size_t offset = out->length;
-    buf_append_u8(out, TAG_CHECKPOINT);
-    buf_append_counted(out, slice_of(writer->sum.bytes, SHA256_BYTES));
-    return finish_part(writer, out, offset);
+    struct buf body;
+    buf_init(&body, 2 * (size_t)SHA256_BYTES);
+    buf_append(&body, writer->sum.bytes, SHA256_BYTES);
+    enum err error = write_sealed_part(writer, TAG_CHECKPOINT, &body, out);
+    buf_release(&body);
+    return error;
 }
 
 enum err bundle_write_close(struct bundle_writer *writer, const struct bundle_close *close,
@@ -126,7 +149,7 @@ enum err bundle_write_close(struct bundle_writer *writer, const struct bundle_cl
     knowledge_encode(&body, &close->known);
     knowledge_encode(&body, &close->horizon);
     buf_append_counted(&body, close->stability);
-    enum err error = write_part(writer, TAG_CLOSE, &body, out);
+    enum err error = write_sealed_part(writer, TAG_CLOSE, &body, out);
     buf_append(out, writer->sum.bytes, SHA256_BYTES);
     buf_release(&body);
     return error == ERR_OK && out->overflown ? ERR_TOO_LARGE : error;
@@ -235,6 +258,32 @@ static enum err read_close(struct bundle_reader *reader, struct cursor *in)
     return ERR_OK;
 }
 
+static enum err read_checkpoint(const struct bundle_reader *reader, struct cursor *in)
+{
+    struct slice sum = slice_of(reader->sum.bytes, SHA256_BYTES);
+    return slice_equal(cursor_bytes(in, SHA256_BYTES), sum) ? ERR_OK : ERR_CORRUPT;
+}
+
+// Reads the seal at the end of `body`, if there is one. A wrong seal is not an error, because the
+// cluster key may have been rotated since the export.
+static void read_seal(struct bundle_reader *reader, struct cursor *in, struct slice body,
+                      size_t part_bytes)
+{
+    if (in->failed || cursor_left(in) != SHA256_BYTES)
+        return;
+    struct slice found = cursor_bytes(in, SHA256_BYTES);
+    reader->has_seal = true;
+    if (reader->seal_key == NULL)
+        return;
+    struct sha256 seal =
+        seal_of(reader->seal_key, reader->sum, slice_of(body.bytes, body.length - SHA256_BYTES));
+    // Comparing hashes keeps the timing from revealing how much of a guess is right.
+    struct sha256 expected = sha256_of(slice_of(seal.bytes, SHA256_BYTES));
+    struct sha256 given = sha256_of(found);
+    if (sha256_compare(&expected, &given) == 0)
+        reader->sealed_bytes = reader->position + part_bytes;
+}
+
 // Which part may follow with this tag; BUNDLE_MORE: none.
 static enum bundle_part part_of(const struct bundle_reader *reader, uint8_t tag)
 {
@@ -269,11 +318,12 @@ static enum err read_body(struct bundle_reader *reader, enum bundle_part part, s
         return cursor_finish(&counted) == ERR_OK ? ERR_OK : ERR_CORRUPT;
     }
     struct slice body = cursor_counted(&counted);
-    if (part == BUNDLE_CHECKPOINT)
-        return slice_equal(body, slice_of(reader->sum.bytes, SHA256_BYTES)) ? ERR_OK : ERR_CORRUPT;
     struct cursor in = cursor_of(body);
-    enum err error =
-        part == BUNDLE_HEADER ? read_header(&in, &reader->header) : read_close(reader, &in);
+    enum err error = part == BUNDLE_HEADER       ? read_header(&in, &reader->header)
+                     : part == BUNDLE_CHECKPOINT ? read_checkpoint(reader, &in)
+                                                 : read_close(reader, &in);
+    if (error == ERR_OK && part != BUNDLE_HEADER)
+        read_seal(reader, &in, body, bytes.length);
     return error == ERR_OK && cursor_finish(&in) == ERR_OK ? ERR_OK : ERR_CORRUPT;
 }
 

@@ -14,8 +14,9 @@
 //  3. No part takes more than BUNDLE_PART_BYTES_MAX.
 //
 // Which operations belong into a bundle is the business of bundle_export.h, what they do to a
-// space, of bundle_import.h. The sum guards against accidents: who makes a bundle can make its sum,
-// and so each operation is verified like one that came by any other way.
+// space, of bundle_import.h. The sum guards only against accidents, because anyone can compute it.
+// A checkpoint or a close can also carry a *seal*, a message authentication code over all bytes
+// before it. The seal's key is derived from the cluster key, so only a node can compute it.
 #ifndef BRUSIO_CORE_GOSSIP_BUNDLE_H
 #define BRUSIO_CORE_GOSSIP_BUNDLE_H
 
@@ -47,6 +48,8 @@ struct bundle_close {
 
 struct bundle_writer {
     struct sha256 sum; // of all that was written
+    // Borrowed. If the caller sets it after the header, checkpoints and the close are sealed.
+    const struct sha256 *seal_key;
 };
 
 // Each appends to `out`: ERR_TOO_LARGE when that overflows, or past BUNDLE_PART_BYTES_MAX; then the
@@ -78,11 +81,14 @@ enum bundle_part {
 struct bundle_reader {
     struct buf pending; // bytes that were fed; the first `taken` were read
     size_t taken;
-    uint64_t position;     // in the file, of the first byte that was not read
-    enum bundle_part last; // what was read last; BUNDLE_MORE: nothing yet
-    bool begun;            // the preamble was read
-    enum err error;        // why no more is read; ERR_OK
-    struct sha256 sum;     // of all that was read
+    uint64_t position;             // in the file, of the first byte that was not read
+    enum bundle_part last;         // what was read last; BUNDLE_MORE: nothing yet
+    bool begun;                    // the preamble was read
+    enum err error;                // why no more is read; ERR_OK
+    struct sha256 sum;             // of all that was read
+    const struct sha256 *seal_key; // borrowed; the caller sets it to have seals verified
+    bool has_seal;                 // some part had a seal, which may be wrong
+    uint64_t sealed_bytes;         // the length of the prefix that a correct seal covers
     struct bundle_header header;
     struct operation operation; // the last one; its slices borrow until the next call
     enum operation_form form;

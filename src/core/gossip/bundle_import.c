@@ -52,38 +52,19 @@ enum err bundle_import_checked(struct bundle_import *import)
     return ERR_OK;
 }
 
-struct authorship {
-    const struct signing_key *author;
-    bool matches;
-};
-
-static bool compare_author(void *context, const struct operation *operation,
-                           enum operation_form form, uint64_t id_head)
+// Returns whether the part that ends at `position` comes from an administrator or from a node.
+static bool is_trusted(const struct bundle_import *import, uint64_t position)
 {
-    struct authorship *authorship = context;
-    (void)form;
-    (void)id_head;
-    authorship->matches =
-        memcmp(&operation->author, authorship->author, sizeof operation->author) == 0;
-    return false;
+    return !import->is_untrusted || position <= import->checker.sealed_bytes;
 }
 
 // Returns whether the operation may take the place of another author's operation. A signature does
 // not prove that the dot is the author's own, and a peer skips every operation whose dot it knows.
-// A stable dot is safe, because the primary has the real operation and the next session restores
-// it (rule R12). Otherwise the origin must be new, or its oldest stored operation must have the
-// same author.
-static bool may_displace(struct space *space, const struct operation *operation)
+// A stable dot is safe, because the primary has the real operation, and the session that would have
+// delivered it restores it instead (rule R12).
+static bool may_displace(const struct space *space, struct dot dot)
 {
-    struct dot dot = operation->dot;
-    if (knowledge_has(&space->known, dot) || knowledge_has(&space->stable, dot) ||
-        (knowledge_of(&space->known, dot.origin) == NULL &&
-         knowledge_of(&space->stable, dot.origin) == NULL))
-        return false;
-    struct authorship authorship = {.author = &operation->author};
-    struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
-    return space_walk_origin(space, dot.origin, all, compare_author, &authorship) != ERR_OK ||
-           !authorship.matches;
+    return !knowledge_has(&space->known, dot) && !knowledge_has(&space->stable, dot);
 }
 
 static void apply_operation(struct bundle_import *import, struct effects *effects,
@@ -91,11 +72,12 @@ static void apply_operation(struct bundle_import *import, struct effects *effect
 {
     const struct operation *operation = &import->reader.operation;
     enum operation_form form = import->reader.form;
+    bool may_be_forged = !is_trusted(import, import->reader.position);
     // A bare header would hide the note that it replaces without showing the new text.
-    if (import->is_untrusted && form == OPERATION_BARE)
+    if (may_be_forged && form == OPERATION_BARE)
         return;
     enum space_outcome outcome =
-        import->is_untrusted && may_displace(import->space, operation)
+        may_be_forged && may_displace(import->space, operation->dot)
             ? SPACE_REFUSED
             : space_apply(import->space, effects, operation, form, SPACE_FROM_SESSION);
     import->outcomes[outcome]++;
@@ -114,7 +96,7 @@ enum err bundle_import_apply(struct bundle_import *import, struct effects *effec
         enum err error = read_next(import, reader, &part);
         if (error != ERR_OK)
             return error;
-        if (part == BUNDLE_HEADER && !import->is_untrusted)
+        if (part == BUNDLE_HEADER && is_trusted(import, reader->position))
             space_hear(import->space, effects, &reader->header.since);
         else if (part == BUNDLE_OPERATION)
             apply_operation(import, effects, news, context);
@@ -146,7 +128,7 @@ enum err bundle_import_close(struct bundle_import *import, struct effects *effec
     if (error != ERR_OK)
         return error;
     *out = judge_close(import);
-    if (import->is_untrusted)
+    if (!is_trusted(import, reader->position - SHA256_BYTES))
         return ERR_OK;
     space_hear(import->space, effects, &reader->close.known);
     if (*out != BUNDLE_APPLIED)

@@ -8,8 +8,8 @@
 //     then: what the exporter left out because the receiver was said to know it, and what was
 //     dropped under its horizon.
 //  3. Importing a bundle again, or an old one, changes nothing.
-//  4. An untrusted import applies only operations that cannot hide other authors' operations, and
-//     does not apply the close.
+//  4. An untrusted import believes the bytes that a correct seal covers. Of the others, it applies
+//     only complete operations whose dots are stable, and not the close.
 //
 // The stability record is the caller's to judge, whatever became of the close. It does not pace
 // itself: the caller feeds no more while the space's overlay has much that is not durable.
@@ -30,7 +30,7 @@ enum bundle_verdict {
 struct bundle_import {
     struct space *space;          // borrowed
     bool is_untrusted;            // the caller sets it, and only for a signed space
-    struct bundle_reader checker; // reads ahead of `reader`
+    struct bundle_reader checker; // reads ahead of `reader`; the caller sets its `seal_key`
     struct bundle_reader reader;
     uint64_t intact_bytes; // length of the prefix that has passed the check and may be applied
     bool is_checked;       // the whole file has passed the check

@@ -106,7 +106,13 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
     carried->restored = gossip->world.restored;
     if (friend != NULL)
         header.since = friend->known; // shallow copy; the replica still owns the memory
-    return bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
+    enum err error =
+        bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
+    // Earlier releases cannot read seals.
+    const struct cluster_map *map = replica->primary.map;
+    if (replica->space.setting.is_signed && map != NULL && cluster_map_speaks(map, LEVEL_PEOPLE))
+        carried->export.writer.seal_key = gossip->config.seal_key;
+    return error;
 }
 
 static enum err export_more(struct gossip *gossip, struct carried *carried)
@@ -292,6 +298,7 @@ static enum err begin(struct gossip *gossip, struct replica *replica, const stru
     bundle_import_init(&carried->import, &replica->space);
     // In an unsigned keyspace, a client that may import may also delete any key.
     carried->import.is_untrusted = request->is_untrusted && replica->space.setting.is_signed;
+    carried->import.checker.seal_key = gossip->config.seal_key;
     return ERR_OK;
 }
 

@@ -34,6 +34,7 @@ struct gossip_config {
     // Bytes of a bundle to import or export per event. It must not exceed the batch size of an
     // anti-entropy session. 0 means GOSSIP_STEP_BYTES.
     size_t step_bytes;
+    const struct sha256 *seal_key; // seals bundles (bundle.h); borrowed; may be NULL
 };
 
 struct gossip_counts {

@@ -63,6 +63,7 @@ struct node_config {
     space_fit *signed_fits;      // what signed keyspaces may hold; NULL: anything
     const struct space_labelling *signed_labelling; // what their keys are found by; NULL: nothing
     const struct signing_secret *author; // signs what users of this node write; NULL: nobody
+    const struct sha256 *seal_key; // seals bundles (core/gossip/bundle.h); borrowed; may be NULL
     // The person's number and the device's ID if this roaming peer is a guest (core/guest), else 0.
     uint32_t guest_person;
     uint64_t guest_device;

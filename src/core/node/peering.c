@@ -209,7 +209,8 @@ void peering_init(struct peering *peering, const struct node_config *config,
                                    .address = config->peer_address,
                                    .seed = seed,
                                    .peers_max = PEERS_MAX,
-                                   .bytes_per_s = config->gossip_bytes_per_s};
+                                   .bytes_per_s = config->gossip_bytes_per_s,
+                                   .seal_key = config->seal_key};
     gossip_init(&peering->gossip, &gossip, data);
     peering->gossip.author = config->author;
     peering->gossip.on_channel = on_channel;

@@ -81,6 +81,7 @@ struct daemon {
     struct health_watch health_watch;
     struct certificate_watch certificate_watch;
     struct signing_secret author;
+    struct sha256 seal_key;
     uv_timer_t leave_timer;
     bool leaving; // others are to take over first
     bool stopping;
@@ -502,6 +503,17 @@ static enum err open_beacon(struct daemon *daemon, struct errmsg *detail)
     return beacon_open(&config, &daemon->beacon, detail);
 }
 
+// Derives the key that seals bundles from the cluster key. Returns NULL on a guest, which has none.
+static const struct sha256 *derive_seal_key(struct daemon *daemon)
+{
+    if (daemon->options->is_guest)
+        return NULL;
+    const struct slice pieces[] = {slice_of_text("brusio bundle seal 1"),
+                                   slice_of_text(daemon->options->key)};
+    daemon->seal_key = sha256_of_pieces(pieces, sizeof pieces / sizeof *pieces);
+    return &daemon->seal_key;
+}
+
 static enum err open_host(struct daemon *daemon, struct errmsg *detail)
 {
     const struct daemon_options *options = daemon->options;
@@ -526,7 +538,8 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                  .signed_fits = annotation_rules_fit,
                                  .signed_labelling = &annotation_rules_labelling,
                                  .trusts = options->trust_store,
-                                 .author = &daemon->author};
+                                 .author = &daemon->author,
+                                 .seal_key = derive_seal_key(daemon)};
     if (getrandom(&config.seed, sizeof config.seed, 0) != (ssize_t)sizeof config.seed ||
         getrandom(&config.fresh_secret, sizeof config.fresh_secret, 0) !=
             (ssize_t)sizeof config.fresh_secret)

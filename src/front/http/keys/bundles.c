@@ -172,7 +172,8 @@ static void respond_import(struct exchange *exchange, const struct reply *reply)
             counts->closed
                 ? "the bundle was imported completely"
                 : "the bundle was imported, but some writes were rejected or earlier writes "
-                  "are missing; sync with a peer, or also import an older bundle"));
+                  "are missing; sync with a peer, also import an older bundle, or import with "
+                  "an admin token"));
     members_put_number(answer, "operations", counts->operations);
     members_put_number(answer, "news", counts->news);
     members_put(answer, "closed", json_boolean(counts->closed));
