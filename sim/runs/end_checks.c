@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/strong/key_counts.h"
+#include "core/strong/key_index.h"
 
 enum { LOOK_US = 20000, READ_LOOKS = 1000, CLEANING_LOOKS = 2000 };
 
@@ -236,6 +237,56 @@ static void check_counters(struct cluster_sim *cluster)
     }
 }
 
+struct index_check {
+    struct buf names; // the length-prefixed store keys that the index names
+    uint64_t count;
+};
+
+static bool collect_indexed(void *context, struct slice key, struct slice value)
+{
+    struct index_check *check = context;
+    struct cursor in = cursor_of(key);
+    struct cursor slot = cursor_of(value);
+    struct store_key name;
+    uint32_t keyspace = cursor_u32_be(&in);
+    key_position_to_record(cursor_bytes(&in, cursor_left(&in)), keyspace, cursor_u16_be(&slot),
+                           &name);
+    buf_append_counted(&check->names, store_key_slice(&name));
+    check->count++;
+    return true;
+}
+
+// Returns whether the key index of the keyspace `default` names exactly the node's stored keys.
+static bool has_exact_index(const struct strong *strong)
+{
+    struct index_check check = {.count = 0};
+    struct key_count counted;
+    struct index_key first;
+    struct index_key end;
+    struct record record;
+    buf_init(&check.names, SIZE_MAX / 2);
+    bool is_exact = key_index_state(strong, 0) == KEY_INDEX_READY &&
+                    key_counts_sum(strong, 0, NULL, &counted) &&
+                    strong->data->ops->scan(strong->data->self, STORE_KEY_INDEX,
+                                            index_key_make(&first, 0, slice_of(NULL, 0)),
+                                            index_key_make(&end, 1, slice_of(NULL, 0)),
+                                            collect_indexed, &check) == ERR_OK &&
+                    check.count == counted.keys;
+    for (struct cursor in = cursor_of(buf_slice(&check.names)); is_exact && cursor_left(&in) > 0;)
+        is_exact = tail_read(&strong->tail, NULL, cursor_counted(&in), &record) == ERR_OK;
+    buf_release(&check.names);
+    return is_exact;
+}
+
+static void check_key_indexes(struct cluster_sim *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct strong *strong = host_strong(cluster->nodes[i].host);
+        if (strong->is_sharded && !has_exact_index(strong))
+            cluster_sim_violation(cluster, "the key index of node %u is wrong", i + 1);
+    }
+}
+
 void end_checks(struct workload_sim *workload)
 {
     const struct cluster_sim *cluster = workload->cluster;
@@ -247,4 +298,6 @@ void end_checks(struct workload_sim *workload)
         compare_replicas(workload);
     if (cluster->violation == NULL)
         check_counters(workload->cluster);
+    if (cluster->violation == NULL)
+        check_key_indexes(workload->cluster);
 }

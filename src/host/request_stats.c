@@ -36,6 +36,7 @@ const char *request_stats_kind_name(enum request_kind kind)
         [REQUEST_CANCEL] = "cancel",
         [REQUEST_COUNT] = "count",
         [REQUEST_FEED] = "feed",
+        [REQUEST_RANGE] = "range",
     };
     return names[kind];
 }

@@ -139,7 +139,7 @@ static enum err check_expiry(const struct request *request)
 static enum err check_run(const struct request *request)
 {
     if (request->slot >= SLOTS || request->wait_ms > RUN_WAIT_MS_MAX ||
-        (request->wait_ms > 0 && !request->for_primary))
+        (request->wait_ms > 0 && !request->for_primary) || request->prefix.length > KEY_BYTES_MAX)
         return ERR_INVALID;
     return request->value.length > RUN_BYTES_MAX ? ERR_TOO_LARGE : ERR_OK;
 }
@@ -297,6 +297,8 @@ static void encode_run(struct buf *out, const struct request *request)
     buf_append_varint(out, request->wait_since_ms);
     buf_append_varint(out, request->number);
     buf_append_varint(out, request->first_epoch);
+    if (request->kind == REQUEST_RANGE)
+        buf_append_counted(out, request->prefix);
     buf_append_slice(out, request->value);
 }
 
@@ -308,6 +310,8 @@ static void decode_run(struct cursor *in, struct request *out)
     out->wait_since_ms = cursor_varint(in);
     out->number = cursor_varint(in);
     out->first_epoch = cursor_varint(in);
+    if (out->kind == REQUEST_RANGE)
+        out->prefix = cursor_counted(in);
     out->value = cursor_bytes(in, cursor_left(in));
 }
 

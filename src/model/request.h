@@ -37,6 +37,8 @@ enum request_kind {
     REQUEST_COUNT,
     // Recent commits from the primary of `slot`. See core/strong/feed_page.h for `value`.
     REQUEST_FEED,
+    // Keys with `prefix` in sorted order, from a replica of `slot`. See core/strong/range_page.h.
+    REQUEST_RANGE,
     REQUEST_KIND_COUNT
 };
 
@@ -271,7 +273,7 @@ static inline bool request_is_write(const struct request *request)
 static inline bool request_has_slot(const struct request *request)
 {
     return request->kind == REQUEST_RUN || request->kind == REQUEST_COUNT ||
-           request->kind == REQUEST_FEED;
+           request->kind == REQUEST_FEED || request->kind == REQUEST_RANGE;
 }
 
 // Returns the slot by which a request to a strong keyspace is routed.

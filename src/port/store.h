@@ -32,7 +32,8 @@ enum store_table {
     STORE_SPACES,     // knowledge, digests, clocks
     STORE_LABELS,     // by what else than their names keys are found
     // Of strong ones again:
-    STORE_EXPIRIES, // which records expire, by when they do
+    STORE_EXPIRIES,  // which records expire, by when they do
+    STORE_KEY_INDEX, // the keys in sorted order
     STORE_TABLE_COUNT
 };
 

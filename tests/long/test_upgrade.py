@@ -101,6 +101,8 @@ class Upgrade(cluster.ClusterTest):
         token = {"name": "reader", "role": "read"}
         if not has_tokens:  # an older member could not read a map that contains a token
             self.expect_error(self.nodes.client(2).post("/v1/tokens", token), 503, "a token before all know tokens:")
+        self.assertFalse(self.expect(self.nodes.client(2).page(), 200).json()["sorted"])
+        self.expect_error(self.nodes.client(2).page(delimiter="/"), 503, "a sorted listing during the upgrade:")
         self.change(1, cluster.BRUSIOD)
         cluster.wait_for("the cluster speaks what is new", lambda: len(self.upgraded_nodes()) >= 2)
         self.expect(self.nodes.client(2).post("/v1/tokens", token), 201)
@@ -110,6 +112,9 @@ class Upgrade(cluster.ClusterTest):
         self.load.verify(f"upgraded node by node, {durability}")
         self.expect_no_protocol_errors()
         self.expect_exact_counts()
+        for node in self.nodes.numbers():
+            listed = [entry["key"] for entry in self.nodes.client(node).pages(prefix="counter-", start="")]
+            self.assertEqual(listed, [each.key for each in self.incrementers])
 
     def expect_exact_counts(self) -> None:
         """Each acknowledged transaction took effect once, each refused one never, and none in part."""

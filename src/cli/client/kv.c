@@ -177,27 +177,49 @@ enum err kv_delete(struct client *client, const char *keyspace, struct slice key
     return e;
 }
 
-enum err kv_list(struct client *client, const char *keyspace, struct slice prefix, uint64_t limit,
-                 const char *cursor, json_t **page, struct errmsg *detail)
+static void append_parameter(struct buf *path, const char *name, const char *value)
+{
+    if (value == NULL)
+        return;
+    buf_append_format(path, "&%s=", name);
+    percent_append(path, slice_of_text(value));
+}
+
+static enum err check_page(const struct kv_range *range, const json_t *page, struct errmsg *detail)
+{
+    bool must_be_sorted = range->start != NULL || range->end != NULL || range->delimiter != NULL ||
+                          range->with_values;
+    if (!json_is_array(json_object_get(page, "keys")))
+        return errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
+    // An older release ignores the parameters that it does not know.
+    if (must_be_sorted && !json_is_true(json_object_get(page, "sorted")))
+        return errmsg_set(detail, ERR_NOT_YET,
+                          "the server runs an older release that does not support --start, --end, "
+                          "--delimiter or --values");
+    return ERR_OK;
+}
+
+enum err kv_list(struct client *client, const char *keyspace, const struct kv_range *range,
+                 uint64_t limit, const char *cursor, json_t **page, struct errmsg *detail)
 {
     struct buf path;
+    *page = NULL;
     begin_path(&path, "/v1/kv/", keyspace);
     buf_append_format(&path, "?limit=%llu", (unsigned long long)limit);
-    if (prefix.length > 0) {
-        buf_append_slice(&path, slice_of_text("&prefix="));
-        percent_append(&path, prefix);
-    }
-    if (cursor != NULL) {
-        buf_append_slice(&path, slice_of_text("&cursor="));
-        percent_append(&path, slice_of_text(cursor));
-    }
+    append_parameter(&path, "prefix", range->prefix);
+    append_parameter(&path, "start", range->start);
+    append_parameter(&path, "end", range->end);
+    append_parameter(&path, "delimiter", range->delimiter);
+    append_parameter(&path, "values", range->with_values ? "true" : NULL);
+    append_parameter(&path, "cursor", cursor);
     enum err e = end_path(&path, detail);
     if (e == ERR_OK)
         e = client_ask_json(client, METHOD_GET, (const char *)path.bytes, NULL, page, detail);
-    if (e == ERR_OK && !json_is_array(json_object_get(*page, "keys"))) {
+    if (e == ERR_OK)
+        e = check_page(range, *page, detail);
+    if (e != ERR_OK) {
         json_decref(*page);
         *page = NULL;
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no list of keys");
     }
     buf_release(&path);
     return e;

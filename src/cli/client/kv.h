@@ -48,11 +48,21 @@ WARN_UNUSED enum err kv_put_many(struct client *client, const char *keyspace, st
 WARN_UNUSED enum err kv_delete(struct client *client, const char *keyspace, struct slice key,
                                const struct kv_condition *condition, struct errmsg *detail);
 
-// One page of a list: `cursor` is NULL for the first. `page` (given to the caller) holds "keys", an
-// array, and "cursor", a string unless this page was the last.
-WARN_UNUSED enum err kv_list(struct client *client, const char *keyspace, struct slice prefix,
-                             uint64_t limit, const char *cursor, json_t **page,
-                             struct errmsg *detail);
+// Selects the keys of a listing. Each string is borrowed and may be NULL.
+struct kv_range {
+    const char *prefix;
+    const char *start; // inclusive
+    const char *end;   // exclusive
+    const char *delimiter;
+    bool with_values;
+};
+
+// Fetches one page of a listing. `cursor` is NULL for the first page. The caller owns `page`, which
+// has the array "keys", the array "prefixes" if the range has a delimiter, and the string "cursor"
+// unless it is the last page.
+WARN_UNUSED enum err kv_list(struct client *client, const char *keyspace,
+                             const struct kv_range *range, uint64_t limit, const char *cursor,
+                             json_t **page, struct errmsg *detail);
 
 // Gives the path at which changes of such keys are told, with a closing NUL: to be released in any
 // case.

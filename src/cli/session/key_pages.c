@@ -32,7 +32,7 @@ enum err key_pages_walk(struct client *client, const char *keyspace, const char 
     enum err error = ERR_OK;
     for (bool more = true; more && error == ERR_OK;) {
         json_t *page = NULL;
-        error = kv_list(client, keyspace, slice_of_text(prefix != NULL ? prefix : ""), PAGE_KEYS,
+        error = kv_list(client, keyspace, &(struct kv_range){.prefix = prefix}, PAGE_KEYS,
                         cursor[0] != '\0' ? cursor : NULL, &page, detail);
         if (error == ERR_OK)
             error = visit_page(json_object_get(page, "keys"), visit, context, &more, detail);

@@ -37,6 +37,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
         SPEC_SECONDS("ttl", 1, TTL_S_MAX,
                      "time to live, such as 90s or 1h; a number\nwithout a unit means seconds"),
     [OPTION_PREFIX] = SPEC_TEXT("prefix", "PREFIX", "apply only to keys that start with PREFIX"),
+    [OPTION_START] = SPEC_TEXT("start", "KEY", "list only keys from KEY on"),
+    [OPTION_END] = SPEC_TEXT("end", "KEY", "list only keys before KEY"),
+    [OPTION_DELIMITER] = SPEC_TEXT("delimiter", "TEXT",
+                                   "group keys by their part up to the first TEXT\n"
+                                   "after the prefix, like files in directories"),
+    [OPTION_VALUES] = SPEC_FLAG("values", "also print the values of strings"),
     [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "return at most COUNT results"),
     [OPTION_ALL] = SPEC_FLAG("all", "recover all nodes that 'brusio fail' has\n"
                                     "taken offline"),

@@ -22,10 +22,10 @@ struct place {
     const char *before; // the prefix that precedes the keyspace id in this table's keys
 };
 
-static const struct place places[] = {{STORE_RECORDS, ""},      {STORE_MARKS, ""},
-                                      {STORE_EXPIRIES, ""},     {STORE_META, NOTE_DONE},
-                                      {STORE_META, NOTE_SWEPT}, {STORE_META, NOTE_UNSWEPT},
-                                      {STORE_META, NOTE_COUNTS}};
+static const struct place places[] = {
+    {STORE_RECORDS, ""},       {STORE_MARKS, ""},          {STORE_EXPIRIES, ""},
+    {STORE_META, NOTE_DONE},   {STORE_META, NOTE_SWEPT},   {STORE_META, NOTE_UNSWEPT},
+    {STORE_META, NOTE_COUNTS}, {STORE_META, NOTE_INDEXED}, {STORE_KEY_INDEX, ""}};
 
 struct bit {
     struct buf names; // length-prefixed store keys

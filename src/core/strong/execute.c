@@ -162,7 +162,7 @@ static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
     if (request->kind == REQUEST_LIST || request->kind == REQUEST_COUNT ||
-        request->kind == REQUEST_FEED)
+        request->kind == REQUEST_FEED || request->kind == REQUEST_RANGE)
         return key_listing_run(call->strong, call->effects, call->handle, request) ? ANSWERED
                                                                                    : PARKED;
     call->slot = request_slot(request);

@@ -3,7 +3,10 @@
 #include "base/check.h"
 #include "core/strong/feed_page.h"
 #include "core/strong/key_counts.h"
+#include "core/strong/key_index.h"
 #include "core/strong/primary.h"
+#include "core/strong/range_page.h"
+#include "core/strong/range_reader.h"
 #include "core/strong/strong_parts.h"
 #include "core/txn/keys.h"
 #include "model/listed_size.h"
@@ -79,9 +82,11 @@ static struct dependency *find_dependencies(struct strong *strong, uint32_t keys
     return found;
 }
 
-static struct reply read_page(const struct strong *strong, struct page *page, unsigned end_slot)
+// The reply's entries are built in `page->entries`.
+static struct reply read_page(const struct strong *strong, struct page *page)
 {
     const struct request *request = page->request;
+    unsigned end_slot = first_slot_not_served(strong, request);
     struct store_key first;
     struct store_key end;
     store_key_make(&first, request->keyspace, request->cursor.slot, request->cursor.key);
@@ -128,6 +133,20 @@ static struct reply count_keys(struct strong *strong, struct effects *effects,
     return (struct reply){.value = buf_slice(out)};
 }
 
+static struct reply read_reply(struct strong *strong, struct effects *effects, struct page *page)
+{
+    switch (page->request->kind) {
+    case REQUEST_COUNT:
+        return count_keys(strong, effects, page->request, &page->entries);
+    case REQUEST_FEED:
+        return feed_page_read(strong, page->request, &page->entries);
+    case REQUEST_RANGE:
+        return range_read(strong, page->request, &page->entries);
+    default:
+        return read_page(strong, page);
+    }
+}
+
 bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t handle,
                      const struct request *request)
 {
@@ -137,16 +156,15 @@ bool key_listing_run(struct strong *strong, struct effects *effects, uint64_t ha
                        &(struct reply){.error = ERR_RETRY});
         return true;
     }
+    if (request->kind == REQUEST_RANGE &&
+        key_index_state(strong, request->keyspace) == KEY_INDEX_STARTING)
+        return false;
     struct dependency *dependencies = find_dependencies(strong, request->keyspace, &count);
     if (dependencies == NULL)
         return false;
     struct page page = {.request = request, .flushed = strong_flushed(strong, request->keyspace)};
-    buf_init(&page.entries, PAGE_BYTES_MAX + LONG_KEY_BYTES_MAX + RECORD_OVERHEAD_MAX);
-    struct reply reply = request->kind == REQUEST_COUNT
-                             ? count_keys(strong, effects, request, &page.entries)
-                         : request->kind == REQUEST_FEED
-                             ? feed_page_read(strong, request, &page.entries)
-                             : read_page(strong, &page, first_slot_not_served(strong, request));
+    buf_init(&page.entries, RANGE_PAGE_BYTES_MAX);
+    struct reply reply = read_reply(strong, effects, &page);
     waiting_hold(strong, effects, handle, &reply, dependencies, count);
     buf_release(&page.entries);
     free(dependencies);

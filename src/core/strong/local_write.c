@@ -1,6 +1,7 @@
 #include "core/strong/local_write.h"
 
 #include "core/strong/key_counts.h"
+#include "core/strong/key_index.h"
 #include "core/strong/repeats.h"
 #include "core/strong/strong_parts.h"
 #include "core/txn/keys.h"
@@ -9,6 +10,7 @@ static void write_entry(struct strong *strong, struct effects *effects, struct t
 {
     const struct txn_write *write = &entry->write;
     key_counts_on_write(strong, write);
+    key_index_on_write(effects, write);
     if (write->record.dead)
         effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
     else

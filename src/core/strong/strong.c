@@ -5,6 +5,7 @@
 #include "core/strong/failover.h"
 #include "core/strong/housekeeping.h"
 #include "core/strong/key_counts.h"
+#include "core/strong/key_index.h"
 #include "core/strong/learner.h"
 #include "core/strong/legacy/legacy.h"
 #include "core/strong/primary.h"
@@ -33,6 +34,7 @@ enum err strong_init(struct strong *strong, const struct agreement *agreement,
     shards_init(&strong->shards);
     waiting_init(&strong->waiting);
     list_init(&strong->key_counts);
+    list_init(&strong->index_scans);
     buf_init(&strong->scratch, MEMBER_MESSAGE_BYTES_MAX);
     strong->housekeeping = housekeeping_new();
     strong->learner = learner_new();
@@ -63,6 +65,7 @@ void strong_release(struct strong *strong)
     learner_free(strong->learner);
     housekeeping_free(strong->housekeeping);
     key_counts_release(strong);
+    key_index_release(strong);
     free(strong->prefix_job);
     promotions_release(&strong->promotions);
     receipts_release(&strong->receipts);
@@ -183,8 +186,10 @@ void strong_on_map(struct strong *strong, struct effects *effects)
     if (named && !strong->failed) {
         prefix_on_map(strong, effects, node->id);
         expiries_on_map(&strong->expiries, map);
-        if (strong->is_sharded)
+        if (strong->is_sharded) {
             key_counts_on_map(strong, effects);
+            key_index_on_map(strong, effects);
+        }
     }
     if (strong->sweep_count > 0)
         strong->sweep_token = effects_token(effects, EFFECT_DATA);
@@ -365,6 +370,10 @@ static void tick_sharded(struct strong *strong, struct effects *effects)
     if (key_counts_find_scan(strong, &keyspace)) {
         primary_send_open_batches(strong, effects, keyspace);
         key_counts_scan(strong, effects, keyspace);
+    }
+    if (key_index_find_scan(strong, &keyspace)) {
+        primary_send_open_batches(strong, effects, keyspace);
+        key_index_scan(strong, effects, keyspace);
     }
     housekeeping_tick(strong, effects);
     execute_tick(strong, effects);

@@ -69,6 +69,7 @@ struct strong {
     struct shards shards;
     struct waiting waiting;
     struct list key_counts;        // key_counts.h
+    struct list index_scans;       // key_index.h
     struct prefix_job *prefix_job; // the unfinished answer to a PREFIX_WANT, or NULL
     struct buf scratch;
     struct housekeeping *housekeeping;

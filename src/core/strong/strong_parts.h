@@ -17,6 +17,7 @@
 #define NOTE_SWEPT "swept:"     // the greatest certificate that went
 #define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
 #define NOTE_COUNTS "counts:"   // the number of keys in each slot
+#define NOTE_INDEXED "indexed:" // how far the key index has been built
 #define NOTE_DONE "done:"       // operations that may be repeated
 
 // The replicas of a slot in the newest map; NULL when the keyspace is not there.

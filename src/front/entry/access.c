@@ -109,6 +109,7 @@ static bool is_inside(const struct permit *permit, struct request *request)
     case REQUEST_GROUP:
         return has_group(permit, request);
     case REQUEST_LIST:
+    case REQUEST_RANGE:
     case REQUEST_SCAN:
         return permit_has_keyspace(permit, request->keyspace) && narrow_listing(prefix, request);
     default:

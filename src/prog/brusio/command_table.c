@@ -114,13 +114,18 @@ static const struct command keys[] = {
      .run = txn_command},
     {.name = "list",
      .operands = "",
-     .summary = "list keys",
+     .summary = "list keys in sorted order",
      .detail = "Prints a table on a terminal, and otherwise one key per line. In the line\n"
                "format, \\xXX stands for a byte that is not printable, and \\\\ for a\n"
-               "backslash. With --json, \"complete\" is false if an error cut the listing\n"
-               "short.",
-     .examples = "brusio list --prefix session: --limit 20",
-     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) | OPTION_BIT(OPTION_LIMIT),
+               "backslash. A tab separates a key from its value. With --json, \"complete\"\n"
+               "is false if an error cut the listing short. An optimistic keyspace\n"
+               "supports only --prefix and --limit, and is sorted only on a terminal.",
+     .examples = "brusio list --prefix session: --limit 20\n"
+                 "brusio list --prefix config/ --delimiter / --values\n"
+                 "brusio list --start log:2026-01 --end log:2026-02",
+     .options = OPTIONS_OF_CLIENT | BITS_KEY | OPTION_BIT(OPTION_PREFIX) |
+                OPTION_BIT(OPTION_START) | OPTION_BIT(OPTION_END) | OPTION_BIT(OPTION_DELIMITER) |
+                OPTION_BIT(OPTION_VALUES) | OPTION_BIT(OPTION_LIMIT),
      .connects = true,
      .run = list_command},
     {.name = "watch",

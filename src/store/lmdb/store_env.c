@@ -31,11 +31,11 @@ struct lengths {
 };
 
 static const char *const table_names[STORE_ENV_TABLES] = {
-    [STORE_RECORDS] = "records",   [STORE_MARKS] = "marks",
-    [STORE_META] = "meta",         [STORE_OPERATIONS] = "operations",
-    [STORE_VERSIONS] = "versions", [STORE_SPACES] = "spaces",
-    [STORE_LABELS] = "labels",     [STORE_EXPIRIES] = "expiries",
-    [STORE_ENV_PIECES] = "pieces"};
+    [STORE_RECORDS] = "records",     [STORE_MARKS] = "marks",
+    [STORE_META] = "meta",           [STORE_OPERATIONS] = "operations",
+    [STORE_VERSIONS] = "versions",   [STORE_SPACES] = "spaces",
+    [STORE_LABELS] = "labels",       [STORE_EXPIRIES] = "expiries",
+    [STORE_KEY_INDEX] = "key_index", [STORE_ENV_PIECES] = "pieces"};
 
 // The tables that every format had; a store of an older brusio gets the others when it is opened.
 enum { TABLES_FIRST = STORE_OPERATIONS };

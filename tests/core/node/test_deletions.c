@@ -79,7 +79,7 @@ static size_t pairs(const struct node_bench *bench, unsigned number)
 {
     static const enum store_table tables[] = {STORE_RECORDS,    STORE_MARKS,    STORE_EXPIRIES,
                                               STORE_OPERATIONS, STORE_VERSIONS, STORE_SPACES,
-                                              STORE_LABELS};
+                                              STORE_LABELS,     STORE_KEY_INDEX};
     size_t count = 0;
     for (unsigned i = 0; i < sizeof tables / sizeof tables[0]; i++)
         count += memory_disk_count(&bench->nodes[number].disks[EFFECT_DATA], tables[i]);

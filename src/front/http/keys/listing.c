@@ -1,6 +1,8 @@
-// The keys of a keyspace, some at a time.
+// Lists the keys of a keyspace, one page per request. A strong keyspace is listed in sorted order
+// (sorted_listing.c) whenever possible. This file also implements the listing by slot.
 #include "base/base64.h"
 #include "base/percent.h"
+#include "front/http/keys/sorted_listing.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/json_text.h"
@@ -12,21 +14,32 @@
 
 enum { CURSOR_BYTES_MAX = 2 + LONG_NAME_BYTES };
 
-// A cursor is the slot in two bytes, then the key, as base64 for URLs. `bytes` holds the key.
-static bool take_cursor(struct exchange *exchange, uint8_t bytes[CURSOR_BYTES_MAX],
-                        struct list_cursor *out)
+struct listing {
+    struct request request; // a REQUEST_LIST, whose cursor points into `cursor_bytes`
+    struct named named;
+    bool has_slot_cursor;
+    struct slice position; // of a sorted listing's cursor; empty if the request has none
+    uint8_t cursor_bytes[CURSOR_BYTES_MAX];
+};
+
+// A cursor is base64 for URLs. In a listing by slot, it holds the slot in two bytes and a key.
+static bool take_cursor(struct exchange *exchange, struct listing *listing)
 {
     struct slice text = exchange_argument(exchange, "cursor");
-    *out = (struct list_cursor){0};
+    uint8_t *bytes = listing->cursor_bytes;
+    size_t length = 0;
     if (text.bytes == NULL)
         return true;
-    size_t length = 0;
     if (base64url_decode(text, bytes, CURSOR_BYTES_MAX, &length) == ERR_OK && length >= 2) {
-        out->slot = (uint16_t)(bytes[0] << 8 | bytes[1]);
-        out->key = slice_of(bytes + 2, length - 2);
-        if (out->slot < SLOTS)
-            return true;
+        uint16_t slot = (uint16_t)(bytes[0] << 8 | bytes[1]);
+        listing->has_slot_cursor = slot < SLOTS;
+        if (listing->has_slot_cursor)
+            listing->request.cursor = (struct list_cursor){slot, slice_of(bytes + 2, length - 2)};
+        else if (bytes[0] == SORTED_CURSOR_TAG && length <= 1 + LONG_NAME_BYTES)
+            listing->position = slice_of(bytes + 1, length - 1);
     }
+    if (listing->has_slot_cursor || listing->position.length > 0)
+        return true;
     exchange_fail(exchange, 400, "invalid",
                   "invalid cursor; pass the cursor that the previous page returned");
     return false;
@@ -82,7 +95,7 @@ static void respond_list(struct exchange *exchange, const struct reply *reply)
         return;
     }
     struct buf *out = exchange_json(exchange, 200, 64 + reply->entries.length * 3);
-    json_append_raw(out, "{\"status\":\"success\",\"keys\":[");
+    json_append_raw(out, "{\"status\":\"success\",\"sorted\":false,\"keys\":[");
     struct cursor in = cursor_of(reply->entries);
     struct list_entry entry;
     for (bool first = true; list_entry_next(&in, &entry); first = false) {
@@ -110,22 +123,48 @@ static bool refuse_arguments(struct exchange *exchange)
     return false;
 }
 
+static bool take_listing(struct exchange *exchange, struct listing *out)
+{
+    *out = (struct listing){.request.kind = REQUEST_LIST};
+    if (!target_limit(exchange, &out->request.limit) ||
+        !take_prefix(exchange, &out->request.prefix) || !take_cursor(exchange, out) ||
+        !target_holder(exchange, exchange->rest, &out->named))
+        return false;
+    if (out->named.strong != NULL) {
+        out->request.keyspace = out->named.strong->keyspace.id;
+        return true;
+    }
+    out->request.keyspace = out->named.optimistic->id;
+    out->request.channel = out->named.channel;
+    return refuse_arguments(exchange) && target_replica(exchange, &out->named) != NULL;
+}
+
+static void fall_back_to_slots(struct exchange *exchange)
+{
+    struct listing listing;
+    if (take_listing(exchange, &listing))
+        exchange_ask(exchange, &listing.request, respond_list);
+}
+
 void handle_kv_list(struct exchange *exchange)
 {
-    struct request request = {.kind = REQUEST_LIST};
-    uint8_t cursor_bytes[CURSOR_BYTES_MAX];
-    struct named named;
-    if (!target_limit(exchange, &request.limit) || !take_prefix(exchange, &request.prefix) ||
-        !take_cursor(exchange, cursor_bytes, &request.cursor) ||
-        !target_holder(exchange, exchange->rest, &named))
+    struct listing listing;
+    if (!take_listing(exchange, &listing))
         return;
-    if (named.strong != NULL) {
-        request.keyspace = named.strong->keyspace.id;
-    } else {
-        if (!refuse_arguments(exchange) || target_replica(exchange, &named) == NULL)
-            return;
-        request.keyspace = named.optimistic->id;
-        request.channel = named.channel;
-    }
-    exchange_ask(exchange, &request, respond_list);
+    bool must_sort = sorted_listing_is_required(exchange) || listing.position.length > 0;
+    if (listing.named.strong != NULL && !listing.has_slot_cursor &&
+        cluster_map_speaks(target_map(exchange), LEVEL_SHARDS))
+        sorted_listing_start(exchange, &listing.request, listing.position,
+                             must_sort ? NULL : fall_back_to_slots);
+    else if (!must_sort)
+        exchange_ask(exchange, &listing.request, respond_list);
+    else if (listing.named.strong == NULL)
+        exchange_fail(exchange, 400, "invalid",
+                      "an optimistic keyspace cannot be listed in sorted order; omit the "
+                      "parameters start, end, delimiter and values");
+    else if (listing.has_slot_cursor)
+        exchange_fail(exchange, 400, "invalid",
+                      "the cursor belongs to a listing that is not sorted; start again without it");
+    else
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
 }

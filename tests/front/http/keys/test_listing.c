@@ -5,7 +5,8 @@ TEST_WITH(test_listing__shows_keys, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "GET /v1/kv/default", "", NULL), 200);
-    assert_string_equal(t->body, "{\"status\":\"success\",\"keys\":[],\"cursor\":null}");
+    assert_string_equal(t->body,
+                        "{\"status\":\"success\",\"sorted\":false,\"keys\":[],\"cursor\":null}");
     assert_int_equal(t->host.last.limit, 100);
     testbed_ask(t, "PUT /v1/kv/default/a%22", "", "123");
     testbed_ask(t, "PUT /v1/kv/default/%ff", "", "");

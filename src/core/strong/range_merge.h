@@ -1,0 +1,38 @@
+// Builds one page of a client's sorted listing at the gateway, from the pages of several replicas.
+//
+// In a *round*, the gateway asks replicas for a page from the same position until all slots are
+// covered. That takes one request if a node has all slots. Another round follows if the replicas
+// ended their pages early and the result still has room.
+//
+// Invariant: after a round, the result has exactly the entries between the query's position and
+// `next`. Each entry is as fresh as a read of its key. Different replicas answer at different
+// times, so a result that needed several requests is not a snapshot.
+#ifndef BRUSIO_CORE_STRONG_RANGE_MERGE_H
+#define BRUSIO_CORE_STRONG_RANGE_MERGE_H
+
+#include "core/strong/range_page.h"
+
+struct range_merge {
+    struct range_query query; // `from` and `limit` are those of the current round
+    struct key_position from;
+    uint32_t limit;
+    unsigned rounds;
+    struct slot_set missing; // the slots that the current round has not covered
+    struct buf entries;      // the result, for range_entry_next
+    uint32_t count;
+    struct key_position next;
+    bool is_finished;
+};
+
+// Borrows the query's slices, except for `from`. The address of `merge` must not change.
+void range_merge_init(struct range_merge *merge, const struct range_query *query);
+void range_merge_release(struct range_merge *merge);
+
+// Returns the next request, whose value is built in `value`. The caller sets its keyspace and
+// prefix.
+struct request range_merge_request(const struct range_merge *merge, struct buf *value);
+
+// Adds the value of the reply to that request. Returns ERR_CORRUPT if it is malformed.
+WARN_UNUSED enum err range_merge_add(struct range_merge *merge, struct slice reply);
+
+#endif

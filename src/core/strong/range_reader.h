@@ -1,0 +1,15 @@
+// Reads one page of a sorted listing (range_page.h) from the slots that this node serves.
+//
+// The work depends on the size of the page and of the tail, and not on the number of keys. A page
+// ends early if too many of the indexed keys are hidden, for example just after a flush.
+#ifndef BRUSIO_CORE_STRONG_RANGE_READER_H
+#define BRUSIO_CORE_STRONG_RANGE_READER_H
+
+#include "core/strong/strong.h"
+
+// Answers a REQUEST_RANGE from the newest records, committed or not. The reply borrows `out`. Fails
+// with ERR_NOT_YET if the keyspace's index is not ready.
+struct reply range_read(const struct strong *strong, const struct request *request,
+                        struct buf *out);
+
+#endif
