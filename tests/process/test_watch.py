@@ -164,6 +164,15 @@ class ConsistentHashingTest(FullReplicationTest):
         self.assertCountEqual(before + after, [("put", key) for key in keys])
         self.assertEqual(self.watch(2, f"from={watch.id}.1").next(), ("reset", None))
 
+    def test_a_map_with_the_same_primaries_does_not_reset_the_watch(self) -> None:
+        watch = self.watch(1, "prefix=steady")
+        self.expect(self.cluster.client(1).post("/v1/tokens", {"name": "new-map", "role": "read"}), 201)
+        keys = {f"steady{number}" for number in range(30)}
+        for key in keys:
+            self.redis.set(key, "")
+        while set(watch.versions) != keys:
+            self.assertEqual(watch.next()[0], "put")
+
     def test_the_watch_continues_after_a_failover(self) -> None:
         keys = {f"moved{number}" for number in range(30)}
         watch = self.watch(1, "prefix=moved")

@@ -1,6 +1,36 @@
 #include "core/strong/feed_page.h"
 
+#include "base/hash.h"
 #include "core/strong/strong_parts.h"
+
+uint64_t feed_layout(const struct cluster_map *map, const struct map_keyspace *keyspace)
+{
+    node_id primaries[SLOTS];
+    node_set nodes = 0;
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        primaries[slot] = map_keyspace_slot(keyspace, (uint16_t)slot)->primary;
+        nodes |= node_bit(primaries[slot]);
+    }
+    uint64_t layout = hash64(slice_of(primaries, sizeof primaries), keyspace->keyspace.id);
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id)) {
+        const struct map_node *node = cluster_map_node(map, id);
+        uint8_t process[16];
+        put_be(process, 8, node->store_id);
+        put_be(process + 8, 8, node->incarnation);
+        layout = hash64(slice_of(process, sizeof process), layout);
+    }
+    return layout;
+}
+
+static uint64_t cached_layout(struct strong *strong, uint32_t id)
+{
+    const struct cluster_map *map = &strong->agreement->map;
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, id);
+    uint64_t *layout = &strong->feed_layouts[keyspace - map->keyspaces];
+    if (*layout == 0)
+        *layout = feed_layout(map, keyspace);
+    return *layout;
+}
 
 void feed_query_encode(struct buf *out, uint64_t after, struct slice prefix)
 {
@@ -57,7 +87,7 @@ struct reply feed_page_read(struct strong *strong, const struct request *request
         position = strong->commits.last;
     buf_init(&entries, out->max);
     enum feed_state state = collect(strong, request->keyspace, prefix, &position, &entries);
-    buf_append_varint(out, strong_epoch(strong));
+    buf_append_varint(out, cached_layout(strong, request->keyspace));
     buf_append_varint(out, position);
     buf_append_u8(out, (uint8_t)state);
     buf_append_slice(out, buf_slice(&entries));
@@ -82,7 +112,7 @@ bool feed_page_next(struct feed_page *page, struct commit *commit, uint64_t *pos
 bool feed_page_decode(struct slice bytes, struct feed_page *out)
 {
     struct cursor in = cursor_of(bytes);
-    out->epoch = cursor_varint(&in);
+    out->layout = cursor_varint(&in);
     out->position = cursor_varint(&in);
     out->state = (enum feed_state)cursor_varint_max(&in, FEED_HAS_GAP);
     out->entries = in;

@@ -2,11 +2,12 @@
 //
 // Under consistent hashing no node sees every commit, so a watch polls each primary with a
 // REQUEST_FEED. The request's value is a query, and the reply's value is a page. A page contains
-// only keys of the primary's own slots, so the pages of one epoch report each key in order.
+// only keys of the primary's own slots, so pages with the same *layout* report each key in order.
 #ifndef BRUSIO_CORE_STRONG_FEED_PAGE_H
 #define BRUSIO_CORE_STRONG_FEED_PAGE_H
 
 #include "core/strong/commits.h"
+#include "model/cluster_map.h"
 #include "model/request.h"
 
 struct strong;
@@ -24,11 +25,15 @@ enum feed_state {
 };
 
 struct feed_page {
-    uint64_t epoch;    // of the primary's cluster map
+    uint64_t layout;   // according to the primary's cluster map
     uint64_t position; // the next query continues after this position
     enum feed_state state;
     struct cursor entries; // read by feed_page_next
 };
+
+// Returns the keyspace's layout: a hash of which process is the primary of each slot. Positions in
+// the primaries' feeds stay valid across cluster maps that have the same layout.
+uint64_t feed_layout(const struct cluster_map *map, const struct map_keyspace *keyspace);
 
 // Encodes a query for the commits after position `after` whose keys start with `prefix`.
 void feed_query_encode(struct buf *out, uint64_t after, struct slice prefix);

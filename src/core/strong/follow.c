@@ -57,8 +57,17 @@ bool strong_has_all(const struct strong *strong, uint32_t id)
     return true;
 }
 
-// A node that has just caught up on a slot has received records that never entered the change feed.
-// COMMIT_MISSED tells its watchers to read the keyspace again.
+static bool is_learner(const struct strong *strong, const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (node_set_has(keyspace->sets[i].joining, strong->self))
+            return true;
+    return false;
+}
+
+// A node that catches up on a slot receives records that never enter the change feed. COMMIT_MISSED
+// tells its watchers to read the keyspace again. Without it, a watch that polls this node would not
+// notice a slot that moved away and back between two polls.
 void follow_on_map(struct strong *strong)
 {
     const struct cluster_map *map = &strong->agreement->map;
@@ -67,7 +76,8 @@ void follow_on_map(struct strong *strong)
         bool had_all = strong->has_all[i] == id + 1;
         bool has_all = strong_has_all(strong, id);
         strong->has_all[i] = has_all ? id + 1 : 0;
-        if (has_all && !had_all)
+        strong->feed_layouts[i] = 0;
+        if ((has_all && !had_all) || is_learner(strong, &map->keyspaces[i]))
             commits_add(&strong->commits, &(struct commit){.kind = COMMIT_MISSED, .keyspace = id});
     }
 }

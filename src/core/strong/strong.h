@@ -115,6 +115,7 @@ struct strong {
 
     struct recent commits;           // for readers who follow
     uint32_t has_all[KEYSPACES_MAX]; // by place in the map: 1 + id of a keyspace held in all slots
+    uint64_t feed_layouts[KEYSPACES_MAX]; // by place in the map; 0 until needed (feed_page.h)
 
     uint64_t sync_bytes_per_s; // at most, over a while; 0: without a bound
     uint64_t sync_records;     // records and bytes that came by sync since the start

@@ -288,7 +288,7 @@ static void respond_poll(struct exchange *exchange, const struct reply *reply)
         stream_end(exchange);
         return;
     }
-    if (page.epoch != watch->sources.epoch || page.state == FEED_HAS_GAP) {
+    if (page.layout != watch->sources.layout || page.state == FEED_HAS_GAP) {
         watch->must_reset = true;
         stream_pause(exchange); // lets a new cluster map reach all nodes
         return;
@@ -392,7 +392,7 @@ static void respond_position(struct exchange *exchange, const struct reply *repl
         exchange_fail_reply(exchange, reply);
         return;
     }
-    if (feed_page_decode(reply->value, &page) && page.epoch == watch->sources.epoch)
+    if (feed_page_decode(reply->value, &page) && page.layout == watch->sources.layout)
         watch->sources.all[watch->next_source].position = page.position;
     else
         watch->must_reset = true;

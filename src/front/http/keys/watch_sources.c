@@ -12,7 +12,8 @@ void watch_sources_find(struct watch_sources *sources, const struct cluster_map 
                         const struct map_keyspace *keyspace)
 {
     bool is_found[NODES_MAX + 1] = {false};
-    *sources = (struct watch_sources){.cluster = map->cluster.low, .epoch = map->epoch};
+    *sources =
+        (struct watch_sources){.cluster = map->cluster.low, .layout = feed_layout(map, keyspace)};
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         node_id primary = map_keyspace_slot(keyspace, (uint16_t)slot)->primary;
         if (!is_found[primary])
@@ -23,7 +24,7 @@ void watch_sources_find(struct watch_sources *sources, const struct cluster_map 
 
 static void format_start(const struct watch_sources *sources, char start[START_BYTES_MAX])
 {
-    snprintf(start, START_BYTES_MAX, "%" PRIx64 ".%" PRIx64, sources->cluster, sources->epoch);
+    snprintf(start, START_BYTES_MAX, "%" PRIx64 ".%" PRIx64, sources->cluster, sources->layout);
 }
 
 void watch_sources_append_id(struct buf *out, const struct watch_sources *sources)
