@@ -56,6 +56,7 @@ CASES = [
     batch("XADD, one key", "xadd"),
     batch("ZADD, one key", "zadd"),
     batch("rate-limiter script", "limit"),
+    Case("BullMQ jobs", [side(INTERVAL, f"{servers.BULLMQ}0"), side("Redis", f"{servers.BULLMQ}2")]),
     batch("write of 16 KB", "wide", keys=5000),
     batch("small writes beside 8 MB ones", "large"),
 ]

@@ -2,12 +2,14 @@
 """Runs the benchmarks of docs/performance.md, and prints the results as Markdown tables.
 
 usage: bench/report.py [--only compare nodes sizes rate growth] [--rounds 5] [--seconds 3] [--records 1000 10000 ...]
-                       [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE] [--bench build/bench]
+                       [--growth DIRECTORY] [--out DIRECTORY] [--into PAGE] [--bench build/bench] [--cases WORD ...]
 
 --out (default build/bench/report) receives tables.md, results.jsonl and the comparison chart ratios.svg. --into
 replaces the marked tables in a page such as docs/performance.md, and the chart next to it. --growth keeps the filled
-stores for later runs. Redis and etcd come from the Debian packages redis-tools and etcd-server; set REDIS_SERVER or
-ETCD to use other binaries.
+stores for later runs. --cases limits the comparison to the workloads whose names contain one of the words.
+
+Redis and etcd come from the Debian packages redis-tools and etcd-server. Set REDIS_SERVER or ETCD to use other
+binaries, such as Valkey.
 """
 
 import argparse
@@ -37,7 +39,7 @@ def machine() -> str:
 
 
 def missing_programs() -> list[str]:
-    wanted = (servers.redis_program(), os.environ.get("ETCD", "etcd"))
+    wanted = (servers.redis_program(), os.environ.get("ETCD", "etcd"), "node")
     return [name for name in wanted if shutil.which(name) is None]
 
 
@@ -55,6 +57,8 @@ class Report:
     def compare(self, bench: servers.Bench) -> None:
         rows = []
         for case in compare.CASES:
+            if not any(word in case.name for word in self.arguments.cases):
+                continue
             results = compare.run_case(bench, case, self.arguments.rounds, self.arguments.seconds)
             rows.append((case, results))
             print(f"{case.name}: {compare.ratio(results):.2f}", file=sys.stderr, flush=True)
@@ -102,6 +106,7 @@ class Report:
 def read_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS))
+    parser.add_argument("--cases", nargs="+", default=[""])
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=float, default=3)
     parser.add_argument("--records", type=int, nargs="+", default=list(RECORDS))

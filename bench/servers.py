@@ -23,6 +23,7 @@ VALUE_BYTES = 100
 CONNECTIONS = 50
 GROUP = 3
 BARE = "libmicrohttpd"
+BULLMQ = "redis-bullmq:"  # a load name; the number of replicas to wait for follows
 IDLE_SECONDS = 5
 IDLE_SHARE = 0.1  # fraction of a CPU that leases and heartbeats may use
 PROCESSORS = sorted(os.sched_getaffinity(0))
@@ -232,6 +233,9 @@ class Bench:
         command = [self.drive_path, side.load, ",".join(map(str, ports if side.reads else ports[:1])),
                    str(side.connections), str(side.depth), str(max(1, operations // side.commands)), str(KEYS),
                    str(value_bytes), str(per_second)]
+        if side.load.startswith(BULLMQ):
+            command = ["node", os.path.join(os.path.dirname(os.path.abspath(__file__)), "bullmq.mjs"), str(ports[0]),
+                       str(operations), str(side.connections), side.load.removeprefix(BULLMQ)]
         worked = servers.cpu_seconds()
         output = subprocess.run(on_processors(LOADING, command + ([servers.token] if servers.token else [])),
                                 check=True, stdout=subprocess.PIPE).stdout
