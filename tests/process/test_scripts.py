@@ -1,5 +1,6 @@
 """Lua scripts on a cluster: the script cache across nodes, failover, runaway scripts and tokens."""
 
+import hashlib
 import typing
 
 import redis  # type: ignore[import]
@@ -51,6 +52,11 @@ class ScriptsTest(cluster.ClusterTest):
             replies = pipeline.execute(raise_on_error=False)
             self.assertIsInstance(replies.pop(3), redis.exceptions.NoScriptError)
             self.assertEqual(replies, [1, 11, 111, 112])
+
+    def test_a_transaction_can_run_a_script_that_it_loads(self) -> None:
+        digest = hashlib.sha1(b"return 'queued'").hexdigest()
+        pipeline = self.connect(2).pipeline().ping().script_load("return 0").script_load("return 'queued'")
+        self.assertEqual(pipeline.evalsha(digest.upper(), 0).execute()[2:], [digest, b"queued"])
 
     def test_a_loaded_script_runs_exactly_once_per_call_across_a_failover(self) -> None:
         primary = next(node["node_id"] for node in self.state()["nodes"] if node["slots_primary"] > 0)

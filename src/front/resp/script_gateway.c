@@ -1,6 +1,7 @@
 #include "front/resp/script_gateway.h"
 
 #include "core/command/script_store.h"
+#include "front/resp/transaction.h"
 
 // Runs a SCRIPT command in the keyspace `default`, which holds the scripts of all databases.
 static void ask_store(struct client *client, struct arguments arguments, client_respond *respond)
@@ -58,10 +59,14 @@ void script_gateway_supply(struct client *client)
 {
     struct slice name = buf_slice(&client->batch.missing);
     struct sha1_hex digest;
+    struct slice body;
+    bool is_digest = sha1_hex_parse(name, &digest);
     const struct slice words[] = {slice_of_text("script"),
-                                  slice_of_text(sha1_hex_parse(name, &digest) ? "show" : "keep"),
-                                  name};
-    ask_store(client, (struct arguments){words, 3}, respond_attachment);
+                                  slice_of_text(is_digest ? "show" : "keep"), name};
+    if (is_digest && transaction_find_script(client, &digest, &body))
+        batch_attach(&client->batch, body);
+    else
+        ask_store(client, (struct arguments){words, 3}, respond_attachment);
 }
 
 // --- SCRIPT

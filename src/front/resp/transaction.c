@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "front/resp/remote.h"
 #include "front/resp/watches.h"
+#include "port/script.h"
 
 #include <stdlib.h>
 
@@ -183,6 +184,26 @@ static void submit(struct client *client, uint32_t keyspace, bool with_commands)
     else
         batch_add_multi(client, buf_slice(&watches), slice_of(NULL, 0), 0, 0, finish_check);
     buf_release(&watches);
+}
+
+bool transaction_find_script(struct client *client, const struct sha1_hex *digest,
+                             struct slice *body)
+{
+    struct transaction *transaction = client->transaction;
+    if (transaction == NULL || transaction->phase != SUBMITTING)
+        return false;
+    for (struct cursor in = cursor_of(buf_slice(&transaction->locals)); cursor_left(&in) > 0;) {
+        (void)cursor_varint(&in);
+        struct arguments words = program_read_command(&in, &transaction->arguments);
+        if (words.count != 3 || !argument_is(words.items[0], "script") ||
+            !argument_is(words.items[1], "load") || words.items[2].length > SCRIPT_BYTES_MAX)
+            continue;
+        struct sha1_hex loaded = sha1_hex_of(words.items[2]);
+        *body = words.items[2];
+        if (slice_equal(sha1_hex_slice(&loaded), sha1_hex_slice(digest)))
+            return true;
+    }
+    return false;
 }
 
 bool transaction_is_executing(const struct client *client)

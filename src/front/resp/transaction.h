@@ -8,6 +8,7 @@
 #ifndef BRUSIO_FRONT_RESP_TRANSACTION_H
 #define BRUSIO_FRONT_RESP_TRANSACTION_H
 
+#include "base/sha1.h"
 #include "front/resp/client.h"
 
 struct transaction;
@@ -26,6 +27,11 @@ void transaction_break(struct client *client);
 size_t transaction_count(const struct client *client);
 // Returns the bytes allocated for the client's transaction and watched keys.
 size_t transaction_held(const struct client *client);
+
+// Finds the script with this digest among the transaction's SCRIPT LOAD commands, which run only
+// after the commands on keys. `body` is valid until the transaction ends.
+bool transaction_find_script(struct client *client, const struct sha1_hex *digest,
+                             struct slice *body);
 
 // Whether EXEC is running. Call transaction_continue whenever the client has no other work.
 bool transaction_is_executing(const struct client *client);

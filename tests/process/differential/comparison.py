@@ -111,8 +111,9 @@ class Comparison:
         self.differences = [difference for family in families for difference in family.differences
                             if difference.until is None or version < difference.until]
 
-    def is_accepted(self, mismatch: Mismatch) -> bool:
-        return any(re.search(difference.command, mismatch.detail, re.IGNORECASE)
+    def is_accepted(self, mismatch: Mismatch, mode: str) -> bool:
+        return any(difference.mode in (None, mode)
+                   and re.search(difference.command, mismatch.detail, re.IGNORECASE)
                    and re.search(difference.redis, repr(mismatch.redis))
                    and re.search(difference.brusio, repr(mismatch.brusio)) for difference in self.differences)
 
@@ -144,9 +145,10 @@ class Comparison:
         return None
 
     def run(self, setup: list[Call], calls: list[Call], mode: str) -> Mismatch | None:
-        """Starts from an empty database. Returns the first mismatch, unless it is an accepted difference."""
+        """Starts without keys and scripts. Returns the first mismatch, unless it is an accepted difference."""
         for server in self.servers:
             server.client.require(b"DEL", LAST_KEY, *server.keys())
+            server.client.require(b"SCRIPT", b"FLUSH")
         mismatch = self.compare_replies(setup, "pipelined")
         for server in self.servers:
             server.take_events()
@@ -154,7 +156,7 @@ class Comparison:
         # Brusio keeps only the last eight events of a key in one batch of writes.
         if mismatch is None and mode == "alone":
             mismatch = self.compare_events()
-        return None if mismatch is None or self.is_accepted(mismatch) else mismatch
+        return None if mismatch is None or self.is_accepted(mismatch, mode) else mismatch
 
     def shrink(self, setup: list[Call], calls: list[Call], mode: str, mismatch: Mismatch) -> str:
         """Removes commands for as long as the mismatch remains, and returns a report."""

@@ -76,6 +76,8 @@ class Difference:
     brusio: str = ""
     # If set, Redis itself has behaved like Brusio since this version. Otherwise the docs list the difference.
     until: tuple[int, ...] | None = None
+    # If set, the difference is accepted only in this mode, such as "multi".
+    mode: str | None = None
 
 
 @dataclasses.dataclass

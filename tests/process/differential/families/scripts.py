@@ -3,7 +3,7 @@
 import hashlib
 import random
 
-from ..grammar import Command, Family
+from ..grammar import Command, Difference, Family
 
 VALUES = [
     "1", "-3.75", "2^53", "1e300", "'text'", "''", "true", "false", "nil", "{}", "{1, {2, 'x'}, nil, 4}", "{1.5, true}",
@@ -35,6 +35,7 @@ FIXED = [
     "#!lua\nreturn 1", "#!lua flags=no-writes\nreturn redis.call('del', 'string1')", "#!lua flags=x\nreturn 1",
     "#!lua name=x\nreturn 1", "#!python\nreturn 1", "#!lua", "",
 ]
+IN_MULTI = "Inside MULTI, SCRIPT commands run last, and a script of EVAL is stored before the transaction runs."
 STORED = ["return {KEYS, ARGV}", "return redis.call('incr', 'string2')"]
 
 
@@ -60,5 +61,10 @@ FAMILY = Family(
         Command("SCRIPT EXISTS <digest>...", may_mutate=False),
         Command("SCRIPT FLUSH [SYNC | ASYNC]", 0.5, may_mutate=False),
         Command("SCRIPT KILL", 0.2, may_mutate=False),
+    ],
+    differences=[
+        Difference(IN_MULTI, "^SCRIPT EXISTS", mode="multi"),
+        Difference(IN_MULTI, "^EVALSHA", redis="NOSCRIPT", mode="multi"),
+        Difference(IN_MULTI, "^EVALSHA", brusio="NOSCRIPT", mode="multi"),
     ],
 )
