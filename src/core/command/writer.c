@@ -15,8 +15,8 @@ void writer_init(struct writer *writer)
 
 void writer_init_nested(struct writer *writer, const struct writer *outer)
 {
-    *writer = (struct writer){.version = outer->version};
-    buf_init(&writer->bytes, outer->bytes.max);
+    writer_init(writer);
+    writer->bytes.max = outer->bytes.max;
 }
 
 // Formats a type byte and a number, such as "$5", and returns the length of that line.

@@ -13,7 +13,7 @@ struct writer {
 
 // Starts an empty RESP2 reply. The caller releases `bytes`.
 void writer_init(struct writer *writer);
-// Starts a temporary reply that has the RESP version and the size limit of `outer`.
+// Like writer_init, for a temporary reply that has the size limit of `outer`.
 void writer_init_nested(struct writer *writer, const struct writer *outer);
 
 void writer_status(struct writer *writer, const char *text);
