@@ -5,6 +5,7 @@ import os
 import secrets
 
 import cluster
+import guests
 
 
 class BrowserSessionsTest(cluster.ClusterTest):
@@ -12,6 +13,19 @@ class BrowserSessionsTest(cluster.ClusterTest):
 
     def ask(self, node: int, cookie: str | None, path: str = "/nodes") -> int:
         return self.cluster.client(node).ask("GET", path, Authorization=None, Cookie=cookie).status
+
+    def test_guest_nodes_on_the_same_host_do_not_replace_the_cookie(self) -> None:
+        peers = [guests.Guest(), guests.Guest()]
+        for peer in peers:
+            self.addCleanup(peer.end)
+            peer.join(guests.invite(self.cluster, "films"))
+        names = set()
+        for nodes in self.cluster, *peers:
+            signed_in = nodes.client(1).ask("POST", "/v1/session", json.dumps({"token": nodes.token}).encode())
+            cookie = signed_in.headers["Set-Cookie"].split(";")[0]
+            self.expect(nodes.client(1).ask("GET", "/v1/channels", Authorization=None, Cookie=cookie), 200)
+            names.add(cookie.split("=")[0])
+        self.assertEqual(len(names), 3, names)
 
     def test_counts_everywhere_and_after_a_start_until_the_token_changes(self) -> None:
         signed_in = self.cluster.client(1).ask(

@@ -24,8 +24,15 @@ static uint64_t wall_s(const struct exchange *exchange)
     return clock.ops->wall_ms(clock.self) / 1000;
 }
 
-static void name_of(const struct cluster_map *map, char name[NAME_BYTES])
+static void name_of(const struct front *front, const struct cluster_map *map, char name[NAME_BYTES])
 {
+    // A guest's node has its own token, so it cannot share a cookie with other nodes on its host.
+    if (front->is_guest) {
+        struct mac mac = mac_of(front->token, slice_of_text("cookie name"));
+        snprintf(name, NAME_BYTES, NAME_START "%02x%02x%02x%02x", mac.bytes[0], mac.bytes[1],
+                 mac.bytes[2], mac.bytes[3]);
+        return;
+    }
     snprintf(name, NAME_BYTES, NAME_START "%08" PRIx64, map->cluster.high >> 32);
 }
 
@@ -91,7 +98,7 @@ bool browser_session_is_valid(const struct exchange *exchange, struct access *ou
         return false;
     char name[NAME_BYTES];
     char expected[VALUE_BYTES];
-    name_of(map, name);
+    name_of(exchange->front, map, name);
     struct slice given = exchange_cookie(exchange, name);
     uint64_t end_s = end_of(given);
     struct access claimed;
@@ -120,7 +127,7 @@ static void set_cookie(struct exchange *exchange, const struct cluster_map *map,
                        uint64_t seconds)
 {
     char name[NAME_BYTES];
-    name_of(map, name);
+    name_of(exchange->front, map, name);
     struct slice path = forwarded_prefix(exchange_proxy_header(exchange, "X-Forwarded-Prefix"));
     bool is_secure = exchange->front->is_secret ||
                      forwarded_is_https(exchange_proxy_header(exchange, "X-Forwarded-Proto"));
