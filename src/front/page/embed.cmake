@@ -31,11 +31,9 @@ foreach(name ${names})
   set(plain ${PAGE}/${name})
   if(name STREQUAL "index.html")
     set(plain ${OUT}.index.html)
-  elseif(ending STREQUAL "js" AND NOT name MATCHES "^vendor/")
-    # Browsers do not need comments, type annotations and indentation. Lines that hold only a comment are emptied
-    # rather than removed, so that line numbers in stack traces match the source.
-    set(plain ${OUT}.${number}.js)
-    execute_process(COMMAND sed -E [[s#^ *(//.*|/\*\*|/\*\* .*\*/|\* .*|\*/)?$##; s#^ +##]] ${PAGE}/${name}
+  elseif(ending MATCHES "^(js|css)$" AND NOT name MATCHES "^vendor/")
+    set(plain ${OUT}.${number}.${ending})
+    execute_process(COMMAND sed -E -f ${PAGE}/compact-${ending}.sed ${PAGE}/${name}
                     OUTPUT_FILE ${plain} COMMAND_ERROR_IS_FATAL ANY)
   endif()
   set(packed ${OUT}.${number}.gz)
