@@ -39,6 +39,7 @@ async function knowsOtherGuest(page) {
 
 async function story(admin, ada, bob) {
     assert.deepEqual(await ada.getByRole("navigation", { name: "Main" }).getByRole("link").allInnerTexts(), ["Links"]);
+    await ada.getByRole("banner").getByText("Ada (guest)").waitFor();
     assert.equal(await ada.getByText("Not for guests.").count(), 0);
     await post(bob, "Hello from Bob.");
     await noteWith(ada, "Hello from Bob.").getByRole("link", { name: "Bob" }).waitFor();
@@ -60,6 +61,7 @@ async function story(admin, ada, bob) {
     await button(admin, "Lift ban").click();
     await noteWith(ada, "Hello from Bob.").waitFor();
 
+    await bob.getByLabel("Your annotation").fill("An unsent draft.");
     await admin.getByRole("link", { name: "People" }).click();
     await confirm(admin, "Revoke Bob", "Revoke", /permanently lose access/);
     await admin.getByText("revoked", { exact: true }).waitFor();
@@ -68,6 +70,8 @@ async function story(admin, ada, bob) {
     await post(admin, "Bob has left.");
     await noteWith(ada, "Bob has left.").waitFor();
     await bob.getByText("You do not have write access").waitFor();
+    await bob.getByText("Your access has ended").waitFor();
+    assert.equal(await bob.getByLabel("Your annotation").inputValue(), "An unsent draft.");
     assert.equal(await noteWith(bob, "Bob has left.").count(), 0);
 }
 

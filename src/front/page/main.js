@@ -1,8 +1,11 @@
 // The entry point. Renders the sign-in form, or the header and the view that the URL selects.
 /** @import {Access} from "./base/access.js" */
+/** @import {Resource} from "./base/api.js" */
 import { AccessContext, accessOf } from "./base/access.js";
+import { useResource } from "./base/api.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
+import { useEvent } from "./base/live.js";
 import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
@@ -23,6 +26,15 @@ function viewsOf(access) {
     ].filter((view) => view.isShown);
 }
 
+/** The token of a guest's own node has no name, so the header shows the name of the node's author. */
+function GuestName() {
+    /** @type {Resource<ChannelList>} */
+    const { value, reload } = useResource("/v1/channels");
+    useEvent("author", reload);
+    useEvent("lagged", reload);
+    return value?.author_name ?? "this computer";
+}
+
 /** @param {{route: string[], access: Access, signOut: () => void}} props */
 function SignedIn({ route, access, signOut }) {
     const views = viewsOf(access);
@@ -39,11 +51,11 @@ function SignedIn({ route, access, signOut }) {
         <header>
             <strong class="brand">Brusio</strong>
             <nav aria-label="Main">${tabs}</nav>
-            <span class="quiet user"><span class="hidden">Signed in as </span>${access.name} (${access.role})</span>
+            <span class="quiet user"><span class="hidden">Signed in as </span>${access.isGuestNode ? html`<${GuestName} />` : access.name} (${access.role})</span>
             <button type="button" class="plain" onClick=${signOut}>Sign out</button>
         </header>
         <${OfflineBanner} />
-        ${access.isGuest && !access.isMember && html`<${DisconnectedBanner} />`}
+        ${access.isGuestNode && html`<${DisconnectedBanner} />`}
         <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
     <//>`;
 }
@@ -61,7 +73,7 @@ function Page() {
 
 /**
  * Moves the scroll position and the focus to the top after navigation. Selecting a key does not count as navigation,
- * because the editor opens beside the list.
+ * because the editor opens beside the tree.
  * @param {string[]} route
  * @param {boolean | null} signedIn
  */

@@ -339,6 +339,9 @@ void guest_service_append_metrics(const struct guest_service *service, struct bu
     exposition_add(out, "brusio_guest_member_reachable", EXPOSITION_GAUGE,
                    "On a guest, 1 if it can synchronize with a member, otherwise 0.",
                    hub != NULL && hub->outbound.state == GUEST_LINK_UP);
+    exposition_add(out, "brusio_guest_access_denied", EXPOSITION_GAUGE,
+                   "On a guest, 1 if the cluster grants it no channel, otherwise 0.",
+                   hub != NULL && hub->outbound.state == GUEST_LINK_DENIED);
 }
 
 bool guest_service_is_idle(const struct guest_service *service)

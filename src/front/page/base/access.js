@@ -8,10 +8,11 @@ export function accessOf({ name, role, roaming, guest_node: isGuestNode, keyspac
     const isGuest = Boolean(person || isGuestNode);
     const tokenName = name === "default" ? "root" : name;
     return {
-        name: isGuestNode ? "this computer" : (person?.name ?? tokenName) || "unnamed",
+        name: (person?.name ?? tokenName) || "unnamed",
         role: isGuest ? "guest" : role,
         /** A guest uses either a personal token on a member, or a node that `brusio join` has started. */
         isGuest,
+        isGuestNode,
         isAdmin,
         isMember: !roaming,
         /** Invitations, guests and the deletion of channels require a member's registry. */

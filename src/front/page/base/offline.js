@@ -72,19 +72,19 @@ export function OfflineBanner() {
 
 /** Shown on a guest's own node while that node cannot synchronize with the cluster. */
 export function DisconnectedBanner() {
-    const [isConnected, setConnected] = useState(true);
+    const [metrics, setMetrics] = useState("");
     useEffect(() => {
-        const probe = async () => {
+        const probe = () => {
             if (document.hidden) return;
-            const metrics = await request("GET", "/metrics").then(
-                (response) => response.text(),
-                () => "",
-            );
-            setConnected(!/^brusio_guest_member_reachable 0$/m.test(metrics));
+            request("GET", "/metrics")
+                .then((response) => response.text())
+                .then(setMetrics, () => setMetrics(""));
         };
         const timer = setInterval(probe, PROBE_INTERVAL_MS);
         return () => clearInterval(timer);
     }, []);
-    if (isConnected) return null;
-    return html`<p class="offline calm" role="status">This computer is not connected to the cluster, so recent annotations may be missing.</p>`;
+    if (metrics.includes("\nbrusio_guest_access_denied 1"))
+        return html`<p class="offline calm" role="status">Your access has ended, so this copy is no longer updated. Ask for a new invitation.</p>`;
+    if (!metrics.includes("\nbrusio_guest_member_reachable 0")) return null;
+    return html`<p class="offline calm" role="status">This computer is not connected to the cluster. Recent annotations may be missing, and yours will be uploaded later.</p>`;
 }

@@ -98,7 +98,7 @@ export function SignIn({ onSignedIn }) {
         <p>Enter a token for this cluster, or open your invitation link. This browser will stay signed in.</p>
         <${Form} submit=${submit}>
             <label>Token <input name="token" type="password" required autofocus autocomplete="current-password" /></label>
-            <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation.</p>
+            <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation. On a guest's own node, the token is in the file <code>token</code> in the node's directory.</p>
             <p><button class="primary">Sign in</button></p>
         <//>
     </main>`;

@@ -2,6 +2,7 @@
 /** @import {Resource} from "../base/api.js" */
 import { useResource, withQuery } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
+import { drafts } from "../base/drafts.js";
 import { count } from "../base/format.js";
 import { html, useEffect, useMemo, useRef, useState } from "../base/library.js";
 import { useEvent } from "../base/live.js";
@@ -12,7 +13,7 @@ import { useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
 import { Note } from "./note.js";
 import { AverageRating } from "./rating.js";
-import { NewNoteForm } from "./write.js";
+import { NewNoteForm, newNoteDraftId } from "./write.js";
 
 // More notes are fetched than displayed, so that the average rating includes notes that are not yet shown.
 const FETCH_LIMIT = 1000;
@@ -149,6 +150,6 @@ export function Thread({ link }) {
         <${ShowMore} load=${limit < roots.length ? () => setLimit(limit + PAGE_SIZE) : null} />
         <${MutedNotice} hidden=${value.muted} onShow=${() => setMuted("show")} />
         ${value.total === 0 && MAY_BE_SEARCH.test(link) && html`<${Matches} text=${link} />`}
-        ${canPost && html`<h2>Add an annotation</h2><${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`}
+        ${(canPost || drafts.has(newNoteDraftId(link))) && html`<h2>Add an annotation</h2><${NewNoteForm} link=${link} channel=${notes[0]?.channel} onSaved=${reload} />`}
         ${!canPost && html`<p class="quiet">You do not have write access to any channel.</p>`}`;
 }

@@ -20,6 +20,9 @@ const LAST_CHANNEL_KEY = "brusio channel";
  */
 const draftIdOf = (form, note) => `${form} ${note.id}`;
 
+/** @param {string} link */
+export const newNoteDraftId = (link) => `note ${link}`;
+
 /**
  * Returns "edit" or "reply" if that form has a draft for the note, and null otherwise.
  * @param {Annotation} note
@@ -92,7 +95,7 @@ export function NewNoteForm({ link, channel, onSaved }) {
         reload();
         onSaved();
     };
-    return html`<${Form} class="card" draftId=${`note ${link}`} submit=${submit} aria-label="New annotation">
+    return html`<${Form} class="card" draftId=${newNoteDraftId(link)} submit=${submit} aria-label="New annotation">
         <${ContentFields} />
         <${ChannelField} channel=${channel} />
         <${NameHint} />
