@@ -1,7 +1,7 @@
 // Named tokens: creating and revoking them, and what the page offers to each role and scope.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, confirm, nodes, request, token, withSession } from "./browser.mjs";
+import { button, confirm, nodes, request, token, treeItem, withSession } from "./browser.mjs";
 
 const [here] = nodes;
 
@@ -46,7 +46,7 @@ test("the page shows only what a token can use, and stays current", () =>
         await request(here, "POST", "/recover/2");
         await page.getByText("All 3 nodes are up.").waitFor();
         await page.getByRole("link", { name: "Keys" }).click();
-        await page.getByRole("link", { name: "shop:open" }).click();
+        await treeItem(page, "shop:open").click();
         assert.equal(await page.getByLabel("Value").isEditable(), false);
         assert.equal(await page.getByText(/^(New key|Save|Delete)$/).count(), 0);
 

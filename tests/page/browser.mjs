@@ -77,7 +77,8 @@ export async function request(node, method, path, fields) {
     const headers = { Authorization: `Bearer ${token}` };
     const response = await fetch(node + path, { method, headers, body: fields && JSON.stringify(fields) });
     assert.ok(response.ok, `${method} ${path}: ${response.status}`);
-    return response.status === 204 ? null : response.json();
+    const body = await response.text();
+    return body === "" ? null : JSON.parse(body);
 }
 
 /** Polls for a condition that is not visible on the page. */
@@ -86,6 +87,10 @@ export async function until(condition) {
 }
 
 export const button = (scope, name) => scope.getByRole("button", { name, exact: true });
+
+/** Finds a key or a folder in the tree of the Keys view by its label. */
+export const treeItem = (page, label) =>
+    page.getByRole("treeitem").filter({ has: page.locator("bdi").and(page.getByText(label, { exact: true })) });
 
 /** Clicks the button `opener`, waits for `text` in the dialog, and confirms with the button `verb`. */
 export async function confirm(page, opener, verb, text) {

@@ -1,15 +1,15 @@
 // The read-only view of collections. tests/long/test_page_collections.py has written the keys.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, nodes, withSession } from "./browser.mjs";
+import { button, nodes, treeItem, withSession } from "./browser.mjs";
 
-const open = (page, name) => page.getByRole("link", { name, exact: true }).click();
+const open = (page, name) => treeItem(page, name).click();
 const cell = (page, name) => page.getByRole("cell", { name, exact: true });
 
 test("collections are shown as tables, one page at a time", () =>
     withSession(nodes[0], async (page) => {
         await page.getByRole("link", { name: "Keys" }).click();
-        await page.getByRole("list", { name: "Keys" }).getByText("Sorted set").waitFor();
+        await treeItem(page, "scores").getByText("Sorted set").waitFor();
         await open(page, "queue");
         await page.getByText("List · 150 elements").waitFor();
         await cell(page, "job-99").waitFor();

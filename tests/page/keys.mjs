@@ -1,7 +1,7 @@
 // The Keys view: prefix search, value formats, conditional writes, TTLs and drafts.
 import assert from "node:assert/strict";
 import test from "node:test";
-import { button, nodes, request, token, until, withSession } from "./browser.mjs";
+import { button, nodes, request, token, treeItem, until, withSession } from "./browser.mjs";
 
 const [here, other] = nodes;
 
@@ -20,7 +20,7 @@ async function read(path) {
 }
 
 const value = (page) => page.getByLabel("Value");
-const open = (page, name) => page.getByRole("link", { name, exact: true }).click();
+const open = (page, name) => treeItem(page, name).click();
 
 test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =>
     withSession(`${here}`, async (page) => {
@@ -32,15 +32,15 @@ test("keys are found by prefix and displayed as text, JSON or hexadecimal", () =
         await open(page, "user/1");
         await value(page).waitFor();
         assert.equal(await value(page).inputValue(), '{\n  "big": 12345678901234567890\n}');
-        assert.equal(await page.getByText("0x6f74686572ff").count(), 0);
+        assert.equal(await page.getByText("other\\xff").count(), 0);
         await page.getByLabel("Hexadecimal").check();
         assert.match(await value(page).inputValue(), /^7b 22 62/);
         await button(page, "Save").click();
         await page.getByText("Saved.").waitFor();
         assert.equal(String(await read("default/user%2F1")), '{"big":12345678901234567890}');
         await page.getByLabel("Prefix").fill("other");
-        await open(page, "0x6f74686572ff");
-        await page.getByRole("heading", { name: "0x6f74686572ff" }).waitFor();
+        await open(page, "other\\xff");
+        await page.getByRole("heading", { name: "other\\xff" }).waitFor();
         await value(page).waitFor();
         assert.equal(await value(page).inputValue(), "00 ff");
         await value(page).fill("00 fe 0d");
@@ -67,7 +67,7 @@ test("another client's change is not overwritten unseen", () =>
         assert.equal(String(await read("default/shared")), "mine");
         await button(page, "Delete").click();
         await button(page.getByRole("dialog"), "Delete").click();
-        await page.getByRole("link", { name: "shared", exact: true }).waitFor({ state: "detached" });
+        await treeItem(page, "shared").waitFor({ state: "detached" });
         assert.equal(await read("default/shared"), null);
     }));
 
@@ -83,7 +83,7 @@ const testTtl = (keyspace) =>
     withSession(here, async (page) => {
         await page.getByRole("link", { name: "Keys" }).click();
         await page.getByLabel("Keyspace").selectOption(keyspace);
-        await open(page, "New key");
+        await page.getByRole("link", { name: "New key" }).click();
         await page.getByRole("textbox", { name: "Key" }).fill("code ü/1");
         await value(page).fill("4711");
         await page.getByLabel("Expires").selectOption("In 1 hour");
@@ -137,14 +137,30 @@ test("a draft survives opening another key, and does not overwrite a change made
         assert.equal(await page.getByText("Your unsaved changes were restored.").count(), 0);
     }));
 
+test("the draft of a key that another client has deleted can still be saved", () =>
+    withSession(here, async (page) => {
+        await put("default/doomed", "old");
+        await page.getByRole("link", { name: "Keys" }).click();
+        await open(page, "doomed");
+        await value(page).fill("mine");
+        await page.getByRole("link", { name: "New key" }).click();
+        await page.locator('input[name="key"]:focus').waitFor();
+        await request(other, "DELETE", "/v1/kv/default/doomed");
+        await treeItem(page, "doomed").waitFor({ state: "detached" });
+        await page.getByRole("link", { name: "doomed" }).click();
+        await button(page.getByRole("region", { name: "doomed" }), "Save").click();
+        await page.getByText("none, because the key was deleted").waitFor();
+        await button(page, "Save").click();
+        await page.getByText("Saved.", { exact: true }).waitFor();
+        assert.equal(String(await read("default/doomed")), "mine");
+    }));
+
 test("the editor opens on screen at the end of a long list", () =>
     withSession(here, async (page) => {
         await Promise.all(Array.from({ length: 60 }, (_, i) => put(`default/z-${100 + i}`, "value")));
         await page.getByRole("link", { name: "Keys" }).click();
-        const keys = page.getByRole("list", { name: "Keys" }).getByRole("link", { name: "z-" });
-        await keys.nth(59).waitFor();
         for (const width of [1280, 360]) {
-            const name = await keys.nth(width === 360 ? 58 : 59).innerText();
+            const name = width === 360 ? "z-158" : "z-159";
             await page.setViewportSize({ width, height: 720 });
             await open(page, name);
             const field = page.getByRole("region", { name }).getByLabel("Value");
@@ -152,4 +168,8 @@ test("the editor opens on screen at the end of a long list", () =>
             const { y } = await field.boundingBox();
             assert.ok(y >= 0 && y < 600, `the editor is at ${y} in a window of width ${width}`);
         }
+        await page.getByRole("link", { name: "Close" }).click();
+        await page.getByRole("region").waitFor({ state: "detached" });
+        const { y } = await treeItem(page, "z-158").boundingBox();
+        assert.ok(y >= 0 && y < 720, `the key is at ${y} after the editor has closed`);
     }));

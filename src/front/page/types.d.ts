@@ -133,7 +133,21 @@ interface Keyspace {
     signed?: boolean;
 }
 
-type ListedKey = { size: number; type?: string } & ({ key: string } | { key_base64: string });
+interface ListedKey {
+    key?: string;
+    key_base64?: string;
+    type?: string;
+    size: number;
+    count?: number;
+    ttl_ms?: number;
+}
+
+interface KeyPage {
+    sorted?: boolean;
+    keys: ListedKey[];
+    prefixes?: { prefix?: string; prefix_base64?: string }[];
+    cursor: string | null;
+}
 
 interface CollectionSummary {
     type: string;

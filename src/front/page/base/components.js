@@ -1,6 +1,6 @@
 // Small components that all views use.
 import { drafts, useDraft } from "./drafts.js";
-import { html, useEffect, useRef, useState } from "./library.js";
+import { html, useEffect, useLayoutEffect, useRef, useState } from "./library.js";
 
 /** @typedef {{error: Error | null, retry?: () => void}} ErrorProps */
 
@@ -74,6 +74,12 @@ export function Form({ submit, draftId, children, ...attributes }) {
     const { busy, error, run } = useTask();
     const ref = useRef(/** @type {HTMLFormElement | null} */ (null));
     useDraft(ref, draftId);
+    // Browsers apply the attribute only while no other element has the focus, and only once per page.
+    useLayoutEffect(() => {
+        /** @type {HTMLElement | null | undefined} */
+        const field = ref.current?.querySelector("[autofocus]");
+        field?.focus();
+    }, []);
     /** @param {Event & {currentTarget: HTMLFormElement}} event */
     const onSubmit = (event) => {
         event.preventDefault();

@@ -38,6 +38,16 @@ export function duration(seconds) {
     return seconds < 1 ? `${rounded(seconds * 1000)} ms` : `${rounded(seconds)} s`;
 }
 
+/**
+ * Examples: "45 s", "12 min", "30 d".
+ * @param {number} seconds
+ */
+export function shortDuration(seconds) {
+    if (seconds < 100) return `${Math.ceil(seconds)} s`;
+    if (seconds < 6000) return `${Math.round(seconds / 60)} min`;
+    return seconds < 2 * 86400 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86400)} d`;
+}
+
 /** @type {[Intl.RelativeTimeFormatUnit, number][]} */
 const TIME_UNITS = [
     ["year", 365 * 86400],
@@ -77,6 +87,17 @@ function usePeriodicRender() {
 export function RelativeTime({ time }) {
     usePeriodicRender();
     return html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${relativeTime(time)}</time>`;
+}
+
+/**
+ * Like `RelativeTime`, but for a deadline. Examples: "expires in 5 minutes", "expired".
+ * @param {{time: string}} props
+ */
+export function Expiry({ time }) {
+    usePeriodicRender();
+    const ms = new Date(time).getTime() - Date.now();
+    if (ms < 60000) return ms > 0 ? "expires in less than a minute" : "expired";
+    return html`expires <${RelativeTime} time=${time} />`;
 }
 
 /**

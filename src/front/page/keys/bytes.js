@@ -6,7 +6,7 @@ const UNRESERVED = /[A-Za-z0-9_.~-]/;
 const hexPair = (byte) => byte.toString(16).padStart(2, "0");
 
 /**
- * Percent-encodes bytes as a URL path segment. The other modules identify a key by this string.
+ * Percent-encodes bytes as a URL path segment. The editor and the route identify a key by this string.
  * @param {Bytes} bytes
  */
 export function percentEncode(bytes) {
@@ -17,7 +17,7 @@ export function percentEncode(bytes) {
 }
 
 /** @param {string} encoded */
-function percentDecode(encoded) {
+export function percentDecode(encoded) {
     /** @type {string[]} */
     const parts = encoded.match(/%[0-9A-F]{2}|[^%]/gi) ?? [];
     return Uint8Array.from(parts, (part) =>
@@ -40,8 +40,17 @@ export function toText(bytes) {
     }
 }
 
+/**
+ * Returns a binary string, which has one character per byte. Binary strings compare in the order of a sorted listing.
+ * @param {Bytes} bytes
+ */
+export const toBinary = (bytes) => bytes.reduce((binary, byte) => binary + String.fromCharCode(byte), "");
+
+/** @param {string} binary */
+export const fromBinary = (binary) => new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
+
 /** @param {string} text */
-export const fromBase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+export const fromBase64 = (text) => fromBinary(atob(text));
 
 const HEX_PER_LINE = 16;
 
@@ -64,14 +73,33 @@ export function fromHex(text) {
     return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
+/** @param {Bytes} bytes */
+const escaped = (bytes) => Array.from(bytes, (byte) => `\\x${hexPair(byte)}`).join("");
+
 /**
- * Returns a percent-encoded key as text, or in hexadecimal if it is not valid UTF-8.
- * @param {string} encoded
+ * Returns a key as text. Control characters appear as \xNN, and so does all but ASCII if the key is not valid UTF-8.
+ * @param {Bytes} bytes
  */
-export function keyName(encoded) {
-    const bytes = percentDecode(encoded);
-    const text = toText(bytes);
-    return text === null || text === "" ? `0x${toHex(bytes).replace(/\s/g, "")}` : text;
+export function fullName(bytes) {
+    if (bytes.length === 0) return "(empty key)";
+    return (
+        toText(bytes)?.replace(/[\p{Cc}\p{Bidi_Control}]+/gu, (run) => escaped(fromText(run))) ??
+        toBinary(bytes).replace(/[^ -~]+/g, (run) => escaped(fromBinary(run)))
+    );
+}
+
+/**
+ * Like `fullName`, but omits the middle of a long key.
+ * @param {Bytes} bytes
+ */
+export const shortName = (bytes) => fullName(bytes).replace(/^(.{40}).{10,}(.{20})$/su, "$1…$2");
+
+/**
+ * Converts a name that the user has typed, with any \xNN escapes, to a binary string.
+ * @param {string} text
+ */
+export function parseName(text) {
+    return toBinary(fromText(text)).replace(/\\x([0-9a-f]{2})/gi, (_, pair) => toBinary(fromHex(pair)));
 }
 
 /**

@@ -2,7 +2,7 @@
 /** @import {Listing} from "../base/api.js" */
 import { useListing } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
-import { count, RelativeTime } from "../base/format.js";
+import { count, Expiry } from "../base/format.js";
 import { html } from "../base/library.js";
 import { collectionPathOf } from "./record.js";
 
@@ -18,7 +18,7 @@ const TYPES = {
 };
 
 /** @param {string} type */
-export const typeLabel = (type) => TYPES[type]?.label ?? type;
+export const typeLabel = (type) => TYPES[type]?.label ?? "String";
 
 /**
  * Returns a part of an item as text. Bytes that are not UTF-8 are shown as base64, and long text is truncated.
@@ -55,7 +55,7 @@ export function Collection({ keyspace, name, summary }) {
     );
     return html`
         <p class="quiet">${label} · ${count(summary.count, noun)}
-            ${summary.expires && html` · expires <${RelativeTime} time=${summary.expires} />`}</p>
+            ${summary.expires && html` · <${Expiry} time=${summary.expires} />`}</p>
         <table class="mono collection" aria-label="Items">
             <thead><tr>${columns.map((column) => html`<th scope="col">${column}</th>`)}</tr></thead>
             <tbody>${rows}</tbody>

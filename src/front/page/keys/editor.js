@@ -2,14 +2,14 @@
 import { useAccess } from "../base/access.js";
 import { ActionButton, Confirm, ErrorMessage, Form, fieldOf, Pending } from "../base/components.js";
 import { drafts } from "../base/drafts.js";
-import { count, RelativeTime, size } from "../base/format.js";
+import { count, Expiry, size } from "../base/format.js";
 import { html, useCallback, useEffect, useLayoutEffect, useRef, useState } from "../base/library.js";
-import { navigate } from "../base/route.js";
+import { hrefOf, navigate } from "../base/route.js";
 import { urlOf } from "../base/url.js";
-import { fromText, keyName, percentEncode } from "./bytes.js";
+import { fromText, fullName, percentDecode, percentEncode, shortName } from "./bytes.js";
 import { Collection } from "./collection.js";
 import { display, FORMATS } from "./formats.js";
-import { pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
+import { isAddressable, pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
 
 /**
  * `name` is the percent-encoded key.
@@ -17,6 +17,8 @@ import { pathOf, readAnyType, readIfExists, remove, write } from "./record.js";
  */
 
 const PRECONDITION_FAILED = 412;
+const NOT_FOUND = 404;
+const EMPTY = new Uint8Array();
 const MINUTE = 60;
 const TTLS = [
     [MINUTE, "In 1 minute"],
@@ -24,6 +26,18 @@ const TTLS = [
     [24 * 60 * MINUTE, "In 1 day"],
     [30 * 24 * 60 * MINUTE, "In 30 days"],
 ];
+
+/** @param {string} name */
+const labelOf = (name) => shortName(percentDecode(name));
+
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} name
+ */
+const draftIdOf = (keyspace, name) => `key ${keyspace.name} ${name}`;
+
+const NOT_ADDRESSABLE =
+    "The page cannot open this key, because a URL cannot contain it. Use brusio txn or a Redis client.";
 
 /**
  * Selects a TTL. The default is to keep the key's current expiry time.
@@ -127,7 +141,7 @@ function CurrentValue({ record }) {
 
 /** @param {EditorProps & {record: LoadedRecord, reload: () => void}} props */
 function EditForm({ keyspace, name, record, reload, onChanged }) {
-    const draftId = `key ${keyspace.name} ${name}`;
+    const draftId = draftIdOf(keyspace, name);
     const { canWrite } = useAccess();
     const [isDeleting, setDeleting] = useState(false);
     const [isSaved, setSaved] = useState(false);
@@ -180,7 +194,7 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
         <button type="button" onClick=${() => setDeleting(true)}>Delete</button>`;
     return html`
         <p class="quiet">${size(record.bytes.length)}${record.state && ` · ${record.state}`}
-            ${record.expires && html` · expires <${RelativeTime} time=${record.expires} />`}</p>
+            ${record.expires && html` · <${Expiry} time=${record.expires} />`}</p>
         <${Conflicts} record=${record} keep=${keep} />
         <${Form} key=${`${record.etag} ${reverts}`} draftId=${draftId} submit=${submit} onInput=${() => setSaved(false)}>
             <input type="hidden" name="etag" value=${draftEtag ?? record.etag} />
@@ -188,27 +202,30 @@ function EditForm({ keyspace, name, record, reload, onChanged }) {
             ${canWrite && html`<${ExpiryField} expires=${record.expires} />`}
             ${newer && html`<${CurrentValue} record=${newer} />`}
             <p class="row">${canWrite && buttons}
-                <a href=${urlOf(pathOf(keyspace, name))} download=${keyName(name)}>Download</a>
+                <a href=${urlOf(pathOf(keyspace, name))} download=${labelOf(name)}>Download</a>
                 <span role="status">${status}</span></p>
         <//>
         ${
             isDeleting &&
             html`<${Confirm} title="Delete this key?" verb="Delete" danger action=${deleteKey} onClose=${() => setDeleting(false)}>
-            <p>The key ${keyName(name)} will be deleted from the keyspace ${keyspace.name}, unless another client has changed it since you opened it.</p>
+            <p>The key ${labelOf(name)} will be deleted from the keyspace ${keyspace.name}, unless another client has changed it since you opened it.</p>
         <//>`
         }`;
 }
 
 /**
- * The panel that holds the editor. On a narrow screen it is above the list, so it scrolls into view when it opens.
- * @param {{title: string, children: Children}} props
+ * The panel that holds the editor. On a narrow screen it is above the tree, so it scrolls into view when it opens.
+ * @param {{keyspace: Keyspace, title: string, children: Children}} props
  */
-function Panel({ title, children }) {
+function Panel({ keyspace, title, children }) {
     const heading = useRef(/** @type {HTMLElement | null} */ (null));
     useLayoutEffect(() => {
         heading.current?.scrollIntoView({ block: "nearest" });
     }, []);
-    return html`<section class="editor" aria-labelledby="key"><h2 id="key" ref=${heading}>${title}</h2>${children}</section>`;
+    return html`<section class="editor" aria-labelledby="key">
+        <div class="heading"><h2 id="key" ref=${heading}>${title}</h2><a href=${hrefOf("keys", keyspace.name)}>Close</a></div>
+        ${children}
+    </section>`;
 }
 
 /** @param {EditorProps} props */
@@ -217,24 +234,44 @@ export function Editor({ keyspace, name, onChanged }) {
     const { record, summary } = content;
     const [error, setError] = useState(/** @type {Error | null} */ (null));
     const load = useCallback(() => {
-        readAnyType(keyspace, name).then((loaded) => {
-            setContent(loaded);
-            setError(null);
-        }, setError);
+        if (!isAddressable(name)) return;
+        readAnyType(keyspace, name)
+            .catch((thrown) => {
+                // The draft of a key that has been deleted or has expired can still be saved.
+                if (thrown.status !== NOT_FOUND || !drafts.has(draftIdOf(keyspace, name))) throw thrown;
+                return { record: { bytes: EMPTY, etag: null, conflicts: [] } };
+            })
+            .then((loaded) => {
+                setContent(loaded);
+                setError(null);
+            }, setError);
     }, [keyspace.name, name]);
     useEffect(load, [load]);
-    return html`<${Panel} title=${keyName(name)}>
-        ${(error || !(record || summary)) && html`<${Pending} error=${error} retry=${load} />`}
+    const full = fullName(percentDecode(name));
+    return html`<${Panel} keyspace=${keyspace} title=${labelOf(name)}>
+        ${full !== labelOf(name) && html`<details><summary>Full key</summary><pre>${full}</pre></details>`}
+        ${isAddressable(name) ? (error || !(record || summary)) && html`<${Pending} error=${error} retry=${load} />` : html`<p>${NOT_ADDRESSABLE}</p>`}
         ${summary && html`<${Collection} ...${{ keyspace, name, summary }} />`}
         ${record?.bytes && html`<${EditForm} ...${{ keyspace, name, record, onChanged }} reload=${load} />`}
         ${
             record?.bytes === null &&
-            html`<p>This value is too large to display (${size(record.size)}). <a href=${urlOf(pathOf(keyspace, name))} download=${keyName(name)}>Download it</a></p>`
+            html`<p>This value is too large to display (${size(record.size)}). <a href=${urlOf(pathOf(keyspace, name))} download=${labelOf(name)}>Download it</a></p>`
         }
     <//>`;
 }
 
-const EMPTY = new Uint8Array();
+/**
+ * Links to the keys that have drafts, other than the open key. The tree may no longer show these keys.
+ * @param {{keyspace: Keyspace, openName?: string}} props
+ */
+export function UnsavedKeys({ keyspace, openName }) {
+    const start = draftIdOf(keyspace, "");
+    const links = [...drafts.keys()]
+        .flatMap((id) => (id.startsWith(start) ? id.slice(start.length) : []))
+        .filter((name) => name !== openName)
+        .map((name) => html`<a href=${hrefOf("keys", keyspace.name, name)}>${labelOf(name)}</a>`);
+    return links.length > 0 && html`<p class="row">Unsaved changes: ${links}</p>`;
+}
 
 /**
  * The form that creates a key. It fails if the key already exists.
@@ -246,6 +283,7 @@ export function NewKey({ keyspace, onChanged }) {
     /** @param {FormData} data */
     const submit = async (data) => {
         const key = percentEncode(fromText(fieldOf(data, "key")));
+        if (!isAddressable(key)) throw new Error(NOT_ADDRESSABLE);
         await write(keyspace, key, bytesOf(inputOf(data), EMPTY), null, ttlOf(data));
         onChanged();
         navigate("keys", keyspace.name, key);
@@ -254,9 +292,9 @@ export function NewKey({ keyspace, onChanged }) {
         drafts.delete(draftId);
         navigate("keys", keyspace.name);
     };
-    return html`<${Panel} title=${`New key in ${keyspace.name}`}>
+    return html`<${Panel} keyspace=${keyspace} title=${`New key in ${keyspace.name}`}>
         <${Form} draftId=${draftId} submit=${submit}>
-            <label>Key <input name="key" required autofocus autocomplete="off" defaultValue=${prefix} /></label>
+            <label>Key <input name="key" required autofocus autocapitalize="off" autocomplete="off" defaultValue=${prefix} /></label>
             <${ValueField} bytes=${EMPTY} draftId=${draftId} />
             <${ExpiryField} />
             <p class="row"><button class="primary">Save</button><button type="button" onClick=${cancel}>Cancel</button></p>

@@ -1,16 +1,13 @@
-// The Keys view: a keyspace selector, the list of keys and the editor.
-/** @import {Listing, Resource} from "../base/api.js" */
+// The Keys view: a keyspace selector, the tree of keys and the editor.
+/** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
-import { getJson, useListing, useResource, withQuery } from "../base/api.js";
-import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
-import { size } from "../base/format.js";
+import { getJson, useResource } from "../base/api.js";
+import { Pending } from "../base/components.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
-import { fromBase64, fromText, keyName, percentEncode } from "./bytes.js";
-import { typeLabel } from "./collection.js";
-import { Editor, NewKey } from "./editor.js";
-
-const PAGE_SIZE = 100;
+import { fromBinary, parseName, percentDecode, percentEncode, toBinary } from "./bytes.js";
+import { Editor, NewKey, UnsavedKeys } from "./editor.js";
+import { Tree } from "./tree.js";
 
 /**
  * Returns the keyspaces to offer in the selector. A family (a keyspace that is divided into channels) is replaced by
@@ -53,54 +50,38 @@ function useKeyspaces(scope) {
 }
 
 /**
- * The list reloads whenever `revision` changes.
- * @param {{keyspace: Keyspace, prefix: string, selected?: string, revision: number}} props
- */
-function KeyList({ keyspace, prefix, selected, revision }) {
-    const path = withQuery(`/v1/kv/${encodeURIComponent(keyspace.name)}`, { prefix, limit: PAGE_SIZE });
-    /** @type {Listing<ListedKey>} */
-    const { items, error, loadMore, reload } = useListing(path, "keys");
-    useEffect(() => {
-        if (revision > 0) reload();
-    }, [revision]);
-    if (!items) return html`<${Pending} error=${error} retry=${reload} />`;
-    const rows = items.map((item) => {
-        const name = percentEncode("key" in item ? fromText(item.key) : fromBase64(item.key_base64));
-        return html`<li key=${name}><a href=${hrefOf("keys", keyspace.name, name)} aria-current=${name === selected ? "true" : undefined}>${keyName(name)}</a>
-            <small class="quiet">${item.type && item.type !== "string" ? typeLabel(item.type) : size(item.size)}</small></li>`;
-    });
-    return html`
-        ${items.length === 0 && !loadMore && html`<p>${prefix ? "No keys have this prefix." : "This keyspace is empty."}</p>`}
-        <ul class="keys" aria-label="Keys">${rows}</ul>
-        <${ErrorMessage} error=${error} />
-        <${ShowMore} load=${loadMore} />`;
-}
-
-/**
- * The route holds the keyspace and the selected key. If the key segment is empty, the form for a new key is shown.
+ * The route holds the keyspace, the selected key, and "new" if the form for a new key is shown.
  * @param {ViewProps} props
  */
-export function Keys({ route: [keyspaceName, name] }) {
+export function Keys({ route: [keyspaceName, name, action] }) {
     const access = useAccess();
     const { keyspaces, error, reload } = useKeyspaces(access.keyspaces);
-    const [prefix, setPrefix] = useState(access.prefix);
+    const [filter, setFilter] = useState(access.prefix);
+    const [hasFolders, setHasFolders] = useState(true);
     const [revision, setRevision] = useState(0);
     if (!keyspaces) return html`<${Pending} error=${error} retry=${reload} />`;
     const keyspace = keyspaces.find((each) => each.name === keyspaceName) ?? keyspaces[0];
     if (!keyspace)
         return html`<h1>Keys</h1><p>This node has no keyspaces that you can browse.${!access.isMember && " A roaming peer stores only optimistic keyspaces. To browse strong keyspaces, open a member's page."}</p>`;
     const onChanged = () => setRevision((old) => old + 1);
+    const prefix = parseName(access.prefix.startsWith(filter) ? access.prefix : filter);
+    const isNew = action === "new";
+    const selected = name === undefined || isNew ? undefined : toBinary(percentDecode(name));
+    /** @param {string} key */
+    const onSelect = (key) => navigate("keys", keyspace.name, percentEncode(fromBinary(key)));
     return html`
         <h1>Keys</h1>
         <div class="row fields">
             <label>Keyspace <select value=${keyspace.name} onChange=${(event) => navigate("keys", event.currentTarget.value)}>
                 ${keyspaces.map((each) => html`<option key=${each.name}>${each.name}</option>`)}</select></label>
-            <label>Prefix <input value=${prefix} onInput=${(event) => setPrefix(event.currentTarget.value)} /></label>
+            <label>Prefix <input type="search" autocapitalize="off" spellcheck=${false} value=${filter} onInput=${(event) => setFilter(event.currentTarget.value)} /></label>
+            <label class="option"><input type="checkbox" checked=${hasFolders} onChange=${() => setHasFolders(!hasFolders)} /> Folders</label>
             ${access.canWrite && html`<a class="button" href=${hrefOf("keys", keyspace.name, "", "new")}>New key</a>`}
         </div>
+        <${UnsavedKeys} keyspace=${keyspace} openName=${name} />
         <div class="columns even">
-            <div><${KeyList} keyspace=${keyspace} prefix=${prefix} selected=${name} revision=${revision} /></div>
-            ${name && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
-            ${name === "" && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
+            <${Tree} key=${`${keyspace.name} ${hasFolders} ${prefix}`} range=${{ keyspace, prefix, labelFrom: 0, hasFolders }} ...${{ selected, revision, onSelect }} />
+            ${selected !== undefined && html`<${Editor} key=${`${keyspace.name} ${name}`} keyspace=${keyspace} name=${name} onChanged=${onChanged} />`}
+            ${isNew && html`<${NewKey} key=${keyspace.name} keyspace=${keyspace} onChanged=${onChanged} />`}
         </div>`;
 }

@@ -7,6 +7,14 @@ import { fromBase64, fromText } from "./bytes.js";
 const EDITABLE_BYTES_MAX = 1 << 20;
 // The status of a plain read of a collection.
 const WRONG_TYPE = 409;
+// A node limits the size of a request line.
+const ENCODED_KEY_LENGTH_MAX = 24 << 10;
+
+/**
+ * Returns whether a URL can name the key. A browser removes the path segments "." and "..", even if they are encoded.
+ * @param {string} key
+ */
+export const isAddressable = (key) => key.length <= ENCODED_KEY_LENGTH_MAX && !/^\.{0,2}$/.test(key);
 
 /**
  * @param {Keyspace} keyspace
@@ -50,7 +58,8 @@ async function readStrong(path) {
  */
 export async function read(keyspace, key) {
     const path = pathOf(keyspace, key);
-    const head = await request("HEAD", path);
+    // A response to HEAD has no error message, so a request that fails is repeated with GET.
+    const head = await request("HEAD", path).catch(() => request("GET", path));
     const size = Number(head.headers.get("Content-Length"));
     if (size > EDITABLE_BYTES_MAX) return { bytes: null, size, etag: head.headers.get("ETag") };
     return keyspace.mode === "optimistic" ? readOptimistic(path) : readStrong(path);

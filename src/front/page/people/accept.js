@@ -1,7 +1,7 @@
 // The page that an invitation link opens. The link stays in the address bar until the invitation has been accepted.
 import { request } from "../base/api.js";
 import { CopyField, Form, fieldOf, Pending } from "../base/components.js";
-import { RelativeTime } from "../base/format.js";
+import { Expiry } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
 import { restartEvents } from "../base/live.js";
 import { hrefOf } from "../base/route.js";
@@ -54,7 +54,7 @@ export function Accept({ session, onSignedIn }) {
         if (!accepted.token) location.replace(next);
     };
     return html`<h1>${channel ? `You are invited to ${invitation.channels.join(", ")}` : "Use Brusio on this device"}</h1>
-        <p>Brusio lets people share notes on links.${channel && ` Your access: ${ROLES[invitation.role].toLowerCase()}.`} This link works once, and expires <${RelativeTime} time=${invitation.expires} />.</p>
+        <p>Brusio lets people share notes on links.${channel && ` Your access: ${ROLES[invitation.role].toLowerCase()}.`} This link works once, and <${Expiry} time=${invitation.expires} />.</p>
         ${session.signed_in && !session.person && html`<p class="warning">This browser is signed in with a cluster token. If you accept the invitation here, you use it up and continue as a guest.</p>`}
         <${Form} class="card" submit=${submit}>
             ${session.person && html`<p>You are signed in as ${session.person.name}.</p>`}

@@ -2,7 +2,7 @@
 /** @import {Resource} from "../base/api.js" */
 import { request } from "../base/api.js";
 import { ActionButton, CheckBoxes, CopyField, Form, fieldOf, Select } from "../base/components.js";
-import { RelativeTime } from "../base/format.js";
+import { Expiry } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { urlOf } from "../base/url.js";
@@ -65,7 +65,7 @@ export function OpenInvitations({ resource: { value, reload } }) {
     if (!value?.invitations.length) return null;
     const rows = value.invitations.map(
         ({ id, name, channels, role, expires }) => html`<li key=${id} class="row">
-            <span>${name && html`<strong>${name}</strong> · `}${channels.length > 0 ? `${channels.join(", ")} · ${ROLES[role].toLowerCase()}` : "another device"} · expires <${RelativeTime} time=${expires} /></span>
+            <span>${name && html`<strong>${name}</strong> · `}${channels.length > 0 ? `${channels.join(", ")} · ${ROLES[role].toLowerCase()}` : "another device"} · <${Expiry} time=${expires} /></span>
             <${ActionButton} class="plain" action=${() => request("DELETE", `/v1/invitations/${id}`).then(reload)}>Cancel invitation<//>
         </li>`,
     );

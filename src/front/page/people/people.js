@@ -4,7 +4,8 @@ import { request, useListing, useResource } from "../base/api.js";
 import { ActionButton, ConfirmButton, ErrorMessage, Form, Pending, Select, ShowMore } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useEffect, useState } from "../base/library.js";
-import { Author } from "../links/author.js";
+import { hrefOf } from "../base/route.js";
+import { Author, shortId } from "../links/author.js";
 import { InvitationLink, InviteForm, invite, OpenInvitations } from "./invitations.js";
 import { ROLES } from "./roles.js";
 
@@ -89,10 +90,12 @@ export function People({ route: [selected] }) {
     }, [isFirstPage]);
     if (!channelList.value) return html`<${Pending} error=${channelList.error} retry=${channelList.reload} />`;
     const channels = channelList.value.channels.map(({ name }) => name).sort();
+    const { author: me, author_name: myName } = channelList.value;
     const sorted = [...(items ?? [])].sort((a, b) => a.name.localeCompare(b.name));
     return html`<h1>People</h1>
         <p>A guest can use only the channels that you choose, and has no access to the rest of the cluster.</p>
         <h2>Invite a guest</h2>
+        ${me && !myName && html`<p>Guests see you as ${shortId(me)}. <a href=${hrefOf("links", "author", me)}>Set a display name</a></p>`}
         <${InviteForm} channels=${channels} selected=${selected} onCreated=${invitations.reload} />
         <${OpenInvitations} resource=${invitations} />
         <h2>Guests</h2>
