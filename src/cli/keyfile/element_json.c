@@ -109,7 +109,7 @@ static enum err malformed(const struct parser *parser)
     return errmsg_set(parser->problem, ERR_INVALID,
                       "the items of a %s must be a JSON array of objects that have only the "
                       "member%s \"%s%s%s\"%s",
-                      value_type_name(parser->type), names[1] != NULL ? "s" : "", names[0],
+                      value_type_name((uint8_t)parser->type), names[1] != NULL ? "s" : "", names[0],
                       names[1] != NULL ? "\" and \"" : "", names[1] != NULL ? names[1] : "",
                       parser->type == VALUE_STREAM ? ", or the others that 'export' writes" : "");
 }

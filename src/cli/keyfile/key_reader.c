@@ -138,8 +138,8 @@ static enum err decode(struct key_reader *reader, const struct key_field *field,
 // Returns VALUE_STRING unless `name` is the type of a collection.
 static enum value_type collection_type(struct slice name)
 {
-    for (uint8_t type = 0; type < VALUE_TYPE_COUNT; type++)
-        if (csv_is_named(name, value_type_name(type)))
+    for (enum value_type type = VALUE_LIST; type < VALUE_TYPE_COUNT; type++)
+        if (csv_is_named(name, value_type_name((uint8_t)type)))
             return type;
     return VALUE_STRING;
 }
