@@ -69,7 +69,13 @@ static uint64_t rounds_of(const struct epidemic_world *world, uint64_t us)
     return (us + round_us - 1) / round_us;
 }
 
-// Follows the write until it is cold.
+// Returns how many peers the rumor may miss: 0.2%, and two more for the variance in small networks.
+static uint32_t residue_max(const struct epidemic_world *world)
+{
+    return 2 + world->peer_count / 500;
+}
+
+// Follows the write until it is cold and every peer has it.
 static void follow(struct epidemic_world *world, struct dot dot, struct epidemic_quiet_result *out)
 {
     uint64_t begin_us = epidemic_world_now_us(world);
@@ -77,12 +83,18 @@ static void follow(struct epidemic_world *world, struct dot dot, struct epidemic
     do {
         run_for(world, LOOK_US);
         passed_us = epidemic_world_now_us(world) - begin_us;
-        if (out->rounds == 0 && count_without(world, dot) == 0)
-            out->rounds = rounds_of(world, passed_us);
+        uint64_t rounds = rounds_of(world, passed_us);
+        uint32_t without = count_without(world, dot);
+        if (out->spread_rounds == 0 && without <= residue_max(world))
+            out->spread_rounds = rounds;
+        if (out->rounds == 0 && without == 0)
+            out->rounds = rounds;
+        if (out->cold_rounds == 0 && passed_us >= SECOND_US && !anybody_tells(world)) {
+            out->cold_rounds = rounds;
+            out->residue = without;
+        }
     } while (passed_us < COLD_US_MAX && world->violation == NULL &&
-             (anybody_tells(world) || passed_us < SECOND_US));
-    out->cold_rounds = rounds_of(world, passed_us);
-    out->residue = count_without(world, dot);
+             (out->cold_rounds == 0 || out->rounds == 0));
 }
 
 static void measure(struct epidemic_world *world, struct epidemic_quiet_result *out)
@@ -100,7 +112,8 @@ static void measure(struct epidemic_world *world, struct epidemic_quiet_result *
     out->payload_bytes = busy[1].payload_bytes - busy[0].payload_bytes;
     out->control_bytes = busy[1].control_bytes - busy[0].control_bytes;
     sum_counts(world, &idle[0]);
-    run_for(world, out->cold_rounds * world->replica.rumor_ms * 1000);
+    uint64_t busy_rounds = out->rounds > out->cold_rounds ? out->rounds : out->cold_rounds;
+    run_for(world, busy_rounds * world->replica.rumor_ms * 1000);
     sum_counts(world, &idle[1]);
     out->idle_bytes = idle[1].control_bytes - idle[0].control_bytes;
 }
@@ -108,14 +121,20 @@ static void measure(struct epidemic_world *world, struct epidemic_quiet_result *
 static void judge(const struct epidemic_world *world, struct epidemic_quiet_result *out)
 {
     double peers = world->peer_count;
+    // Jitter lengthens an anti-entropy interval by up to a quarter.
+    uint64_t interval_rounds = rounds_of(world, world->replica.anti_entropy_ms * 1000 / 4 * 5);
     const char *wrong = NULL;
     out->rounds_max = (uint64_t)(log2(peers) + log(peers) + 4);
     if (world->violation != NULL)
         wrong = world->violation;
-    else if (out->residue > 0)
-        wrong = "the rumor stopped before the write reached every peer";
-    else if (out->rounds == 0 || out->rounds > out->rounds_max)
+    else if (out->cold_rounds == 0)
+        wrong = "the rumor never stopped";
+    else if (out->residue > residue_max(world))
+        wrong = "the rumor missed too many peers";
+    else if (out->spread_rounds > out->rounds_max)
         wrong = "the write took too many rounds to spread";
+    else if (out->rounds == 0 || out->rounds > out->spread_rounds + interval_rounds)
+        wrong = "anti-entropy took too long to reach the peers that the rumor missed";
     else if ((double)out->payloads > EPIDEMIC_QUIET_PAYLOADS_MAX * peers)
         wrong = "the write was sent too many times";
     out->passed = wrong == NULL;

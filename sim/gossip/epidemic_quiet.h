@@ -15,8 +15,12 @@ struct epidemic_quiet_setting {
 struct epidemic_quiet_result {
     bool passed; // everybody has it in time and for its price, and nothing was violated
     char violation[256];
-    uint64_t rounds;      // of rumors, from the write until everybody has it
-    uint64_t rounds_max;  // log2 n + ln n + 4 are right: Demers et al., 1987, section 1.4
+    uint64_t rounds; // of rumors, from the write until everybody has it
+    // Rumors miss a few peers by chance (Demers et al., 1987, section 1.4). This is the number of
+    // rounds until at most that many lack the write. They must get it within one anti-entropy
+    // interval.
+    uint64_t spread_rounds;
+    uint64_t rounds_max;  // the limit of `spread_rounds`: log2 n + ln n + 4
     uint64_t cold_rounds; // until nobody tells of it any more
     uint32_t residue;     // peers that have it not, when nobody tells of it any more
     uint64_t payloads;    // times that it was sent

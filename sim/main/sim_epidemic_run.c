@@ -257,18 +257,22 @@ static void print_quiet(const struct options *options, uint64_t seed,
     double idle_bytes = (double)result->idle_bytes / peers;
     if (options->json)
         printf("{\"seed\":%" PRIu64 ",\"peers\":%" PRIu32 ",\"rounds\":%" PRIu64
-               ",\"rounds_max\":%" PRIu64 ",\"cold_rounds\":%" PRIu64 ",\"residue\":%" PRIu32
+               ",\"spread_rounds\":%" PRIu64 ",\"rounds_max\":%" PRIu64 ",\"cold_rounds\":%" PRIu64
+               ",\"residue\":%" PRIu32
                ",\"payloads_per_peer\":%.3f,\"payload_bytes_per_peer\":%.1f,"
                "\"control_bytes_per_peer\":%.1f,\"idle_bytes_per_peer\":%.1f}\n",
-               seed, options->peers, result->rounds, result->rounds_max, result->cold_rounds,
-               result->residue, payloads, payload_bytes, control_bytes, idle_bytes);
+               seed, options->peers, result->rounds, result->spread_rounds, result->rounds_max,
+               result->cold_rounds, result->residue, payloads, payload_bytes, control_bytes,
+               idle_bytes);
     else
         printf("seed %" PRIu64 ": %" PRIu32 " peers, one write: every peer has it after %" PRIu64
-               " rounds (at most %" PRIu64 "), the rumor stops after %" PRIu64 ", residue %" PRIu32
+               " rounds, nearly all after %" PRIu64 " (at most %" PRIu64
+               "),\n  the rumor stops after %" PRIu64 ", residue %" PRIu32
                "\n  per peer: %.3f payloads (%.1f bytes), %.1f bytes of "
                "control traffic (%.1f when idle for the same time)\n",
-               seed, options->peers, result->rounds, result->rounds_max, result->cold_rounds,
-               result->residue, payloads, payload_bytes, control_bytes, idle_bytes);
+               seed, options->peers, result->rounds, result->spread_rounds, result->rounds_max,
+               result->cold_rounds, result->residue, payloads, payload_bytes, control_bytes,
+               idle_bytes);
 }
 
 static int run_quiet(struct options *options)

@@ -37,8 +37,11 @@ class QuietNetwork(Epidemic):
         print(run.stdout)
         for line in run.stdout.splitlines():
             quiet = json.loads(line)
-            self.assertEqual((quiet["peers"], quiet["residue"]), (1000, 0))
-            self.assertLessEqual(quiet["rounds"], 20)
+            self.assertEqual(quiet["peers"], 1000)
+            self.assertLessEqual(quiet["spread_rounds"], 20)
+            # The rumor can miss a few peers by chance. They get the write within one anti-entropy interval.
+            self.assertLessEqual(quiet["residue"], 4)
+            self.assertIn(quiet["rounds"] - quiet["spread_rounds"], range(14))
             self.assertLessEqual(quiet["payloads_per_peer"], 1.10)
             self.assertGreater(quiet["payloads_per_peer"], 0.9)
             self.assertLess(quiet["control_bytes_per_peer"], quiet["idle_bytes_per_peer"] + 1000)
