@@ -54,6 +54,7 @@ class Story(GuestTest):
         cluster.wait_for("Ben knows Anna", lambda: people.notes(ben.own(), "films")["by Anna"]["author_name"] == "Anna")
         self.assertEqual(list(people.channels(ben.own())), ["films"])
         ben.await_state("healthy")
+        self.assertIn("guest peer, and it is connected", ben.succeed("nodes").output)
 
         nodes.stop()
         anna.stop()

@@ -43,7 +43,9 @@ struct node_list {
     uint64_t answered_by; // 0 when not told
     // The node that answered reaches no majority of the voters, and shows what it knew before.
     bool cut_off;
-    bool roaming; // it is not a member; `cut_off` is set too, because its view may be stale
+    bool roaming;  // it is not a member; `cut_off` is set too, because its view may be stale
+    bool is_guest; // it is a guest peer, which does not know the state of the members
+    bool guest_connected;
     char cut_off_since[NODE_TIME_BYTES]; // "" when not told
     size_t count;
     struct node_entry *entries; // owned

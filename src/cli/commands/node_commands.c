@@ -48,7 +48,9 @@ static void add_slots(struct grid *grid, const struct node_entry *entry)
 static void add_status(struct grid *grid, const struct node_list *list,
                        const struct node_entry *entry)
 {
-    if (list->cut_off && entry->id == list->answered_by)
+    if (list->is_guest)
+        grid_add(grid, COLOR_DIM, "unknown");
+    else if (list->cut_off && entry->id == list->answered_by)
         grid_add(grid, COLOR_RED, "cut off");
     else if (list->cut_off)
         grid_add(grid, COLOR_YELLOW, entry->not_heard ? "not heard" : "heard");
@@ -58,7 +60,10 @@ static void add_status(struct grid *grid, const struct node_list *list,
 
 void node_commands_print_cut_off(const struct node_list *list)
 {
-    if (list->roaming)
+    if (list->is_guest)
+        printf("this node is a guest peer, and it is %s to the cluster\n",
+               list->guest_connected ? "connected" : "not connected");
+    else if (list->roaming)
         printf("this node is a roaming peer, not a member: the list is its last known view of "
                "the cluster\n");
     if (!list->cut_off || list->roaming)

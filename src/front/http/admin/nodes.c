@@ -33,10 +33,13 @@ static void put_reach(json_t *object, const struct exchange *exchange)
 {
     struct clock clock = exchange->front->clock;
     struct node_status status = host_status(exchange->front->host);
-    members_put(object, "not_heard", nodes_to_json(status.unheard));
+    bool is_guest = exchange->front->is_guest;
+    members_put(object, "not_heard", nodes_to_json(is_guest ? 0 : status.unheard));
     members_put(object, "cut_off", json_boolean(status.cut_off_us > 0 && !status.roams));
     if (status.roams)
         members_put(object, "roaming", json_true());
+    if (is_guest)
+        members_put(object, "guest_connected", json_boolean(status.cut_off_us == 0));
     if (status.cut_off_us == 0 || status.roams)
         return;
     members_put(object, "cut_off_since",

@@ -295,6 +295,10 @@ void exchange_fail_reply(struct exchange *exchange, const struct reply *reply)
         exchange_fail(exchange, outcome.status, name_of(error),
                       "this node is a guest: it can only read the channels that it was invited "
                       "to, and write notes in those where it has write access");
+    else if (error == ERR_ROAMING && exchange->front->is_guest)
+        exchange_fail(exchange, outcome.status, name_of(error),
+                      "this node is a guest, and the request needs a cluster member: ask an "
+                      "administrator of the cluster");
     else if (error == ERR_FULL)
         fail_full(exchange, &outcome);
     else
