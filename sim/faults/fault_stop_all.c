@@ -43,7 +43,9 @@ static bool may_stay_away(const struct faults *faults, uint32_t away)
         const struct map_node *known = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
         if ((away >> i & 1) != 0 || known == NULL || store_sim_is_suspect(cluster->nodes[i].data))
             continue;
-        votes += node_set_has(map->voters, known->id);
+        // A node that was handed the only vote cannot use it unless it has learned that (rule 52).
+        if (node_set_count(map->voters) > 1 || cluster->nodes[i].epoch_seen == map->epoch)
+            votes += node_set_has(map->voters, known->id);
         if (known->state == NODE_FAILED)
             continue;
         able |= UINT32_C(1) << i;
