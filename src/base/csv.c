@@ -188,16 +188,31 @@ bool csv_next(struct csv *csv)
     return true;
 }
 
+static bool find_header(struct csv *csv, csv_columns *take_columns, size_t columns[])
+{
+    for (size_t rows = 0; rows < HEADER_ROWS_MAX && csv_next(csv); rows += csv->room.length > 0)
+        if (take_columns(csv, columns))
+            return true;
+    return false;
+}
+
+// With a wrong separator, a value in a later row can look like a header, so the earliest one wins.
 bool csv_begin(struct csv *csv, struct slice text, csv_columns *take_columns, size_t columns[])
 {
-    for (const char *separator = ",;\t|"; *separator != '\0'; separator++) {
+    char best = '\0';
+    size_t best_line = SIZE_MAX;
+    for (const char *separator = ",;\t|"; *separator != '\0' && best_line > 1; separator++) {
         csv_init(csv, text, *separator);
-        for (size_t rows = 0; rows < HEADER_ROWS_MAX && csv_next(csv); rows += csv->room.length > 0)
-            if (take_columns(csv, columns))
-                return true;
+        if (find_header(csv, take_columns, columns) && csv->row_line < best_line) {
+            best = *separator;
+            best_line = csv->row_line;
+        }
         csv_release(csv);
     }
-    return false;
+    if (best == '\0')
+        return false;
+    csv_init(csv, text, best);
+    return find_header(csv, take_columns, columns);
 }
 
 bool csv_is_named(struct slice cell, const char *name)

@@ -119,6 +119,12 @@ TEST(test_key_file__rejects_tables_that_cannot_be_read_with_certainty)
     expect_error("a.csv", "key,value\n,1\n", 2, "key is empty");
 }
 
+TEST(test_key_file__does_not_mistake_a_value_for_the_header)
+{
+    expect("a.tsv", "key\tvalue\na\t1,key,value,2\n", "a=1,key,value,2;");
+    expect("a.csv", "key;value\na;\"1\nkey,value\n2\"\n", "a=1\nkey,value\n2;");
+}
+
 TEST(test_key_file__removes_formula_guards_only_from_exports)
 {
     expect("a.csv", "key,value\na,'-Xmx2g'\n", "a='-Xmx2g';");
