@@ -53,7 +53,8 @@ static void print_peers(const struct session *session, const struct peer_list *l
     const char *self =
         json_string_value(json_object_get(json_object_get(list->answer, "self"), "store_id"));
     struct grid grid;
-    printf("peer %s answered; it stores", self != NULL ? self : "a node");
+    // Scripts take the node's store id from the start of this line.
+    printf("%s answered; it stores", self != NULL ? self : "a node");
     print_names(peer_list_kept(list));
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < list->count && i < GRID_CELLS_MAX / GRID_COLUMNS_MAX; i++) {
