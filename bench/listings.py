@@ -43,7 +43,8 @@ def write(group: servers.Servers, numbers: range) -> None:
             keys = [key_of(number) for number in numbers[at:at + PIPELINE]]
             connection.sendall(b"".join(b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n"
                                         % (len(key), key, len(VALUE), VALUE) for key in keys))
-            assert replies.read(5 * len(keys)) == b"+OK\r\n" * len(keys)
+            received = replies.read(5 * len(keys))
+            assert received == b"+OK\r\n" * len(keys), received
     servers.wait_until("the stores have flushed the writes", group.is_idle)
 
 
