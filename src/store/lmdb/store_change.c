@@ -79,6 +79,24 @@ static bool is_in_copy(const struct store_change *change, const void *value)
     return last != 0 && (here > last ? here - last : last - here) < PAGE_BYTES_LEAST;
 }
 
+// Finds the entry of the key `name`, or else an entry next to the place where that key would be
+// inserted. Afterwards `name` points to the key of that entry, inside its leaf page.
+static int seek_neighbour(MDB_cursor *cursor, MDB_val *name, MDB_val *value)
+{
+    int result = mdb_cursor_get(cursor, name, value, MDB_SET_RANGE);
+    return result == MDB_NOTFOUND ? mdb_cursor_get(cursor, name, value, MDB_LAST) : result;
+}
+
+// Insertions into one page free nothing more, but they fill new pages. Counting those keeps the
+// transaction short.
+static void count_insertion(struct store_change *change, const struct store_op *op)
+{
+    bool chunked = store_chunks_count(op->value.length) > 0;
+    change->inserted_bytes += op->key.length + (chunked ? STORE_HEAD_BYTES : op->value.length);
+    change->pages += change->inserted_bytes / PAGE_BYTES_LEAST;
+    change->inserted_bytes %= PAGE_BYTES_LEAST;
+}
+
 // Sets `*out` to the chunk count of the key's current value, or to 0 if the value is missing or not
 // chunked. Replacing that value will free LMDB pages, so this function also adds their number to
 // `change->pages`.
@@ -91,13 +109,15 @@ static int count_former(struct store_change *change, const struct store_op *op, 
     *out = 0;
     int result = open_cursor(change, (int)op->table, &cursor);
     if (result == MDB_SUCCESS)
-        result = mdb_cursor_get(cursor, &name, &former, MDB_SET);
-    if (result == MDB_SUCCESS) {
+        result = seek_neighbour(cursor, &name, &former);
+    if (result == MDB_SUCCESS && slice_equal(slice_of(name.mv_data, name.mv_size), op->key)) {
         change->pages += pages_of(former.mv_size);
         if (store_head_open(op->table, op->key, slice_of(former.mv_data, former.mv_size), &head))
             *out = store_chunks_count(head.length);
+    } else {
+        count_insertion(change, op);
     }
-    if (!is_in_copy(change, former.mv_data))
+    if (result != MDB_SUCCESS || !is_in_copy(change, name.mv_data))
         change->pages += PUT_PAGES;
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }

@@ -170,6 +170,30 @@ TEST_WITH(test_store_flush__frees_few_pages_at_a_time, prepare, clean_up)
     store_fixture_close(&fixture);
 }
 
+static size_t count_transactions(void)
+{
+    MDB_env *env = NULL;
+    MDB_envinfo info;
+    CHECK(mdb_env_create(&env) == MDB_SUCCESS);
+    CHECK(mdb_env_open(env, scratch.path, MDB_RDONLY, 0600) == MDB_SUCCESS);
+    CHECK(mdb_env_info(env, &info) == MDB_SUCCESS);
+    mdb_env_close(env);
+    return info.me_last_txnid;
+}
+
+TEST_WITH(test_store_flush__inserts_that_share_pages_share_a_transaction, prepare, clean_up)
+{
+    uint8_t bytes[8];
+    for (uint32_t number = 0; number < KEYS; number++) {
+        struct store_op op = {.table = STORE_RECORDS, .key = key_of(number, bytes)};
+        hot_table_apply(&table, &op, hot_table_hash(&table, op.key));
+    }
+    open_store();
+    assert_int_equal(store_fixture_wait(&fixture, fill("")), ERR_OK);
+    store_fixture_close(&fixture);
+    assert_in_range(count_transactions(), 1, KEYS / STORE_FLUSH_PAGES_MAX / 4);
+}
+
 // Exits in the middle of a flush, after `states` transactions.
 static int fill_and_die(unsigned states)
 {
