@@ -245,12 +245,11 @@ struct index_check {
 static bool collect_indexed(void *context, struct slice key, struct slice value)
 {
     struct index_check *check = context;
-    struct cursor in = cursor_of(key);
-    struct cursor slot = cursor_of(value);
+    struct indexed_key entry;
     struct store_key name;
-    uint32_t keyspace = cursor_u32_be(&in);
-    key_position_to_record(cursor_bytes(&in, cursor_left(&in)), keyspace, cursor_u16_be(&slot),
-                           &name);
+    if (!key_index_parse(key, value, &entry))
+        return false;
+    key_position_to_record(entry.position, 0, entry.slot, &name);
     buf_append_counted(&check->names, store_key_slice(&name));
     check->count++;
     return true;

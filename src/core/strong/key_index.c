@@ -44,7 +44,17 @@ static void add_entry(struct effects *effects, struct slice name)
     uint8_t slot[2];
     put_be(slot, sizeof slot, store_key_slot(name));
     effects_put(effects, EFFECT_DATA, STORE_KEY_INDEX, entry_of(&key, name),
-                slice_of(slot, sizeof slot));
+                slice_of(slot, store_key_is_long(name) ? sizeof slot : 0));
+}
+
+bool key_index_parse(struct slice key, struct slice value, struct indexed_key *out)
+{
+    struct cursor in = cursor_of(value);
+    out->position =
+        slice_of(key.bytes + KEY_INDEX_PREFIX_BYTES, key.length - KEY_INDEX_PREFIX_BYTES);
+    out->slot = key_is_valid(out->position) ? slot_of_key(out->position) : cursor_u16_be(&in);
+    return cursor_finish(&in) == ERR_OK && out->slot < SLOTS &&
+           out->position.length <= LONG_NAME_BYTES;
 }
 
 void key_index_on_write(struct effects *effects, const struct txn_write *write)

@@ -1,7 +1,8 @@
 // The sorted index of a strong keyspace's keys, which every replica keeps for itself.
 //
 // Records are stored by slot, so the store cannot list them in key order. The table STORE_KEY_INDEX
-// maps (keyspace, position) to the key's slot. An entry is written in the store batch that creates
+// has an entry (keyspace, position) for each key. Its value is empty, except for a long key, whose
+// slot cannot be computed from its position. An entry is written in the store batch that creates
 // its record, and removed in the one that deletes it. An overwrite does not touch the index. A
 // keyspace that an older release has written is indexed by a scan in the background.
 //
@@ -25,8 +26,16 @@ struct index_key {
     uint8_t bytes[KEY_INDEX_PREFIX_BYTES + KEY_POSITION_BYTES_MAX];
 };
 
+struct indexed_key {
+    struct slice position;
+    uint16_t slot;
+};
+
 // Builds a key of STORE_KEY_INDEX. The result borrows from `out`.
 struct slice index_key_make(struct index_key *out, uint32_t keyspace, struct slice position);
+// Decodes an entry whose key starts with a keyspace id. Returns false if it is malformed. `out`
+// borrows from `key`.
+bool key_index_parse(struct slice key, struct slice value, struct indexed_key *out);
 
 void key_index_release(struct strong *strong);
 void key_index_on_map(struct strong *strong, struct effects *effects);

@@ -1,7 +1,6 @@
 #include "core/strong/key_iterator.h"
 
 #include "base/check.h"
-#include "core/strong/key_index.h"
 
 #include <stdlib.h>
 
@@ -53,16 +52,13 @@ void key_iterator_release(struct key_iterator *iterator)
 static bool add_to_chunk(void *context, struct slice key, struct slice value)
 {
     struct key_iterator *iterator = context;
-    struct cursor in = cursor_of(value);
-    uint16_t slot = cursor_u16_be(&in);
-    struct slice position =
-        slice_of(key.bytes + KEY_INDEX_PREFIX_BYTES, key.length - KEY_INDEX_PREFIX_BYTES);
-    if (cursor_finish(&in) != ERR_OK || slot >= SLOTS || position.length > LONG_NAME_BYTES) {
+    struct indexed_key entry;
+    if (!key_index_parse(key, value, &entry)) {
         iterator->error = ERR_CORRUPT;
         return false;
     }
-    buf_append_counted(&iterator->chunk, position);
-    buf_append_u16_be(&iterator->chunk, slot);
+    buf_append_counted(&iterator->chunk, entry.position);
+    buf_append_u16_be(&iterator->chunk, entry.slot);
     return ++iterator->chunk_entries < CHUNK_ENTRIES;
 }
 

@@ -6,12 +6,7 @@
 #ifndef BRUSIO_CORE_STRONG_KEY_ITERATOR_H
 #define BRUSIO_CORE_STRONG_KEY_ITERATOR_H
 
-#include "core/strong/tail.h"
-
-struct indexed_key {
-    struct slice position;
-    uint16_t slot;
-};
+#include "core/strong/key_index.h"
 
 struct key_iterator {
     const struct store *store;

@@ -27,6 +27,7 @@ static int put_entries(struct store_flush *flush, struct store_change *change)
                               .key = hot_entry_key(entry),
                               .value = hot_entry_value(entry)};
         bool ended;
+        hot_cursor_prefetch(&flush->next);
         result = store_change_step(change, &op, &flush->stage, &ended);
         if (!ended)
             continue;

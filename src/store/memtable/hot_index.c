@@ -9,6 +9,8 @@
 // An insertion after the last slot of a full node also creates a nearly empty sibling.
 enum { SLOTS = 24, HEIGHT_MAX = 16 };
 
+enum { PREFETCH_DISTANCE = 2, PREFETCH_VALUE_BYTES = 256 };
+
 // An entry, with the first 16 bytes of its key as two big-endian integers. Most comparisons need
 // only these integers and do not read the entry.
 struct slot {
@@ -145,6 +147,31 @@ void hot_cursor_next(struct hot_cursor *cursor)
     *cursor = cursor_of(cursor->leaf, cursor->at + 1);
 }
 
+// Returns the entry `distance` positions after the cursor, or NULL if it is beyond the next leaf.
+static const struct hot_entry *entry_ahead(const struct hot_cursor *cursor, unsigned distance)
+{
+    const struct hot_node *leaf = cursor->leaf;
+    unsigned at = cursor->at + distance;
+    if (at >= leaf->count) {
+        at -= leaf->count;
+        leaf = leaf->next;
+    }
+    return leaf != NULL && at < leaf->count ? leaf->slots[at].entry : NULL;
+}
+
+void hot_cursor_prefetch(const struct hot_cursor *cursor)
+{
+    if (cursor->at == 0 && cursor->leaf->next != NULL)
+        prefetch(cursor->leaf->next, sizeof *cursor->leaf);
+    const struct hot_entry *far = entry_ahead(cursor, 2 * PREFETCH_DISTANCE);
+    const struct hot_entry *near = entry_ahead(cursor, PREFETCH_DISTANCE);
+    if (far != NULL)
+        prefetch(far, 2 * sizeof *far); // the key follows the entry
+    if (near != NULL && near->value_length > 0)
+        prefetch(near->value, near->value_length < PREFETCH_VALUE_BYTES ? near->value_length
+                                                                        : PREFETCH_VALUE_BYTES);
+}
+
 // --- inserting
 
 static struct hot_node *node_new(bool inner, hot_allocator *allocate, void *context)
@@ -196,28 +223,14 @@ static void grow(struct hot_index *index, const struct slot *slot, struct hot_no
     CHECK(index->height < HEIGHT_MAX);
 }
 
-static void begin(struct hot_index *index, const struct slot *slot, hot_allocator *allocate,
-                  void *context)
+static void insert_at(struct hot_index *index, const struct path *path, struct slot slot,
+                      hot_allocator *allocate, void *context)
 {
-    index->root = node_new(false, allocate, context);
-    open_slot(index->root, 0, slot, NULL);
-}
-
-void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allocator *allocate,
-                      void *context)
-{
-    struct slot slot = slot_of(hot_entry_key(entry), entry);
     struct hot_node *child = NULL;
-    struct path path;
-    if (index->root == NULL) {
-        begin(index, &slot, allocate, context);
-        return;
-    }
-    find_path(index, hot_entry_key(entry), &path);
     for (unsigned height = 0; height <= index->height; height++) {
         bool inner = height > 0;
-        struct hot_node *node = path.nodes[height];
-        unsigned at = path.at[height] + inner;
+        struct hot_node *node = path->nodes[height];
+        unsigned at = path->at[height] + inner;
         if (node->count < SLOTS) {
             open_slot(node, at, &slot, child);
             return;
@@ -237,6 +250,23 @@ void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allo
     grow(index, &slot, child, allocate, context);
 }
 
+struct hot_entry *hot_index_insert(struct hot_index *index, struct hot_entry *entry,
+                                   hot_allocator *allocate, void *context)
+{
+    struct slice key = hot_entry_key(entry);
+    struct slot slot = slot_of(key, entry);
+    struct path path;
+    if (index->root == NULL)
+        index->root = node_new(false, allocate, context);
+    find_path(index, key, &path);
+    const struct hot_node *leaf = path.nodes[0];
+    if (path.at[0] < leaf->count && compare(&leaf->slots[path.at[0]], &slot, key) == 0)
+        return leaf->slots[path.at[0]].entry;
+    insert_at(index, &path, slot, allocate, context);
+    index->count++;
+    return entry;
+}
+
 void hot_index_remove(struct hot_index *index, struct slice key)
 {
     struct path path;
@@ -244,5 +274,6 @@ void hot_index_remove(struct hot_index *index, struct slice key)
     struct hot_node *leaf = path.nodes[0];
     unsigned at = path.at[0];
     leaf->count--;
+    index->count--;
     memmove(leaf->slots + at, leaf->slots + at + 1, (leaf->count - at) * sizeof leaf->slots[0]);
 }

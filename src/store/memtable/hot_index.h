@@ -15,6 +15,7 @@ struct hot_node;
 struct hot_index {
     struct hot_node *root; // NULL if the index is empty
     unsigned height;       // 0 if the root is a leaf
+    size_t count;          // of entries
 };
 
 // A position in key order. An insertion invalidates it.
@@ -26,9 +27,10 @@ struct hot_cursor {
 // Returns pointer-aligned memory that lives as long as the index.
 typedef void *hot_allocator(void *context, size_t length);
 
-// Inserts an entry, which the index borrows. Its key must not be present.
-void hot_index_insert(struct hot_index *index, struct hot_entry *entry, hot_allocator *allocate,
-                      void *context);
+// Inserts an entry, which the index borrows, and returns it. If the key is already present, returns
+// the existing entry instead.
+struct hot_entry *hot_index_insert(struct hot_index *index, struct hot_entry *entry,
+                                   hot_allocator *allocate, void *context);
 
 // A lookup that advances one level at a time and prefetches the next node. Interleaving the steps
 // of many lookups overlaps their cache misses. hot_index_descend returns false once it has reached
@@ -51,5 +53,8 @@ struct hot_cursor hot_index_seek(const struct hot_index *index, struct slice key
 // Returns NULL if the cursor is past the last entry.
 const struct hot_entry *hot_cursor_entry(const struct hot_cursor *cursor);
 void hot_cursor_next(struct hot_cursor *cursor);
+// Prefetches entries and values that the cursor will reach soon. Call it at each position of a walk
+// through many entries.
+void hot_cursor_prefetch(const struct hot_cursor *cursor);
 
 #endif

@@ -168,9 +168,9 @@ static void split(struct hot_shards *shards, unsigned at, size_t parts,
 {
     enum store_table most = STORE_RECORDS;
     for (unsigned i = 0; i < STORE_TABLE_COUNT; i++)
-        if (taken->names[i].count > taken->names[most].count)
+        if (taken->indexes[i].count > taken->indexes[most].count)
             most = (enum store_table)i;
-    size_t keys = taken->names[most].count;
+    size_t keys = taken->indexes[most].count;
     if (parts > HOT_SHARDS_MAX + 1 - shards->count)
         parts = HOT_SHARDS_MAX + 1 - shards->count;
     if (parts > keys)

@@ -129,18 +129,55 @@ struct hot_descent hot_table_descent(const struct hot_table *hot, enum store_tab
     return table == STORE_MARKS ? (struct hot_descent){0} : hot_index_descent(&hot->indexes[table]);
 }
 
-void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t hash)
+// The key index is only ever scanned. Its entries are small, so a hash index would add much to
+// their size and to the cost of writing them.
+static bool is_hashed(enum store_table table)
+{
+    return table != STORE_KEY_INDEX;
+}
+
+static void recycle(struct hot_table *hot, struct hot_entry *entry)
+{
+    spare_of(entry)->next = hot->spare;
+    hot->spare = entry;
+}
+
+// Both return the key's entry, and set `*is_new` if they have added it.
+static struct hot_entry *add_hashed(struct hot_table *hot, const struct store_op *op, uint64_t hash,
+                                    bool *is_new)
 {
     struct hot_entry *entry = hot_hash_find(&hot->names[op->table], hash, op->key);
-    if (entry == NULL) {
-        entry = entry_new(hot, op->key);
-        entry->loose = op->table == STORE_MARKS;
-        if (entry->loose)
-            hot->loose++;
-        else
-            hot_index_insert(&hot->indexes[op->table], entry, take, hot);
-        hot->bytes += hot_hash_add(&hot->names[op->table], hash, entry);
-    } else {
+    *is_new = entry == NULL;
+    if (entry != NULL)
+        return entry;
+    entry = entry_new(hot, op->key);
+    entry->loose = op->table == STORE_MARKS;
+    if (entry->loose)
+        hot->loose++;
+    else
+        (void)hot_index_insert(&hot->indexes[op->table], entry, take, hot);
+    hot->bytes += hot_hash_add(&hot->names[op->table], hash, entry);
+    return entry;
+}
+
+static struct hot_entry *add_unhashed(struct hot_table *hot, const struct store_op *op,
+                                      bool *is_new)
+{
+    struct hot_entry *candidate = entry_new(hot, op->key);
+    candidate->loose = false;
+    struct hot_entry *entry = hot_index_insert(&hot->indexes[op->table], candidate, take, hot);
+    *is_new = entry == candidate;
+    if (!*is_new)
+        recycle(hot, candidate);
+    return entry;
+}
+
+void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t hash)
+{
+    bool is_new;
+    struct hot_entry *entry =
+        is_hashed(op->table) ? add_hashed(hot, op, hash, &is_new) : add_unhashed(hot, op, &is_new);
+    if (!is_new) {
         struct store_load former = store_load_of(entry->key_length, entry->value_length);
         store_load_part(&hot->load, &former);
     }
@@ -160,6 +197,7 @@ void hot_table_add(struct hot_table *hot, const struct store_batch *batch)
 void hot_table_forget(struct hot_table *hot, enum store_table table, struct slice key,
                       uint64_t hash)
 {
+    CHECK(is_hashed(table));
     struct hot_entry *entry = hot_hash_find(&hot->names[table], hash, key);
     if (entry == NULL)
         return;
@@ -170,10 +208,8 @@ void hot_table_forget(struct hot_table *hot, enum store_table table, struct slic
         hot->loose--;
     else
         hot_index_remove(&hot->indexes[table], key);
-    if (entry->is_separator)
-        return;
-    spare_of(entry)->next = hot->spare;
-    hot->spare = entry;
+    if (!entry->is_separator)
+        recycle(hot, entry);
 }
 
 void hot_table_order(struct hot_table *hot)
@@ -183,7 +219,7 @@ void hot_table_order(struct hot_table *hot)
         CHECK(mark != NULL);
         if (!mark->loose)
             continue;
-        hot_index_insert(&hot->indexes[STORE_MARKS], mark, take, hot);
+        (void)hot_index_insert(&hot->indexes[STORE_MARKS], mark, take, hot);
         mark->loose = false;
         hot->loose--;
     }
@@ -199,5 +235,9 @@ struct hot_cursor hot_table_seek(const struct hot_table *hot, enum store_table t
 const struct hot_entry *hot_table_find(const struct hot_table *hot, enum store_table table,
                                        struct slice key)
 {
-    return hot_hash_find(&hot->names[table], hot_table_hash(hot, key), key);
+    if (is_hashed(table))
+        return hot_hash_find(&hot->names[table], hot_table_hash(hot, key), key);
+    struct hot_cursor cursor = hot_index_seek(&hot->indexes[table], key);
+    const struct hot_entry *entry = hot_cursor_entry(&cursor);
+    return entry != NULL && slice_equal(hot_entry_key(entry), key) ? entry : NULL;
 }

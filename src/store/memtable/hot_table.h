@@ -55,7 +55,7 @@ void hot_table_apply(struct hot_table *hot, const struct store_op *op, uint64_t 
 // All of `batch`, in their order.
 void hot_table_add(struct hot_table *hot, const struct store_batch *batch);
 
-// Drops what was said of `key`, if anything, as if it never had been.
+// Drops what was said of `key`, if anything, as if it never had been. Not for STORE_KEY_INDEX.
 void hot_table_forget(struct hot_table *hot, enum store_table table, struct slice key,
                       uint64_t hash);
 

@@ -88,7 +88,7 @@ static int clean_up(void **state)
 }
 
 // The keys use a small alphabet, so that many share a prefix or are prefixes of others.
-TEST_WITH(test_hot_table__keeps_keys_in_order_whatever_comes_when, NULL, clean_up)
+static void check_order(void)
 {
     struct rng rng;
     rng_init(&rng, 1);
@@ -120,6 +120,17 @@ TEST_WITH(test_hot_table__keeps_keys_in_order_whatever_comes_when, NULL, clean_u
         write(&samples[i]);
     }
     assert_holds(count, &rng);
+}
+
+TEST_WITH(test_hot_table__keeps_keys_in_order_whatever_comes_when, NULL, clean_up)
+{
+    check_order();
+}
+
+TEST_WITH(test_hot_table__keeps_the_key_index_in_order_without_a_hash_index, NULL, clean_up)
+{
+    tested = STORE_KEY_INDEX;
+    check_order();
 }
 
 static void forget(const struct sample *sample)
