@@ -233,6 +233,10 @@ class MigrationTest(test_redis.RedisTest):
         cluster.wait_for("an export by pages notices a change", lambda: "changed during the export" in
                          self.cluster.command("export", os.devnull, "--token", token).errors)
 
+    def test_an_import_explains_a_repeated_member(self) -> None:
+        row = b'{"key":"a","type":"set","items":[{"member":"1"},{"member":"1"}]}'
+        self.assertIn("occurs twice", self.cluster.command("import", "-", standard_input=row).errors)
+
     def test_an_import_that_cannot_take_a_collection_changes_nothing(self) -> None:
         rows = b'{"key":"a","value":"1"}\n{"key":"b","type":"set","items":[{"member":"1"}]}'
         self.cluster.succeed("keyspaces", "create", "notes", "--mode", "optimistic")

@@ -184,6 +184,11 @@ static enum err write_batch(void *context, struct client *client, const struct w
     enum err error = batch_write(client, keyspace, job, &written, detail);
     if (error == ERR_OK)
         import->written += written;
+    // The first pass has checked everything else.
+    if (error == ERR_INVALID && import->probe.length > 0)
+        return errmsg_set(detail, error,
+                          "the server refused a collection in which a member, a field or a "
+                          "pending entry occurs twice; remove the repetition");
     // The node may not have the cluster map with a keyspace that was created for a database yet.
     bool may_be_new = strcmp(keyspace, session_keyspace(import->session)) != 0;
     return error == ERR_NOT_FOUND && may_be_new ? ERR_RETRY : error;
