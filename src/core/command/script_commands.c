@@ -112,6 +112,8 @@ static void run(struct call *call, const struct script_id *id, unsigned flags, s
     struct writer nested_out;
     struct call nested = *call;
     writer_init_nested(&nested_out, call->out);
+    if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX) // the script could not hold more
+        nested_out.bytes.max = SCRIPT_MEMORY_BYTES_MAX;
     nested.out = &nested_out;
     nested.origin =
         is_read_only || (flags & SCRIPT_NO_WRITES) != 0 ? ORIGIN_READONLY_SCRIPT : ORIGIN_SCRIPT;
