@@ -213,7 +213,7 @@ class CommandLine(cluster.ClusterTest):
                      "Node 2 is recovered.", "1 recovered.", "Deleted.", "The strategy is full.", "Nothing was changed.",
                      "answered; it stores nothing", "\n1 annotations.", ": 0 annotations."):
             self.assertIn(text, ran.output)
-        self.assertRegex(self.cluster.succeed("peers"), r"^[0-9a-f]{16} answered")
+        self.assertRegex(self.cluster.succeed("peers").output, r"^[0-9a-f]{16} answered")
         self.assertEqual(ran.output.count("menu value\n"), 2)
         self.assertEqual(ran.output.count("  from the menu\n"), 2)
         for text in ("'nonsense' is not one of the choices", "'one' is not a node id", "no such key",
