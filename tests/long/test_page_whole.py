@@ -29,6 +29,9 @@ class Page(unittest.TestCase):
     def test_keys(self) -> None:
         self.served.run("keys.mjs")
 
+    def test_key_tree(self) -> None:
+        self.served.run("key_tree.mjs")
+
     def test_access(self) -> None:
         self.served.run("access.mjs")
 

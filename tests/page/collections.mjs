@@ -10,6 +10,7 @@ test("collections are shown as tables, one page at a time", () =>
     withSession(nodes[0], async (page) => {
         await page.getByRole("link", { name: "Keys" }).click();
         await treeItem(page, "scores").getByText("Sorted set").waitFor();
+        await treeItem(page, "queue").getByText("150 items").waitFor();
         await open(page, "queue");
         await page.getByText("List · 150 elements").waitFor();
         await cell(page, "job-99").waitFor();

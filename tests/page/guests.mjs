@@ -73,6 +73,12 @@ async function story(admin, ada, bob) {
     await bob.getByText("Your access has ended").waitFor();
     assert.equal(await bob.getByLabel("Your annotation").inputValue(), "An unsent draft.");
     assert.equal(await noteWith(bob, "Bob has left.").count(), 0);
+
+    await ada.getByRole("navigation", { name: "Annotations" }).getByRole("link", { name: "(you)" }).click();
+    await ada.getByLabel("Your display name").fill("Ada L.");
+    await button(ada, "Save").click();
+    await ada.getByRole("banner").getByText("Ada L. (guest)").waitFor();
+    await noteWith(admin, "Written on the train.").getByRole("link", { name: "Ada L." }).waitFor();
 }
 
 test("two guests join, sync while the members are down, and are moderated", () =>

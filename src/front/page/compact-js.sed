@@ -14,6 +14,9 @@ s#\) => #)=>#g
 # a word or a path.
 /^([^"'`/$]|"[-A-Za-z0-9_./]*")*[;{]$/s# ?([=,?:&|(){}<>*"]) ?#\1#g
 
-# Spaces at the start and at the end of any other statement.
-s#^((export )?(const|let) [A-Za-z0-9_]+) = #\1=#
+# The same spaces in other statements, up to the first string, template or regular expression.
+:again
+s#^((const|return|await|export|if ?\(|[A-Za-z.]+\()[^"'`/]*)( ([=?:&|(){}])|([=,?:&|(){}]) )#\1\4\5#
+t again
 s#\) \{$#){#
+s#^(import.*");$#\1#

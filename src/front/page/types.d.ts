@@ -136,9 +136,9 @@ interface Keyspace {
 interface ListedKey {
     key?: string;
     key_base64?: string;
-    type?: string;
+    etag: string;
+    type: string;
     size: number;
-    count?: number;
     ttl_ms?: number;
 }
 

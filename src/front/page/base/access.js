@@ -18,8 +18,6 @@ export function accessOf({ name, role, roaming, guest_node: isGuestNode, keyspac
         /** Invitations, guests and the deletion of channels require a member's registry. */
         canManagePeople: isAdmin && !roaming,
         canWrite,
-        /** The name of a guest's author is stored in the members' registry. */
-        canSetName: !isGuestNode,
         canAddChannels: canWrite && !isGuest,
         /** A person's mutes are private, but those of a token apply to the whole node. */
         canMute: canWrite || Boolean(person),

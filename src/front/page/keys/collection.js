@@ -3,8 +3,9 @@
 import { useListing } from "../base/api.js";
 import { ErrorMessage, Pending, ShowMore } from "../base/components.js";
 import { count, Expiry } from "../base/format.js";
-import { html } from "../base/library.js";
-import { collectionPathOf } from "./record.js";
+import { html, useEffect, useState } from "../base/library.js";
+import { fromBinary, percentEncode } from "./bytes.js";
+import { collectionPathOf, readSummary } from "./record.js";
 
 const TEXT_LENGTH_MAX = 2000;
 
@@ -17,8 +18,23 @@ const TYPES = {
     stream: { label: "Stream", noun: "item", columns: ["ID", "Fields"] },
 };
 
-/** @param {string} type */
-export const typeLabel = (type) => TYPES[type]?.label ?? "String";
+/**
+ * Returns undefined for a string.
+ * @param {string} type
+ */
+export const collectionLabel = (type) => TYPES[type]?.label;
+
+/**
+ * Shows a collection's size, which a listing does not contain. `name` is a binary string.
+ * @param {{keyspace: Keyspace, name: string, etag: string}} props
+ */
+export function ItemCount({ keyspace, name, etag }) {
+    const [summary, setSummary] = useState(/** @type {CollectionSummary | null} */ (null));
+    useEffect(() => {
+        readSummary(keyspace, percentEncode(fromBinary(name))).then(setSummary, () => setSummary(null));
+    }, [etag]);
+    return summary && count(summary.count, "item");
+}
 
 /**
  * Returns a part of an item as text. Bytes that are not UTF-8 are shown as base64, and long text is truncated.

@@ -24,7 +24,8 @@ import { fromBinary, fromText, percentEncode, shortName, toBinary } from "./byte
 
 const PAGE_SIZE = 100;
 const LIMIT_MAX = 1000;
-const PREFIX_BYTES_MAX = 480;
+// A node sorts and groups keys by this many bytes at their start.
+const SORTED_BYTES = 454;
 // After this many requests, a short page is displayed instead of being filled.
 const REQUESTS_PER_PAGE = 10;
 // A node refuses a delimiter with one of these statuses while it cannot list keys in order.
@@ -36,7 +37,7 @@ const NOT_SORTED = [400, 503];
  * @param {string} name
  */
 export function folderOf({ prefix, hasFolders }, name) {
-    const at = hasFolders && name.startsWith(prefix) ? name.slice(prefix.length, PREFIX_BYTES_MAX).search(/[:/]/) : -1;
+    const at = hasFolders && name.startsWith(prefix) ? name.slice(prefix.length, SORTED_BYTES).search(/[:/]/) : -1;
     return at < 0 ? null : name.slice(0, prefix.length + at + 1);
 }
 

@@ -28,6 +28,13 @@ export const pathOf = (keyspace, key) => `/v1/kv/${encodeURIComponent(keyspace.n
  */
 export const collectionPathOf = (keyspace, key) => `/v1/collections/${encodeURIComponent(keyspace.name)}/${key}`;
 
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} key
+ * @returns {Promise<CollectionSummary>}
+ */
+export const readSummary = (keyspace, key) => getJson(`${collectionPathOf(keyspace, key)}?limit=1`);
+
 /** @param {VersionJson} json */
 function versionOf(json) {
     const bytes = "value_base64" in json ? fromBase64(json.value_base64) : fromText(json.value);
@@ -76,7 +83,7 @@ export async function readAnyType(keyspace, key) {
         return { record: await read(keyspace, key) };
     } catch (error) {
         if (error.status !== WRONG_TYPE) throw error;
-        return { summary: await getJson(`${collectionPathOf(keyspace, key)}?limit=1`) };
+        return { summary: await readSummary(keyspace, key) };
     }
 }
 

@@ -1,18 +1,23 @@
 // The tree of keys. It follows the ARIA tree pattern: the tree is one tab stop, and the arrow keys move within it.
 /** @import {Folder, Row} from "./folders.js" */
 /** @import {Range} from "./listing.js" */
-import { count, shortDuration, size } from "../base/format.js";
+import { shortDuration, size } from "../base/format.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../base/library.js";
-import { typeLabel } from "./collection.js";
+import { collectionLabel, ItemCount } from "./collection.js";
 import { useFolders } from "./folders.js";
 
 const REFRESH_MS = 2000;
 const PAUSE_FACTOR = 4;
 
-/** @param {ListedKey} listed */
-function detailsOf({ type = "string", size: bytes, count: items, ttl_ms: ttlMs }) {
-    return html` <small class="details"><span>${typeLabel(type)}</span>${" "}
-        <span>${type === "string" ? size(bytes) : items !== undefined && count(items, "item")}</span>${" "}
+/**
+ * @param {Keyspace} keyspace
+ * @param {string} name
+ * @param {ListedKey} listed
+ */
+function detailsOf(keyspace, name, { type, etag, size: bytes, ttl_ms: ttlMs }) {
+    const label = collectionLabel(type);
+    return html` <small class="details"><span>${label ?? "String"}</span>${" "}
+        <span>${label ? html`<${ItemCount} ...${{ keyspace, name, etag }} />` : size(bytes)}</span>${" "}
         <span>${ttlMs !== undefined && html`<span class="caption">TTL </span>${shortDuration(ttlMs / 1000)}`}</span></small>`;
 }
 
@@ -135,7 +140,7 @@ export function Tree({ range, selected, revision, onSelect }) {
         return html`<div key=${id} id=${`row-${index}`} role="treeitem" class=${index === at ? "active" : undefined}
             style=${{ "--level": level }} aria-level=${level} aria-expanded=${isOpen(row)}
             aria-selected=${entry?.listed && entry.name === selected} onClick=${() => activate(index)}>
-            ${entry ? html`<bdi>${entry.label}</bdi>${entry.listed && detailsOf(entry.listed)}` : statusOf(parent)}
+            ${entry ? html`<bdi>${entry.label}</bdi>${entry.listed && detailsOf(range.keyspace, entry.name, entry.listed)}` : statusOf(parent)}
         </div>`;
     });
     return html`<div>

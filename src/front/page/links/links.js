@@ -93,14 +93,14 @@ function Replies() {
 /** @param {{author: string}} props */
 function Profile({ author }) {
     const { me, myName, canPost } = useLinksContext();
-    const { canMute, canSetName } = useAccess();
+    const { canMute } = useAccess();
     /** @type {Resource<AnnotationList>} */
     const { value } = useResource(withQuery("/v1/annotations", { author, muted: "show", limit: 1 }));
     const name = author === me ? myName : value?.annotations[0]?.author_name;
     return html`<h1><${Author} author=${author} name=${name} isMe=${author === me} /></h1>
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
-        ${author === me ? canPost && canSetName && html`<${NameForm} />` : canMute && html`<${MuteButton} author=${author} />`}
+        ${author === me ? canPost && html`<${NameForm} />` : canMute && html`<${MuteButton} author=${author} />`}
         <${Notes} filter=${{ author, muted: "show" }} empty="This node has no annotations by this author." />`;
 }
 

@@ -1,5 +1,4 @@
 // The user's display name. The name is signed with the user's private key, so nobody else can change it.
-import { useAccess } from "../base/access.js";
 import { request } from "../base/api.js";
 import { Form, fieldOf } from "../base/components.js";
 import { html } from "../base/library.js";
@@ -26,7 +25,6 @@ export function NameForm() {
 /** Suggests setting a display name, if the user has none. */
 export function NameHint() {
     const { me, myName } = useLinksContext();
-    const { canSetName } = useAccess();
-    if (myName || !me || !canSetName) return null;
+    if (myName || !me) return null;
     return html`<p class="quiet">Others see you as ${shortId(me)}. <a href=${hrefOf("links", "author", me)}>Set a display name</a></p>`;
 }
