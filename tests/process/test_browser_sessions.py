@@ -15,6 +15,7 @@ class BrowserSessionsTest(cluster.ClusterTest):
         return self.cluster.client(node).ask("GET", path, Authorization=None, Cookie=cookie).status
 
     def test_guest_nodes_on_the_same_host_do_not_replace_the_cookie(self) -> None:
+        assert self.cluster is not None
         peers = [guests.Guest(), guests.Guest()]
         for peer in peers:
             self.addCleanup(peer.end)
