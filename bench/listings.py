@@ -4,6 +4,7 @@ Usage: python3 bench/listings.py BUILD_DIRECTORY NODES KEYS...
 """
 
 import http.client
+import random
 import socket
 import sys
 import tempfile
@@ -50,8 +51,8 @@ def write(group: servers.Servers, numbers: range) -> None:
 
 def list_pages(group: servers.Servers, kind: str) -> None:
     connection = http.client.HTTPConnection("127.0.0.1", group.ports["http"][0])
-    for number in range(PAGES):
-        connection.request("GET", "/v1/kv/default?limit=100&" + query_of(kind, number),
+    for _ in range(PAGES):
+        connection.request("GET", "/v1/kv/default?limit=100&" + query_of(kind, random.getrandbits(32)),
                            headers={"Authorization": "Bearer " + group.token})
         response = connection.getresponse()
         assert b'"sorted":true' in response.read(), response.status

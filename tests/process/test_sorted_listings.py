@@ -89,6 +89,13 @@ class SortedListingsTest(test_redis.RedisTest):
     def test_invalid_parameters_are_refused(self) -> None:
         for query in ("values=yes", "start=%", "end=" + "x" * 481, "delimiter=%zz", "cursor=gA"):
             self.expect_error(self.http.ask("GET", "/v1/kv/default?" + query), 400, query)
+        self.cluster.succeed("keyspaces", "create", "notes", "--mode", "optimistic")
+        self.assertIn("optimistic", self.expect_error(self.http.page("notes", delimiter="/"), 400)["message"])
+
+    def test_the_index_survives_a_compaction(self) -> None:
+        self.redis.mset(TREE)
+        self.cluster.succeed("compact")
+        self.assertEqual(self.keys(), [key.encode() for key in TREE])
 
     def test_the_command_line_lists_ranges_trees_and_values(self) -> None:
         self.redis.mset(TREE)

@@ -40,8 +40,8 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_START] = SPEC_TEXT("start", "KEY", "list only keys from KEY on"),
     [OPTION_END] = SPEC_TEXT("end", "KEY", "list only keys before KEY"),
     [OPTION_DELIMITER] = SPEC_TEXT("delimiter", "TEXT",
-                                   "group keys by their part up to the first TEXT\n"
-                                   "after the prefix, like files in directories"),
+                                   "group keys like files in directories, with\n"
+                                   "TEXT as the separator"),
     [OPTION_VALUES] = SPEC_FLAG("values", "also print the values of strings"),
     [OPTION_LIMIT] = SPEC_NUMBER("limit", "COUNT", 1, UINT32_MAX, "return at most COUNT results"),
     [OPTION_ALL] = SPEC_FLAG("all", "recover all nodes that 'brusio fail' has\n"

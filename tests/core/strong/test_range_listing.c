@@ -52,15 +52,15 @@ static void send_command(struct strong_bench *bench, uint8_t command, struct sli
         bench, primary,
         &(struct request){
             .kind = REQUEST_RUN, .slot = slot, .for_primary = true, .value = buf_slice(&value)});
-    for (node_id id = 1; id <= bench->node_count; id++)
-        (void)bench_deliver(bench, primary, id);
+    for (unsigned id = 1; id <= bench->node_count; id++)
+        (void)bench_deliver(bench, primary, (node_id)id);
     buf_release(&value);
 }
 
 static void tell_all(struct strong_bench *bench)
 {
-    for (node_id id = 1; id <= bench->node_count; id++)
-        bench_tell(bench, id);
+    for (unsigned id = 1; id <= bench->node_count; id++)
+        bench_tell(bench, (node_id)id);
     bench_run(bench);
 }
 
