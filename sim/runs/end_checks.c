@@ -90,12 +90,22 @@ static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_
     return node->state != SIM_NODE_RUNS;
 }
 
+// A new node knows one other node, and cannot join while that node is down.
+static bool may_be_unable_to_join(const struct sim_node *node)
+{
+    bool is_any_down = false;
+    for (unsigned i = 0; i < node->cluster->node_count; i++)
+        is_any_down |= node->cluster->nodes[i].state == SIM_NODE_DEAD;
+    return is_any_down && node->epoch_seen == 0;
+}
+
 bool end_checks_serves(struct workload_sim *workload, uint64_t us_max)
 {
     uint64_t end_us = timeline_now_us(workload->cluster->timeline) + us_max;
     for (unsigned key = 0; key < workload->key_count; key++)
         for (unsigned i = 0; i < workload->cluster->node_count; i++)
-            if (!can_be_read(workload, key, &workload->cluster->nodes[i], end_us))
+            if (!may_be_unable_to_join(&workload->cluster->nodes[i]) &&
+                !can_be_read(workload, key, &workload->cluster->nodes[i], end_us))
                 return false;
     return true;
 }
