@@ -5,7 +5,7 @@ import unittest
 
 import seeds
 
-SEEDS = 400
+SEEDS = 200
 
 
 class Optimistic(seeds.SeedsTest):

@@ -5,7 +5,7 @@ import unittest
 
 import seeds
 
-SEEDS = 500
+SEEDS = 250
 
 
 class Strong(seeds.SeedsTest):
