@@ -211,5 +211,9 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
         const struct map_keyspace *after = cluster_map_keyspace(next, before->keyspace.id);
         relied_on |= after != NULL ? staying(before, after, live) : 0;
     }
-    return relied_on & live & cluster_map_live(next) & ~restarted(base, next);
+    relied_on &= live & cluster_map_live(next);
+    // Rule 36: a cluster whose only voter has just died could never change its map again.
+    if (next->voters != base->voters && node_set_count(next->voters) == 1)
+        relied_on |= next->voters;
+    return relied_on & ~restarted(base, next);
 }

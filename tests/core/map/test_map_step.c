@@ -427,3 +427,15 @@ TEST_WITH(test_map_step__relies_on_those_that_stay, open_pair, close_pair)
     pair->base.nodes[0].state = pair->next.nodes[0].state = NODE_DOWN;
     assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
 }
+
+TEST_WITH(test_map_step__relies_on_a_node_that_becomes_the_only_voter, open_pair, close_pair)
+{
+    struct pair *pair = *state;
+    pair->next.voters = node_bit(2);
+    assert_relies_on(pair, node_bit(2));
+    // A node that an operator has marked as failed still votes.
+    pair->base.nodes[1].state = pair->next.nodes[1].state = NODE_FAILED;
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), node_bit(2));
+    pair->base.voters = node_bit(2);
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
+}
