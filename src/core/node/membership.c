@@ -123,6 +123,18 @@ bool membership_is_astray(const struct membership *membership, uint64_t now_us)
     return is_joining(membership) && (is_new || is_lost);
 }
 
+// Returns whether a new node asks for the address of a member that is up. Such a request may come
+// from a process that has died since. It must not replace the member when that one next restarts.
+// A process that is alive repeats its request.
+static bool is_displaced(const struct cluster_map *map, const struct want_admit *admit)
+{
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (admit->fresh && map->nodes[i].state == NODE_UP && admit->peer_address[0] != '\0' &&
+            strcmp(map->nodes[i].peer_address, admit->peer_address) == 0)
+            return true;
+    return false;
+}
+
 bool membership_is_asking(const struct candidate *candidate, uint64_t now_us)
 {
     return now_us < candidate->asked_us + CANDIDATE_AGE_MAX_US;
@@ -143,7 +155,8 @@ void membership_on_map(struct membership *membership, struct effects *effects)
     membership->found = PEER_SEED;
     unsigned kept = 0;
     for (unsigned i = 0; i < membership->candidate_count; i++)
-        if (!is_named(membership, &membership->candidates[i].admit))
+        if (!is_named(membership, &membership->candidates[i].admit) &&
+            !is_displaced(&membership->agreement->map, &membership->candidates[i].admit))
             membership->candidates[kept++] = membership->candidates[i];
     membership->candidate_count = kept;
     membership->dirty = true;
