@@ -501,6 +501,11 @@ static void heal(struct run *run)
 {
     while (run->cluster.node_count < run->faults.nodes_max)
         cluster_sim_add_node(&run->cluster);
+    // The first node runs the older protocol until it restarts, and a fault may have spared it.
+    if (run->cluster.upgrades && run->cluster.nodes[0].starts == 1) {
+        sim_node_crash(&run->cluster.nodes[0]);
+        faults_restart(&run->faults);
+    }
     for (unsigned asked = 0; asked < HEALING_TIMES_MAX; asked++) {
         recover_all(run);
         set_min_in_sync(run, 1);
