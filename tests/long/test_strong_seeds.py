@@ -143,8 +143,8 @@ class BrokenRules(Strong):
         self.caught("known-data", "--only", "old-copy")
 
     def test_a_failing_run_is_made_smaller_and_its_command_repeats_it(self):
-        seed = self.caught("takeover")
-        run = self.simulate(seeds.FAST, "--seeds", seed, "--break", "takeover", "--shrink")
+        seed = self.caught("whole-list")
+        run = self.simulate(seeds.FAST, "--seeds", seed, "--break", "whole-list", "--shrink")
         command = re.search(r"fails the same way: brusio-sim strong (.*)", run.stdout)
         self.assertIsNotNone(command, run.stdout)
         again = self.simulate(seeds.FAST, *command.group(1).split())
