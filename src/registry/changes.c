@@ -46,7 +46,8 @@ static void put_person(struct draft *draft, struct person *person)
     person_encode(draft_put(draft, &key, 0), person);
 }
 
-// Reads the person who has this author key, or starts a new one.
+// Reads the person who has this author key. If there is none, initializes `out` as a new person
+// with the next serial number.
 static enum err get_or_start_person(struct draft *draft, const struct signing_secret *secret,
                                     struct person *out, struct errmsg *detail)
 {
@@ -70,7 +71,8 @@ static enum err get_or_start_person(struct draft *draft, const struct signing_se
     return ERR_OK;
 }
 
-// Marks the grants for deleted channels as revoked, so that their places can be reused.
+// Marks the person's grants for deleted channels as revoked, so that their entries in the
+// fixed-size array can be reused.
 static enum err end_outdated_grants(struct draft *draft, struct person *person,
                                     struct errmsg *detail)
 {
@@ -173,7 +175,8 @@ enum err change_find_person(struct draft *draft, void *argument, struct errmsg *
 
 // --- invitations
 
-// Unknown, used and expired invitations get the same answer.
+// Returns one error for unknown, used and expired invitations, so that a client cannot tell them
+// apart.
 static enum err refuse_invitation(struct errmsg *detail)
 {
     return errmsg_set(detail, ERR_NOT_FOUND,
@@ -279,7 +282,8 @@ static enum err start_invited_person(struct draft *draft, struct redemption *red
     return error;
 }
 
-// Reads or starts the person who receives the invitation's channels.
+// Loads the person who receives the invitation's channels into `redemption->person`, or initializes
+// a new person there.
 static enum err get_invited_person(struct draft *draft, struct redemption *redemption,
                                    const struct invitation *invitation, struct errmsg *detail)
 {
@@ -301,7 +305,8 @@ static enum err get_invited_person(struct draft *draft, struct redemption *redem
     return end_outdated_grants(draft, person, detail);
 }
 
-// Grants the invitation's role in each of its channels that still exists. A higher role is kept.
+// Grants the person the invitation's role in each of its channels that still exists. If the person
+// already has a higher role in a channel, that role is kept.
 static enum err grant_channels(struct draft *draft, const struct invitation *invitation,
                                struct person *person, struct errmsg *detail)
 {
@@ -321,7 +326,8 @@ static enum err grant_channels(struct draft *draft, const struct invitation *inv
     return error;
 }
 
-// Answers the retry of a redemption that has been committed.
+// Handles an invitation that has already been redeemed. It succeeds only for the credential that
+// redeemed the invitation, so that a client can retry after a lost reply.
 static enum err redeem_again(struct draft *draft, struct redemption *redemption,
                              const struct invitation *invitation, struct errmsg *detail)
 {

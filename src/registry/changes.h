@@ -1,5 +1,6 @@
-// The changes that can be made to the registry. Each is a function of the type registry_change, and
-// takes the struct that is declared before it as its argument.
+// The changes that can be made to the registry, the cluster's directory of people, invitations and
+// moderation decisions. Each change is a function of the type registry_change. Its argument is the
+// struct that is declared before it or named in its comment.
 //
 // Guarantees
 //  1. A change is pure. The caller supplies all random values in the argument.
@@ -14,12 +15,14 @@
 
 #include "registry/draft.h"
 
-// On an error, `detail` says what failed and the draft's writes are discarded.
+// A function that reads and writes registry entries in the transaction `draft`. If it returns an
+// error, `detail` says what failed and its writes are discarded.
 typedef enum err registry_change(struct draft *draft, void *argument, struct errmsg *detail);
 
 // --- people
 
-// Creates or edits a person. The edits apply in the order of the fields.
+// The argument of change_person, which creates or edits a person. The edits apply in the order of
+// the fields.
 struct person_edit {
     bool creates;                 // create the person if there is none with this author key
     struct signing_secret secret; // the author key of a person to create
@@ -28,53 +31,59 @@ struct person_edit {
     bool renames;
     char name[PERSON_NAME_BYTES_MAX + 1];
     unsigned grant_count;
-    struct grant grants[PERSON_GRANTS_MAX]; // the change fills in the generations
+    struct grant grants[PERSON_GRANTS_MAX]; // the caller need not set `channel.generation`
     bool adds_credential;
-    bool revokes_credential; // only `credential.id` is used
+    bool revokes_credential; // revoke the token or device with the ID `credential.id`
     struct credential credential;
-    struct person person; // the result
+    struct person person; // output: the resulting person
 };
-// Returns ERR_NOT_FOUND for an unknown person or credential, and ERR_TOO_LARGE at a limit.
+// Applies a `struct person_edit`. Returns ERR_NOT_FOUND for an unknown person or credential, and
+// ERR_TOO_LARGE if there would be too many people, channels or credentials.
 registry_change change_person;
 
-// Reads the person with the id `person.id` into `struct person`. Returns ERR_NOT_FOUND.
+// Fills the `struct person` argument with the stored person that has its `id`. Returns
+// ERR_NOT_FOUND if there is none.
 registry_change change_find_person;
 
 // --- invitations
 
-// Stores a `struct invitation`, after filling in its generations and its count of revocations.
-// Returns ERR_NOT_FOUND if it names an unknown person.
+// Stores a `struct invitation`. It first records in the invitation how often each channel has been
+// deleted and how often the person has been revoked, so that redeeming can detect a later deletion
+// or revocation. Returns ERR_NOT_FOUND if the invitation names an unknown person.
 registry_change change_invite;
 
-// Reads the open invitation with the hash `invitation.hash` into `struct invitation`. Returns
-// ERR_NOT_FOUND if it is unknown, used or expired.
+// Fills the `struct invitation` argument with the stored invitation that has its `hash`. Returns
+// ERR_NOT_FOUND if that invitation is unknown, used or expired.
 registry_change change_find_invitation;
 
-// Deletes the invitation whose id is the `uint64_t` argument. Returns ERR_NOT_FOUND unless it is
-// open.
+// Deletes the invitation whose ID is the `uint64_t` argument. Returns ERR_NOT_FOUND if that
+// invitation is unknown, used or expired.
 registry_change change_cancel_invitation;
 
 struct redemption {
     uint8_t secret[INVITATION_SECRET_BYTES];
-    struct slice name; // for a new person; borrowed; may be empty
+    struct slice name; // the display name for a new person; not owned; may be empty
     struct credential credential;
     // The id of the person who already owns `credential`, or NULL. That person gains the
     // invitation's channels. A device that is already registered is recognized without this field.
     const uint8_t *existing;
     struct signing_secret author; // the author key for a new person
-    struct person person;         // the result
+    struct person person;         // output: the resulting person
 };
-// Returns ERR_NOT_FOUND if the invitation is unknown, expired or was used by another credential,
-// ERR_DENIED if the credential is revoked or belongs to a person for whom the invitation is not
-// meant, ERR_INVALID for a bad name, and ERR_TOO_LARGE at a limit.
+// Redeems an invitation; the argument is a `struct redemption`. Returns ERR_NOT_FOUND if the
+// invitation is unknown, expired or was used by another credential. Returns ERR_DENIED if the
+// credential is revoked or belongs to a person for whom the invitation is not meant. Returns
+// ERR_INVALID for a bad name, and ERR_TOO_LARGE at a limit.
 registry_change change_redeem;
 
 // --- channels
 
-// Stores a `struct moderation`, after filling in its generation and sequence number.
+// Stores a `struct moderation`, which bans an author or hides a note, or lifts either. Fills in the
+// channel's generation (deletion count) and the record's sequence number.
 registry_change change_moderate;
 
-// Increments the generation of a `struct channel_name`, and stores the result there.
+// Deletes the channel in the `struct channel_name` argument by incrementing its generation
+// (deletion count). Stores the new generation in the argument.
 registry_change change_delete_channel;
 
 #endif

@@ -1,4 +1,5 @@
-// A draft of a registry transaction: the entries that a change has read and written.
+// A draft is an optimistic transaction on the registry of people. It holds the entries that a
+// change has read and written.
 //
 // A change (changes.h) is a plain function that reads and writes a draft, and never waits. A key
 // that the draft has not fetched yet reads as absent and is marked as wanted. The driver
@@ -22,11 +23,11 @@ struct draft_item {
     struct buf stored;
     enum draft_write write;
     struct buf written;
-    uint64_t expiry_ms; // of a put, UTC; 0 for never
+    uint64_t expiry_ms; // when the written value expires, in UTC; 0 for never
 };
 
 struct draft {
-    uint64_t now_ms; // the time of day for this run of the change
+    uint64_t now_ms; // the UTC time that the change uses as the current time
     unsigned count;
     struct draft_item items[DRAFT_ITEMS_MAX];
 };
@@ -34,29 +35,32 @@ struct draft {
 // Removes all items and frees their memory. A zeroed draft is empty.
 void draft_clear(struct draft *draft);
 
-// Discards the writes and keeps the fetched values, so that the change can run again.
+// Discards the transaction's writes and keeps the values that it has fetched, so that it can run
+// again.
 void draft_restart(struct draft *draft, uint64_t now_ms);
 
-// --- for changes
+// --- functions for the code that runs inside the transaction (changes.h)
 
-// Reads a key, including this run's own writes. Returns false if the key is absent or not fetched
-// yet. `*value` is borrowed until the key is written.
+// Reads a key within the transaction, which sees its own writes. Returns false if the key is absent
+// or has not been fetched from the store yet. `*value` is valid until the key is written.
 bool draft_get(struct draft *draft, const struct entry_key *key, struct slice *value);
 
 // Starts a put and returns the empty buffer to which the caller appends the value.
 struct buf *draft_put(struct draft *draft, const struct entry_key *key, uint64_t expiry_ms);
 void draft_delete(struct draft *draft, const struct entry_key *key);
 
-// --- for the driver
+// --- functions for the code that fetches keys and commits the transaction (registry.c)
 
-// Returns an item that must be fetched, or NULL if there is none.
+// Returns a key that the transaction has tried to read and that must be fetched from the store, or
+// NULL if there is none.
 struct draft_item *draft_next_wanted(struct draft *draft);
 // Stores the result of a fetch. `reply->error` must be ERR_OK or ERR_NOT_FOUND.
 void draft_supply(struct draft_item *item, const struct reply *reply);
 
 bool draft_has_writes(const struct draft *draft);
 
-// Returns false if the item has no value after the draft's writes. Otherwise sets `*value` to it.
+// Sets `*value` to the key's value as the transaction would leave it. Returns false if the key
+// would be absent.
 bool draft_item_value(const struct draft_item *item, struct slice *value);
 
 // Returns the transaction (model/group.h) that commits the draft. The request points into the draft

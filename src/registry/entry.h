@@ -1,4 +1,5 @@
-// The keys and values of the registry keyspace.
+// The keys and values of the registry, the reserved keyspace that stores people, invitations and
+// moderation decisions. A channel's generation is how often the channel has been deleted.
 //
 //     root                            the cluster's secrets (struct registry_root)
 //     count                           the number of people, as a varint
@@ -38,12 +39,13 @@ struct entry_key {
 };
 
 struct registry_root {
-    struct signing_secret control;   // signs control records
+    struct signing_secret control;   // signs the access and moderation records of channels
     struct signing_secret authority; // signs the certificates of guests and members
-    uint8_t beacon_key[32];          // authenticates the beacons of guests
+    uint8_t beacon_key[32];          // authenticates guests' discovery broadcasts on the LAN
 };
 
-// A ban or a hide in one channel.
+// A moderation decision in one channel: an author is banned or a note is hidden, or either is
+// undone.
 struct moderation {
     struct channel_name channel;
     struct control_record record;
@@ -54,20 +56,22 @@ static inline struct slice entry_key_slice(const struct entry_key *key)
     return slice_of(key->bytes, key->length);
 }
 
-// Returns the text with which all keys of a kind begin.
+// Returns the prefix of all registry keys of this kind, such as "person/".
 const char *entry_prefix(enum entry_kind kind);
 
-// Returns the prefix of `kind`, followed by `rest`.
+// Returns a registry key: the prefix of `kind`, such as "person/", followed by `rest`.
 struct entry_key entry_key_of(enum entry_kind kind, struct slice rest);
-// Returns the key of a device, an invitation or a member's receipt.
+// Returns the registry key for a numeric ID: that of a device, of an invitation, or of the entry
+// that identifies a member's last commit (its receipt).
 struct entry_key entry_key_of_id(enum entry_kind kind, uint64_t id);
 struct entry_key entry_key_of_moderation(const struct moderation *moderation);
 
 // Returns the kind of a key, and sets `*rest` to the bytes after its prefix.
 enum entry_kind entry_kind_of(struct slice key, struct slice *rest);
 
-// The decoders accept any bytes, and return ERR_CORRUPT or ERR_VERSION if they cannot read them.
-// `rest` is the part of the key after its prefix.
+// Encoders and decoders of registry values. The decoders are safe on arbitrary bytes. They return
+// ERR_CORRUPT for a malformed value, and ERR_VERSION if a newer release wrote it. `rest` is the
+// part of the entry's key after its prefix.
 void registry_root_encode(struct buf *out, const struct registry_root *root);
 WARN_UNUSED enum err registry_root_decode(struct slice value, struct registry_root *out);
 void moderation_encode(struct buf *out, const struct moderation *moderation);

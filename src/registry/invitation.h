@@ -18,11 +18,13 @@ struct invitation {
     unsigned channel_count;
     struct channel_name channels[INVITATION_CHANNELS_MAX];
     char name[PERSON_NAME_BYTES_MAX + 1]; // used if the invited person gives no name; may be empty
-    // Whether `person` is set. An invitation for an existing person adds a credential to that
-    // person. Any other invitation gets its person when it is redeemed.
+    // Whether `person` is set. An invitation can be made for an existing person, to add a token or
+    // device to that person. Otherwise `person` is set only when the invitation is redeemed.
     bool has_person;
     uint8_t person[PERSON_ID_BYTES];
-    uint64_t revocations; // the person's count at creation; a later revocation voids the invitation
+    // The value of the person's `revocations` counter when the invitation was created. If the
+    // person is revoked later, the two differ and the invitation is invalid.
+    uint64_t revocations;
     bool is_redeemed;
     struct sha256 redeemer; // the hash of the credential that redeemed the invitation
 };
@@ -38,8 +40,8 @@ static inline bool invitation_is_open(const struct invitation *invitation, uint6
 }
 
 void invitation_encode(struct buf *out, const struct invitation *invitation);
-// Accepts any bytes. Returns ERR_CORRUPT if they are malformed, and ERR_VERSION if a newer release
-// wrote them.
+// Decodes a stored invitation. `value` may be arbitrary bytes. Returns ERR_CORRUPT if it is
+// malformed, and ERR_VERSION if a newer release wrote it.
 WARN_UNUSED enum err invitation_decode(struct slice value, struct invitation *out);
 
 #endif

@@ -48,8 +48,9 @@ bool person_can_sign_in(const struct person *person)
     return false;
 }
 
-// Returns the index at which a grant for the channel belongs, or PERSON_GRANTS_MAX if there is no
-// room. Revoked grants stay as long as possible, because control records are derived from them.
+// Returns the index in `person->grants` at which to store a grant for the channel, or
+// PERSON_GRANTS_MAX if there is no room. A revoked grant is overwritten only if the array is full,
+// because the record that announces the revocation to other peers is derived from it.
 static unsigned index_for(const struct person *person, const char *channel)
 {
     const struct grant *existing = person_grant(person, slice_of_text(channel));

@@ -16,7 +16,8 @@
 #define PERSON_CREDENTIALS_MAX 32u
 #define PERSON_BYTES_MAX 8192u
 
-// One generation of an annotation channel (core/gossip/control.h).
+// Identifies an annotation channel. `generation` is how often a channel of this name has been
+// deleted, which distinguishes a recreated channel from its predecessors.
 struct channel_name {
     char name[KEYSPACE_NAME_BYTES_MAX + 1];
     uint64_t generation;
@@ -32,7 +33,7 @@ enum credential_kind { CREDENTIAL_TOKEN, CREDENTIAL_DEVICE, CREDENTIAL_KIND_COUN
 struct credential {
     enum credential_kind kind;
     uint64_t id;
-    struct sha256 hash; // of a token's secret, or of a device's public key
+    struct sha256 hash; // SHA-256 of a token's secret, or of a device's public key
     uint64_t created_ms;
     bool is_revoked;
 };
@@ -40,8 +41,10 @@ struct credential {
 struct person {
     uint8_t id[PERSON_ID_BYTES];
     struct signing_secret secret;
-    uint32_t number;      // 1 to CONTROL_NUMBER_MAX; never reused
-    uint64_t revision;    // incremented by every change; the sequence number of control records
+    uint32_t number; // a serial number from 1 to CONTROL_NUMBER_MAX; never reused
+    // Incremented by every change. The access records that are published for this person carry it
+    // as their sequence number.
+    uint64_t revision;
     uint64_t revocations; // how often all of the person's access has been revoked
     uint64_t created_ms;
     char name[PERSON_NAME_BYTES_MAX + 1]; // may be empty
@@ -58,7 +61,8 @@ bool person_name_is_valid(struct slice name);
 // Copies a valid name. Returns false and leaves `out` unchanged if the name is invalid.
 bool person_name_copy(struct slice name, char out[PERSON_NAME_BYTES_MAX + 1]);
 
-// These return a pointer into `person`, or NULL if there is no match.
+// These two functions find a person's grant for a channel, or a credential by ID. They return a
+// pointer into `person`, or NULL if there is no match.
 const struct grant *person_grant(const struct person *person, struct slice channel);
 const struct credential *person_credential(const struct person *person, uint64_t id);
 
@@ -73,13 +77,15 @@ WARN_UNUSED enum err person_set_grant(struct person *person, const struct grant 
 void person_revoke_credential(struct person *person, uint64_t id);
 
 void channel_name_encode(struct buf *out, const struct channel_name *channel);
-// Sets `in->failed` if the name is not that of an annotation channel.
+// Decodes a channel's name and generation (deletion count). Sets `in->failed` if the name is not
+// valid for an annotation channel.
 void channel_name_decode(struct cursor *in, struct channel_name *out);
 
 // The encoding does not contain the id, which is part of the person's key in the registry.
 void person_encode(struct buf *out, const struct person *person);
-// Accepts any bytes. Returns ERR_CORRUPT if they are malformed, and ERR_VERSION if a newer release
-// wrote them. Invariant 1 is left to the caller, because checking it is slow.
+// Decodes a stored person. `value` may be arbitrary bytes. Returns ERR_CORRUPT if it is malformed,
+// and ERR_VERSION if a newer release wrote it. It does not check that `id` matches the person's key
+// (invariant 1), because that check is slow.
 WARN_UNUSED enum err person_decode(const uint8_t id[PERSON_ID_BYTES], struct slice value,
                                    struct person *out);
 

@@ -32,7 +32,8 @@ void publisher_publish(struct publisher *publisher, struct slice channel,
     buf_release(&value);
 }
 
-// Returns whether this member's replicas belong to the given generation of the channel.
+// Returns whether the channel's generation (deletion count) in a registry entry equals the one that
+// this member knows. If the entry is ahead, sets `is_incomplete`, so that publishing is retried.
 static bool is_current(struct publisher *publisher, const struct channel_name *channel)
 {
     uint64_t known = control_generation(host_gossip(publisher->host), slice_of_text(channel->name));

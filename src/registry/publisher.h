@@ -1,5 +1,6 @@
-// Derives control records from registry entries and writes them to this member's control channels
-// (core/gossip/control.h).
+// Publishes the registry's access and moderation decisions to other peers. This module converts
+// registry entries to control records, and writes them to the control channels, which peers
+// replicate (core/gossip/control.h).
 //
 // Publishing is idempotent: a record is written only if the control channel lacks it or has a lower
 // sequence number (rule R20). Any member can therefore publish any entry at any time.
@@ -11,7 +12,7 @@
 
 struct publisher {
     struct host *host;             // borrowed
-    struct signing_secret control; // the control key
+    struct signing_secret control; // the private key that signs the published records
     // Called once with the reply to each write.
     host_reply *on_written;
     void *context;
@@ -19,11 +20,13 @@ struct publisher {
     bool is_incomplete; // a record could not be written yet; the caller resets this flag
 };
 
-// Publishes the records that follow from one entry: the grants, devices and name of a person, a
-// ban, a hide or a channel's deletion. Entries of other kinds are ignored.
+// Publishes the access and moderation records that one registry entry implies. The entry can be a
+// person (with grants, devices and a name), a ban, a hidden note or a channel's deletion. Entries
+// of other kinds are ignored.
 void publisher_publish_entry(struct publisher *publisher, struct slice key, struct slice value);
 
-// Publishes one record in the control channel that is named `channel`.
+// Writes one access or moderation record to the control channel of `channel`, unless that control
+// channel already has the record or a newer one.
 void publisher_publish(struct publisher *publisher, struct slice channel,
                        const struct control_record *record);
 

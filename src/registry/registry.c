@@ -10,8 +10,10 @@
 
 enum {
     RETRY_US = 20 * 1000,
-    JOB_US = 20 * 1000 * 1000,    // a job starts no attempt this long after its submission
-    PUBLISH_US = 2 * 1000 * 1000, // after this long, publishing is left to the repair
+    JOB_US = 20 * 1000 * 1000, // a change or listing is not retried after this time
+    // After this time, a change stops trying to publish its access records and leaves them to the
+    // background task in repair.h.
+    PUBLISH_US = 2 * 1000 * 1000,
     STEPS_PER_RUN = 128,
     RECEIPT_BYTES = 16,
 };
@@ -27,7 +29,7 @@ struct job {
     bool may_have_committed;
 };
 
-// The next step of the first job.
+// The next step of the change or listing at the head of the queue.
 enum phase {
     PHASE_START,
     PHASE_DRAFT,
@@ -47,13 +49,13 @@ struct registry {
     enum phase phase;
     struct draft draft;
     struct draft_item *fetching; // the item whose read is outstanding
-    unsigned listed_count;       // a listing's keys are the first items of the draft
-    uint16_t next_slot;          // with `next_key`, the cursor after those keys
+    unsigned listed_count; // in a listing, how many of the first items in `draft` form the page
+    uint16_t next_slot;    // with `next_key`, the cursor of the listing's next page
     struct entry_key next_key;
-    uint8_t receipt[RECEIPT_BYTES]; // identifies the draft's commit
-    bool is_waiting;                // a request other than the publisher's has no reply yet
-    enum err error;                 // the reply to that request
-    uint64_t resume_us;             // the job pauses until then; 0 if it does not pause
+    uint8_t receipt[RECEIPT_BYTES]; // a random ID that is stored with the current commit
+    bool is_waiting;                // a request to the node is pending, not counting `publisher`'s
+    enum err error;                 // the result of the last request for which `is_waiting` was set
+    uint64_t resume_us; // when the current job retries after a pause; 0 if it is not paused
     uint64_t publish_deadline_us;
     struct publisher publisher;
     bool is_closed;
@@ -87,7 +89,9 @@ void registry_random(void *out, size_t length)
 // --- lookups in the local copy
 
 struct lookup {
-    bool is_over; // set by on_lookup or by look_up, whichever finishes first; the other frees this
+    // Set by on_lookup or look_up, whichever finishes first. The function that finishes second
+    // frees this struct.
+    bool is_over;
     enum err error;
     struct stamp stamp;
     struct buf *value;
@@ -107,7 +111,8 @@ static void on_lookup(void *context, const struct reply *reply)
     buf_append_slice(lookup->value, reply->value);
 }
 
-// Initializes `value`, which the caller must release.
+// Reads one entry from this member's copy of the registry. Always initializes `value`, which the
+// caller must release.
 static enum err look_up(struct registry *registry, struct entry_key key, struct buf *value,
                         struct stamp *stamp)
 {
@@ -164,7 +169,7 @@ enum err registry_revision(struct registry *registry, struct stamp *out)
     return error;
 }
 
-// --- replies of the host
+// --- callbacks for the local node's replies
 
 static bool awaits_reply(const struct registry *registry)
 {
@@ -211,7 +216,8 @@ static void on_listed(void *context, const struct reply *reply)
     end_request(registry, reply->error);
 }
 
-// After a preparation has succeeded, or another member has made it, the job starts over.
+// Handles the reply to a setup step, such as creating the registry keyspace. If the step has
+// succeeded, or another member has already done it, the current job starts over.
 static void on_prepared(void *context, const struct reply *reply)
 {
     bool is_done = reply->error == ERR_OK || reply->error == ERR_EXISTS;
@@ -223,7 +229,9 @@ static void on_committed(void *context, const struct reply *reply)
     end_request(context, reply->error);
 }
 
-// Reports ERR_MISMATCH if the draft's commit was not applied.
+// Finds out whether a commit with an unknown outcome was applied. Each commit stores a random ID
+// (the receipt), and `reply` has the stored one. Reports ERR_MISMATCH if it is not the current
+// commit's.
 static void on_receipt(void *context, const struct reply *reply)
 {
     struct registry *registry = context;
@@ -441,8 +449,9 @@ static void create_control_family(struct registry *registry)
     ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_prepared);
 }
 
-// Continues after a successful run of the change. The keyspace, the root and the control family are
-// created first if they are missing, and each of these steps starts the job over.
+// Commits the writes of a change that has run successfully. Before that, it creates whichever of
+// these is missing: the registry keyspace, the entry with the cluster's secrets (the root), and the
+// keyspace for published access records. Each of these setup steps restarts the job.
 static void conclude(struct registry *registry, const struct entry_key *root_key,
                      bool is_root_stored)
 {
@@ -464,7 +473,7 @@ static void conclude(struct registry *registry, const struct entry_key *root_key
         create_keyspace(registry);
     else if (!has_root)
         create_root(registry, root_key);
-    else if (!is_root_stored) // a restore has written the root
+    else if (!is_root_stored) // the change itself wrote the root entry, as a restore does
         commit(registry, on_prepared);
     else if (cluster_map_optimistic_named(map, slice_of_text(KEYSPACE_CONTROL)) == NULL)
         create_control_family(registry);
@@ -494,8 +503,9 @@ static void run_change(struct registry *registry, const struct job *job)
         conclude(registry, &root_key, is_root_stored);
 }
 
-// A strong read returns from this member only when its copy has the commit. Lookups that follow the
-// job therefore see the change.
+// Waits until this member's copy of the registry has the commit, by sending a linearizable read.
+// Such a read returns only when the local copy is up to date, so later local lookups see the
+// change.
 static void confirm(struct registry *registry)
 {
     struct entry_key key = entry_key_of(ENTRY_REVISION, slice_of(NULL, 0));
@@ -523,7 +533,8 @@ static void publish(struct registry *registry)
 static void end_publishing(struct registry *registry, const struct job *job)
 {
     bool is_incomplete = registry->publisher.is_incomplete;
-    // A listing does not wait: a record can depend on a deletion that is on a later page.
+    // Retry if some access records could not be published yet. A listing does not retry, because a
+    // record may be waiting for a channel deletion that only a later page publishes.
     if (is_incomplete && job->page == NULL && now_us(registry) < registry->publish_deadline_us) {
         registry->phase = PHASE_PUBLISH;
         registry->resume_us = now_us(registry) + RETRY_US;

@@ -4,14 +4,15 @@
 //
 // Guarantees
 //  1. Changes are serializable, take effect at most once, and need a quorum. Lookups read the local
-//     copy, so people can sign in at a member that is cut off.
-//  2. Every job gets exactly one call of its `done` function, from registry_run or registry_close.
-//  3. The control records that follow from a change are published. Normally, they are in this
-//     member's control channels when `done` is called. After a crash, the repair (repair.h)
-//     publishes them.
+//     copy, so people can sign in at a member that is cut off from the others.
+//  2. Every job (a submitted change or listing) gets exactly one call of its `done` function, from
+//     registry_run or registry_close.
+//  3. Every change is published to other peers as access and moderation records (publisher.h).
+//     Normally, this member has written them when `done` is called. After a crash, a background
+//     task (repair.h) publishes them.
 //
-// The first change creates the registry and the control family. A cluster that uses neither people
-// nor moderation has neither keyspace.
+// The first change creates the registry keyspace and the keyspace for the published records. A
+// cluster that uses neither people nor moderation has neither keyspace.
 #ifndef BRUSIO_REGISTRY_REGISTRY_H
 #define BRUSIO_REGISTRY_REGISTRY_H
 
@@ -23,62 +24,74 @@
 
 struct registry;
 
-// Borrows `host`, which must stay valid until it has answered all requests.
+// Creates the registry's in-memory state. `host`, the driver of the local node, is not owned and
+// must stay valid until it has answered all requests.
 struct registry *registry_open(struct host *host, struct clock clock);
-// Fails the unfinished jobs with ERR_UNKNOWN. The memory is freed after the host's last reply.
+// Closes the registry and fails its unfinished changes and listings with ERR_UNKNOWN. The memory is
+// freed once the local node has answered all pending requests.
 void registry_close(struct registry *registry);
 
-// Advances the jobs. Must not be called from within a reply of the host.
+// Advances the queued changes and listings. It must not be called from a reply callback of
+// host_request.
 void registry_run(struct registry *registry);
 // Returns whether registry_run must be called before the event loop sleeps.
 bool registry_wants_run(const struct registry *registry);
-// Returns the time by the clock's now_us at which registry_run must be called, or UINT64_MAX.
+// Returns the monotonic time at which registry_run must be called next, or UINT64_MAX if there is
+// none.
 uint64_t registry_due_us(const struct registry *registry);
 
 // Fills `out` from the operating system's random number generator.
 void registry_random(void *out, size_t length);
 
-// --- lookups in the local copy
+// --- lookups in this member's copy of the registry
 //
-// These return ERR_NOT_FOUND if the entry or the registry does not exist, and ERR_UNAVAILABLE if
-// the copy cannot be read now. That is always the case within a reply of the host.
+// These functions return ERR_NOT_FOUND if the entry or the registry does not exist. They return
+// ERR_UNAVAILABLE if the copy cannot be read now, which is always the case within a reply callback
+// of host_request.
 
 WARN_UNUSED enum err registry_root(struct registry *registry, struct registry_root *out);
 WARN_UNUSED enum err registry_person(struct registry *registry, const uint8_t id[PERSON_ID_BYTES],
                                      struct person *out);
-// Returns a version that differs after every change.
+// Sets `*out` to the registry's version, which differs after every change.
 WARN_UNUSED enum err registry_revision(struct registry *registry, struct stamp *out);
 
-// --- jobs, which run one at a time in the order of their submission
+// --- jobs: changes and listings, which run one at a time in the order of their submission
 
-// `detail` describes an error and is borrowed for the call. In addition to the errors of the
-// change, `error` can be ERR_ROAMING, ERR_NOT_YET, ERR_BUSY, or an error of a strong request.
+// Called when a registry change or listing has finished. `detail` describes an error and is valid
+// only during the call. In addition to the errors of the change, `error` can be ERR_ROAMING (this
+// node is not a member), ERR_NOT_YET (the cluster version is too old), ERR_BUSY, or an error of a
+// request to a strong keyspace.
 typedef void registry_done(void *context, enum err error, const struct errmsg *detail);
 
 // Returns whether REGISTRY_JOBS_MAX jobs are waiting.
 bool registry_is_full(const struct registry *registry);
 
-// Runs a change (changes.h) and commits it. `argument` is borrowed until `done` is called. Returns
-// ERR_BUSY, and never calls `done`, if the registry is full.
+// Queues a change to the registry (changes.h), which is later run and committed. `argument` must
+// stay valid until `done` is called. Returns ERR_BUSY, and never calls `done`, if the queue is
+// full.
 WARN_UNUSED enum err registry_submit(struct registry *registry, registry_change *change,
                                      void *argument, registry_done *done, void *context);
 
-// Submits change_redeem, after generating the author key that a new person would get.
+// Queues the redemption of an invitation (change_redeem). First generates the signing key that is
+// used if the redemption creates a new person.
 WARN_UNUSED enum err registry_redeem(struct registry *registry, struct redemption *redemption,
                                      registry_done *done, void *context);
 
-// One page of a listing. A zeroed page with `kind` set requests the first page, and each job
-// replaces it with the next one. A page can be empty although it is not the last.
+// One page of a listing of registry entries. To request the first page, zero the struct and set
+// `kind`. Each call of registry_list then replaces the contents with the next page. A page can be
+// empty although it is not the last.
 struct registry_page {
     enum entry_kind kind; // ENTRY_UNKNOWN lists entries of all kinds
-    uint16_t slot;        // the cursor; SLOTS after the last page
+    uint16_t slot;        // with `after`, the listing's cursor; SLOTS after the last page
     struct entry_key after;
-    // The keys and values, as alternating counted slices. The caller must release this buffer.
+    // The page's keys and values, as alternating length-prefixed strings. The caller must release
+    // this buffer.
     struct buf entries;
-    bool is_unpublished; // some control records of these entries could not be published yet
+    bool is_unpublished; // publishing these entries to other peers (publisher.h) is incomplete
 };
 
-// Like registry_submit, but reads the next page. Also publishes the page's control records.
+// Queues a read of the next page of a listing, and otherwise behaves like registry_submit. Also
+// publishes any access and moderation records of the page's entries that are missing (publisher.h).
 WARN_UNUSED enum err registry_list(struct registry *registry, struct registry_page *page,
                                    registry_done *done, void *context);
 

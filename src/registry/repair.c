@@ -8,26 +8,28 @@
 #include <stdlib.h>
 
 enum {
-    STEP_US = 20 * 1000,       // between the steps of a pass
-    LOOK_US = 2 * 1000 * 1000, // between checks for changed input
+    STEP_US = 20 * 1000,       // pause between the steps of a running scan
+    LOOK_US = 2 * 1000 * 1000, // interval between checks whether a new scan is needed
     KEYS_PER_STEP = 128,
 };
 
-// The pass over the registry.
+// The state of the scan that lists all registry entries and publishes their missing access and
+// moderation records.
 struct listing {
     bool is_running;
-    bool is_waiting;       // for a page
-    bool is_complete;      // the current or last pass has published everything that it has seen
-    struct stamp revision; // of the registry when that pass began
+    bool is_waiting;       // the request for the next page is pending
+    bool is_complete;      // the current or last scan has published all entries that it has read
+    struct stamp revision; // the registry's version when the current or last scan began
     struct registry_page page;
 };
 
-// The pass over the notes of the channels that have a control channel, in the order of their names.
+// The state of the scan that publishes the display names of note authors. It visits the shared or
+// moderated channels in name order.
 struct naming {
     bool is_running;
-    uint64_t input; // the checksum of the channels when the current or last pass began
+    uint64_t input; // input_of(), a checksum of all channels, when the last scan began
     char channel[KEYSPACE_NAME_BYTES_MAX + 1];
-    uint16_t slot; // with `after`, the cursor in that channel
+    uint16_t slot; // with `after`, the scan's cursor within `channel`
     struct buf after;
 };
 
@@ -37,14 +39,14 @@ struct repair {
     struct clock clock;
     repair_name_reader *read_name;
     uint64_t due_us;
-    uint64_t look_us; // the earliest time at which a pass may start
+    uint64_t look_us; // the earliest time at which the next scan may start
     struct listing listing;
     struct naming naming;
     struct publisher publisher;
     bool is_closed;
 };
 
-// --- the registry
+// --- scanning the registry for unpublished entries
 
 static void on_page(void *context, enum err error, const struct errmsg *detail)
 {
@@ -77,7 +79,7 @@ static void continue_listing(struct repair *repair)
             registry_list(repair->registry, &listing->page, on_page, listing) == ERR_OK;
 }
 
-// --- display names
+// --- publishing the display names of authors
 
 static void free_if_closed(struct repair *repair)
 {
@@ -95,7 +97,8 @@ static void on_published(void *context, const struct reply *reply)
     free_if_closed(repair);
 }
 
-// Returns a number that changes when a note or a name changes, or a control channel appears.
+// Returns a checksum that shows whether display names must be published again. It changes when a
+// note or a display name changes, or when a channel becomes shared or moderated.
 static uint64_t input_of(const struct gossip *gossip, uint32_t family)
 {
     uint64_t sum = 0;
@@ -110,7 +113,8 @@ static uint64_t input_of(const struct gossip *gossip, uint32_t family)
     return sum;
 }
 
-// Moves the pass to the next control channel, or ends it after the last one.
+// Moves the scan for authors' names to the next shared or moderated channel, or ends the scan after
+// the last one.
 static void next_channel(struct naming *naming, const struct gossip *gossip)
 {
     const char *next = NULL;

@@ -1,10 +1,13 @@
-// Publishes in the background the control records that no change has published.
+// A background task that publishes missing access and name records (control records) to the
+// channels' peers. It runs on the primary of the keyspace that holds these records, and has two
+// passes. A pass runs only after its input has changed.
 //
-// The repair runs on the primary of the control family, and has two passes. The first lists the
-// registry, and covers a member that crashed between a commit and its publication. The second
-// covers authors who are not in the registry, such as the cluster's owner: guests do not replicate
-// the cluster-wide display names, so the name of each author of a shared channel is copied to that
-// channel's control channel. A pass runs only after its input has changed.
+// The first pass lists the registry. It publishes the changes of a member that crashed after a
+// commit but before publishing.
+//
+// The second pass copies the display name of each author in a shared channel to that channel's
+// control records. Guests do not replicate the cluster-wide display names, so they could not
+// otherwise name authors who are not in the registry, such as the cluster's owner.
 #ifndef BRUSIO_REGISTRY_REPAIR_H
 #define BRUSIO_REGISTRY_REPAIR_H
 
@@ -21,12 +24,15 @@ struct repair;
 // Borrows `registry` and `host`. `read_name` may be NULL.
 struct repair *repair_open(struct registry *registry, struct host *host, struct clock clock,
                            repair_name_reader *read_name);
-// Call this after registry_close. The memory is freed after the host's last reply.
+// Stops the background task. Call it after registry_close. The memory is freed once the local node
+// has answered all pending writes.
 void repair_close(struct repair *repair);
 
-// Does a bounded amount of work if it is due. Must not be called from within a reply of the host.
+// Does a bounded amount of work if any is due. It must not be called from a reply callback of
+// host_request.
 void repair_run(struct repair *repair);
-// Returns the time by the clock's now_us at which repair_run must be called, or UINT64_MAX.
+// Returns the monotonic time at which repair_run must be called next, or UINT64_MAX if there is
+// none.
 uint64_t repair_due_us(const struct repair *repair);
 
 #endif

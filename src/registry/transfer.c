@@ -2,7 +2,8 @@
 
 #include "core/gossip/control.h"
 
-// Sets the channel's generation to 0. Returns false if that generation has been deleted.
+// Resets the channel's generation (deletion count) to 0 for a backup. Returns false if the channel
+// has been deleted since the entry was written.
 static bool reset_generation(const struct gossip *gossip, struct channel_name *channel)
 {
     bool exists = channel->generation >= control_generation(gossip, slice_of_text(channel->name));
@@ -61,7 +62,8 @@ enum err transfer_append(struct buf *batch, const struct gossip *gossip, struct 
 
 // --- restoring
 
-// Checks a person's entry, and raises `*highest` to the person's number.
+// Returns whether a person's entry from a backup is valid. Raises `*highest` to the person's serial
+// number.
 static bool check_person(struct slice rest, struct slice value, uint64_t *highest)
 {
     struct person person;
@@ -94,8 +96,9 @@ static bool check_entry(enum entry_kind kind, struct slice rest, struct slice va
     }
 }
 
-// The count of people is derived from their numbers, so that it also covers the people who were
-// added while the backup was being read.
+// Raises the stored count of people to `highest`, the highest restored serial number. The count is
+// not taken from the backup, because it could then miss people who were added while the backup was
+// being read.
 static void raise_count(struct draft *draft, uint64_t highest)
 {
     struct entry_key key = entry_key_of(ENTRY_COUNT, slice_of(NULL, 0));

@@ -1,8 +1,10 @@
-// Converts registry entries for a backup, and restores them.
+// Converts the entries of the registry (people, devices and moderation decisions) for a backup, and
+// restores them.
 //
-// A restored cluster has new space ids, so it needs no record of deleted channels. A backup
-// therefore omits everything that refers to a deleted channel, and sets all generations to 0. It
-// also omits invitations, because a restore would make the used ones valid again.
+// Channels get new IDs in a restored cluster, so that cluster needs no record of deleted channels.
+// A backup therefore omits everything that refers to a deleted channel, and resets each channel's
+// generation (deletion count) to 0. It also omits invitations, because a restore would make the
+// used ones valid again.
 #ifndef BRUSIO_REGISTRY_TRANSFER_H
 #define BRUSIO_REGISTRY_TRANSFER_H
 
@@ -11,15 +13,16 @@
 
 #define TRANSFER_ENTRIES_MAX 64u
 
-// Appends an entry to a batch, as two counted slices. Appends nothing if backups omit the entry.
-// `gossip` supplies the current generations. Returns ERR_CORRUPT or ERR_VERSION.
+// Appends a registry entry to a backup's batch, as a length-prefixed key and value. Appends nothing
+// if backups omit the entry. `gossip` is used to find out which channels have been deleted. Returns
+// ERR_CORRUPT or ERR_VERSION if the entry cannot be decoded.
 WARN_UNUSED enum err transfer_append(struct buf *batch, const struct gossip *gossip,
                                      struct slice key, struct slice value);
 
-// Stores a batch, which is the `struct slice` argument. Entries that already exist with the same
-// value are skipped. Returns ERR_INVALID if the batch is malformed or has more than
-// TRANSFER_ENTRIES_MAX entries, and ERR_EXISTS if an entry exists with another value. The batch
-// that contains the root must be restored first.
+// Restores a batch of registry entries from a backup. The argument is the batch, a `struct slice`.
+// Entries that already exist with the same value are skipped. Returns ERR_INVALID if the batch is
+// malformed or has more than TRANSFER_ENTRIES_MAX entries, and ERR_EXISTS if an entry exists with
+// another value. The batch with the cluster's secrets (the root entry) must be restored first.
 registry_change change_restore;
 
 #endif

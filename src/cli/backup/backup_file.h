@@ -32,7 +32,8 @@ enum backup_block {
 };
 
 #define BACKUP_BLOCK_BYTES ((size_t)1 << 20)
-// The 'C' block is the largest. It holds the registry, with about 200 bytes per person.
+// The size limit of a block. The block with the cluster's settings is the largest, because it
+// includes about 200 bytes for each registered person.
 #define BACKUP_BLOCK_BYTES_MAX ((size_t)64 << 20)
 
 struct backup_file {

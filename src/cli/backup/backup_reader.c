@@ -65,7 +65,8 @@ static enum err add_to_digest(void *context, size_t item, const struct snapshot_
     struct backup_reader *reader = context;
     (void)left;
     (void)detail;
-    // An older brusio that backs up a newer cluster hashes each chunk like a string.
+    // An older brusio (backup format 1) does not know collections, and hashed each chunk of a
+    // collection like a string value. Do the same here, so that the digests match.
     if (reader->format < 2 && entry->type != VALUE_STRING)
         digest_add(&reader->contents.items[item].digest, snapshot_entry_hash(entry));
     else

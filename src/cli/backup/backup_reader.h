@@ -13,7 +13,7 @@ struct backup_reader {
     unsigned format;            // the version of the file format
     json_t *cluster;            // owned; cluster-wide settings; NULL in backup format 1
     struct contents contents;   // the keyspaces and channels, with their digests
-    bool has_unsupported_types; // some key's value has a type of a later release
+    bool has_unsupported_types; // a value has a type that only a later release supports
 };
 
 // Opens and verifies the backup at `path`, or on standard input if `path` is "-". Call

@@ -43,7 +43,7 @@ struct contents {
     struct content *items; // owned; each keyspace comes before its channels
     size_t count;
     struct convergence convergence;
-    // Set by contents_walk:
+    // The next two fields are set by contents_walk.
     bool one_moment; // the strong keyspaces were read at a single point in time (cut.h)
     bool converged;  // false if a member may have newer writes to an optimistic keyspace
 };

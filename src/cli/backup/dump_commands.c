@@ -37,8 +37,9 @@ struct dump {
     struct buf text; // the current entry, encoded in the output format
     struct element_decoder decoder;
     uint64_t done; // keys exported or deleted
-    // Owned; its member names are the keys of the collections that exceed one page. They are
-    // exported last, one at a time, so that other keys do not separate their rows.
+    // The keys of the collections that need more than one page, as the member names of an owned
+    // JSON object. These collections are exported last, one at a time, so that the rows of each
+    // stay together.
     json_t *large;
 };
 
@@ -168,7 +169,8 @@ static const char *name_of(struct slice key)
     return key.length > 0 ? (const char *)key.bytes : "";
 }
 
-// Exports a key of any type and length. Unless `is_alone`, a key of several pages is postponed.
+// Exports a key of any type and length, page by page. Unless `is_alone` is set, a key that needs
+// several pages is only recorded in `dump->large`, to be exported later.
 static enum err export_pages(struct dump *dump, struct client *client, struct slice key,
                              bool is_alone, struct errmsg *detail)
 {
@@ -275,8 +277,9 @@ static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
     return ERR_OK;
 }
 
-// A snapshot shows one version of a large collection even while it is written. A token that may not
-// take snapshots reads the collection in pages instead.
+// Exports the collections that need several pages. It reads them from a snapshot, so that
+// concurrent writes do not affect them. If no snapshot can be taken, for example because the token
+// lacks permission, it reads them page by page.
 static enum err export_large(struct dump *dump, struct errmsg *detail)
 {
     const char *keyspace = session_keyspace(dump->session);

@@ -39,7 +39,8 @@ struct import {
     bool is_snapshot;      // the input is an RDB file
     int64_t only_database; // the database in a Redis URL, or -1
     struct import_databases databases;
-    // An expired entry for the file's first collection, empty key or long key; see check_keyspace.
+    // An already expired entry for the file's first collection, empty key or long key. Writing it
+    // tests whether the keyspace supports such keys, without storing anything (check_keyspace).
     struct buf probe;
 
     struct key_reader reader; // reinitialized for each pass
@@ -144,7 +145,7 @@ static enum err note_key(void *context, struct key_reader *reader,
                          const struct snapshot_entry *entry)
 {
     struct import *import = context;
-    if (import->is_snapshot) { // a snapshot has no repeated keys
+    if (import->is_snapshot) { // an RDB file has no repeated keys
         import->databases.is_wanted[entry->keyspace] =
             import->only_database < 0 || import->only_database == entry->keyspace;
         return ERR_OK;
@@ -184,12 +185,14 @@ static enum err write_batch(void *context, struct client *client, const struct w
     enum err error = batch_write(client, keyspace, job, &written, detail);
     if (error == ERR_OK)
         import->written += written;
-    // The first pass has checked everything else.
+    // The first pass over the file has validated everything except duplicates within a collection,
+    // so a duplicate must be why the server rejected the data.
     if (error == ERR_INVALID && import->probe.length > 0)
         return errmsg_set(detail, error,
                           "the server refused a collection in which a member, a field or a "
                           "pending entry occurs twice; remove the repetition");
-    // The node may not have the cluster map with a keyspace that was created for a database yet.
+    // The import may just have created this keyspace for a Redis database, and the node may not
+    // know it yet. Retry on ERR_NOT_FOUND in that case.
     bool may_be_new = strcmp(keyspace, session_keyspace(import->session)) != 0;
     return error == ERR_NOT_FOUND && may_be_new ? ERR_RETRY : error;
 }
@@ -223,7 +226,8 @@ static enum err check_absent(void *context, struct client *client, const struct 
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
-// Returns false if the worker pool has failed.
+// Passes an entry to the worker pool for writing, or only counts it in a dry run. Returns false if
+// the worker pool has failed.
 static bool submit(struct import *import, const struct snapshot_entry *entry)
 {
     bool ends_key = snapshot_entry_chunk(entry).is_last;
@@ -287,7 +291,7 @@ static enum err write_file(struct import *import, struct errmsg *detail)
     batch_end(&import->batch); // worker_pool_finish reports a failure
 
     struct errmsg problem = {""};
-    uint64_t line = 0; // the line whose write failed, or the database of a batch
+    uint64_t line = 0; // the failed job's line number, or its Redis database number
     enum err write_error = worker_pool_finish(import->pool, &line, &problem);
     progress_end(&import->progress);
     if (write_error != ERR_OK) {

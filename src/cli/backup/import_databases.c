@@ -17,7 +17,8 @@ static const struct keyspace_entry *find_selectable(const struct keyspace_list *
     return NULL;
 }
 
-// Creates the keyspace as the first write of a Redis client would.
+// Creates a keyspace for a Redis database, with the settings that the server would choose if a
+// Redis client wrote to that database.
 static enum err create(struct client *client, const struct keyspace_list *list, const char *name,
                        struct errmsg *detail)
 {

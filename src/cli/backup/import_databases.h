@@ -9,13 +9,14 @@
 #include "cli/keyfile/rdb_file.h"
 #include "cli/session/session.h"
 
-// A zeroed struct has no databases.
+// Maps Redis database numbers to keyspaces. A zeroed struct has no databases.
 struct import_databases {
     bool is_wanted[RDB_DATABASES_MAX];  // set by the caller for each database that has keys
     char *keyspaces[RDB_DATABASES_MAX]; // owned; NULL for a database that is not imported
 };
 
-// Sets `keyspaces`. Creates those that do not exist, unless this is a dry run.
+// Chooses the keyspace for each wanted Redis database, and stores its name in
+// `databases->keyspaces`. Creates the keyspaces that do not exist, unless this is a dry run.
 WARN_UNUSED enum err import_databases_prepare(struct import_databases *databases,
                                               struct session *session, struct errmsg *detail);
 void import_databases_release(struct import_databases *databases);

@@ -10,12 +10,13 @@ enum { INVITATION_LINK_SECRET_BYTES = 32, INVITATION_LINK_ADDRESSES_BYTES_MAX = 
 struct invitation_link {
     uint8_t secret[INVITATION_LINK_SECRET_BYTES];
     struct signing_key authority; // the public key of the cluster's certificate authority
-    char addresses[INVITATION_LINK_ADDRESSES_BYTES_MAX + 1]; // guest ports, separated by commas
+    char addresses[INVITATION_LINK_ADDRESSES_BYTES_MAX + 1]; // host:port list, comma-separated
 };
 
-// Accepts any text. Ignores unknown fields, and what mail and chat programs add to a link: line
-// breaks, spaces, enclosing quotes or angle brackets, a final period, and "&amp;" for "&". Returns
-// ERR_INVALID with a message that never contains the secret.
+// Parses an invitation link from arbitrary text. Ignores unknown fields, and what mail and chat
+// programs add to a link: line breaks, spaces, enclosing quotes or angle brackets, a final period,
+// and "&amp;" for "&". For an invalid link, returns ERR_INVALID with a message that never contains
+// the secret.
 WARN_UNUSED enum err invitation_link_parse(struct slice text, struct invitation_link *out,
                                            struct errmsg *detail);
 

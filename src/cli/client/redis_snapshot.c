@@ -19,7 +19,7 @@ enum {
 struct download {
     CURL *curl; // provides the TCP or TLS connection, and no protocol
     struct errmsg *detail;
-    // The parts of the URL, owned; NULL if absent.
+    // The next five fields are the parts of the Redis URL. They are owned, and NULL if absent.
     char *host;
     char *port;
     char *user;
@@ -177,14 +177,16 @@ static enum err authenticate(struct download *download)
         return ERR_OK;
     const char *const words[] = {"AUTH", has_user ? download->user : password, password};
     enum err error = call(download, words, has_user ? 3 : 2);
-    // The reply is not shown, because some errors quote the command's arguments.
+    // Do not show the server's error, because it may quote the command's arguments, which include
+    // the password.
     if (error == ERR_OK && download->line.bytes[0] != '+')
         return fail(download, ERR_INVALID, "the server rejected the user name or password");
     return error;
 }
 
-// The first two REPLCONF options spare the server a file and a replication buffer. Without the
-// third, Valkey uses an older format, and fails if a hash field has a TTL. All may be refused.
+// Requests a snapshot with SYNC, after three REPLCONF options that the server may refuse. With the
+// first two, the server needs neither a file nor a replication buffer. Without the third, Valkey
+// uses an older format, and fails if a hash field has a TTL.
 static enum err request_snapshot(struct download *download)
 {
     char reason[ERRMSG_BYTES_MAX];
@@ -235,7 +237,8 @@ static enum err copy_counted(struct download *download, FILE *file, uint64_t lef
     }
 }
 
-// The server sends nothing after the end mark until the replica acknowledges the snapshot.
+// Copies the snapshot to `file` until the received bytes end with `mark`. Checking only the end is
+// enough, because the server sends nothing after the mark until the snapshot is acknowledged.
 static enum err copy_until(struct download *download, FILE *file, struct slice mark)
 {
     struct buf *received = &download->received;

@@ -35,8 +35,8 @@ struct signed_family {
     // Sets `*state` to the application's data other than signed items, or to NULL if there is none.
     // The caller owns `*state`.
     enum err (*save_state)(struct client *client, json_t **state, struct errmsg *detail);
-    // Restores the part of `state` that holds the authors' keys, but only if `is_new_cluster`. It
-    // runs before any signed item is written.
+    // Restores the part of the saved application `state` that holds the authors' signing keys, but
+    // only if `is_new_cluster`. It runs before any signed item, such as an annotation, is written.
     enum err (*restore_authors)(struct client *client, const json_t *state, bool is_new_cluster,
                                 json_t *omissions, struct errmsg *detail);
     // Applies the saved `state`, but only if `is_new_cluster`. Then lists in `omissions`

@@ -86,8 +86,9 @@ static void add_header(struct curl_slist **headers, const char *name, const char
 static struct curl_slist *make_headers(const struct target *target, const struct request *request)
 {
     struct curl_slist *headers = NULL;
-    // An empty Expect header stops libcurl from waiting for "100 Continue" before a large body.
-    // An upload does wait, so that a refused one is not sent.
+    // An empty Expect header stops libcurl from waiting for "100 Continue" before it sends a large
+    // body. A file upload keeps that wait, so that the file is not sent if the server refuses the
+    // request.
     if (request->upload == NULL)
         add_header(&headers, "Expect:", "");
     if (target->token[0] != '\0')

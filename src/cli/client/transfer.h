@@ -22,7 +22,7 @@ struct transfer {
     // be NULL.
     bool (*keep_waiting)(void *context);
     void *context;
-    // Set when a transfer fails:
+    // The next two fields are set when a transfer fails.
     const char *reason; // libcurl's error text; a static string
     bool timed_out;
 };

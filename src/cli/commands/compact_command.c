@@ -72,7 +72,8 @@ static enum err compact_node(struct session *session, const struct node_list *li
     const char *asked = session->client.target.endpoints[session->client.current];
     char endpoint[ENDPOINT_BYTES_MAX];
     struct client client;
-    // The node that sent the list may be reachable only through the address that the user gave.
+    // In a single-node cluster, keep the address that the user gave. The node may not be reachable
+    // at the address that it advertises.
     if (list->count == 1 && entry->id == list->answered_by)
         snprintf(endpoint, sizeof endpoint, "%s", asked);
     else

@@ -5,7 +5,8 @@
 #include "cli/commands/json_result.h"
 #include "json/members.h"
 
-// Prints the members that an item has, separated by tabs.
+// Prints one item of a collection as tab-separated columns: whichever of ID, member, score, field
+// and value the item has.
 static void print_columns(const json_t *item)
 {
     static const char *const columns[][2] = {{"id", "id_base64"},
@@ -34,7 +35,8 @@ static void print_line(const json_t *item)
     putchar('\n');
 }
 
-// With --json, this leaves the object and its array "items" open.
+// Prints the heading of a collection. With --json, it opens the JSON object and its array "items",
+// and the caller must close both.
 static void print_heading(const struct output *output, struct slice key, json_t *page)
 {
     if (output->json) {

@@ -22,7 +22,7 @@ struct listing {
     struct session *session;
     struct kv_range range;
     bool is_table;
-    json_t *deferred;              // the entries that are printed at the end
+    json_t *deferred;              // the listing's entries that are printed at the end
     uint64_t left;                 // how many more entries the limit allows
     bool is_first;                 // no key has been printed yet
     bool has_more;                 // entries exist beyond the limit
@@ -31,7 +31,7 @@ struct listing {
 
 // --- rows
 
-// An entry of a listing is a key or a common prefix.
+// Returns whether an entry of a listing is a common prefix (with --delimiter) and not a key.
 static bool is_prefix(const json_t *entry)
 {
     return json_object_get(entry, "etag") == NULL;
@@ -99,7 +99,8 @@ static void end_json(const struct listing *listing, bool is_complete)
            listing->has_more ? "true" : "false");
 }
 
-// A value can be longer than the text that output_printable accepts.
+// Prints a tab and the entry's escaped value. It does not use output_printable, because a value can
+// exceed that function's length limit.
 static void print_value(const json_t *entry)
 {
     struct buf value;
@@ -128,7 +129,8 @@ static void print_lines(const json_t *entries)
 
 // --- the table
 
-// The size that a listing reports for a collection is not that of its items, so it is left out.
+// Adds the table cells for a key's type and size. A collection gets no size, because the size that
+// the server lists for it does not include its items.
 static void add_type_and_size(struct grid *grid, const json_t *entry)
 {
     const char *type = json_string_value(json_object_get(entry, "type"));
@@ -160,7 +162,8 @@ static void add_value(struct grid *grid, const json_t *entry)
     buf_release(&value);
 }
 
-// Keeps the table's memory independent of the sizes of the values.
+// Truncates the entry's value for display, so that the table's memory use does not depend on the
+// sizes of the values.
 static void shorten_value(json_t *entry)
 {
     struct buf value;

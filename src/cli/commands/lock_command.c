@@ -29,11 +29,11 @@
 enum {
     TTL_S_DEFAULT = 15,
     RETRY_MS = 200,
-    OUTAGE_MS_MAX = 30000, // a waiter gives up if the cluster is unavailable for this long
+    OUTAGE_MS_MAX = 30000, // stop waiting for the lock after an outage this long
     REQUEST_MS_MAX = 10000,
-    GRACE_MS_MAX = 10000,  // between SIGTERM and SIGKILL
-    MARGIN_MS_MAX = 3000,  // between SIGKILL and the expiry of the key
-    TAKEN_GRACE_MS = 1000, // replaces GRACE_MS_MAX if the lock is already lost
+    GRACE_MS_MAX = 10000,  // longest time between SIGTERM and SIGKILL
+    MARGIN_MS_MAX = 3000,  // longest time between SIGKILL and the lock's expiry
+    TAKEN_GRACE_MS = 1000, // time between SIGTERM and SIGKILL if the lock is already lost
     OWNER_BYTES = 64,
     FENCE_BYTES = 24,
 };

@@ -1,7 +1,8 @@
 #include "cli/keyfile/chunker.h"
 
-// Members arrive in no useful order, so each may change a different page. These limits keep the
-// changes of one chunk well within a transaction's size.
+// Limits on one chunk of an imported collection. The server writes a chunk in one transaction. The
+// elements are unsorted, so each may change a different B+tree page, and these limits keep that
+// transaction well below its size limit.
 enum { CHUNK_ITEMS = 1024, CHUNK_BYTES = 256 << 10 };
 
 void chunker_init(struct chunker *chunker, uint64_t series, chunker_visit *visit, void *context)

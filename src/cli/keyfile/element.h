@@ -1,4 +1,5 @@
-// One item of a collection as key files show it: a few named parts, with numbers and ids as text.
+// An element is one item of a collection in the form that exported files use: a few named parts,
+// such as a field and its value, with numbers and IDs as text.
 //
 // Chunks (model/chunk.h) hold the same items in the layout of the store. element_decoder.h and
 // element_encoder.h convert between the two.
@@ -30,12 +31,13 @@ struct element {
 
 struct element_form {
     enum value_type type;
-    const char *names[ELEMENT_PARTS_MAX + 1]; // of the parts; ends with NULL
+    const char *names[ELEMENT_PARTS_MAX + 1]; // the parts' names, followed by NULL
 };
 
 extern const struct element_form element_forms[ELEMENT_KINDS];
 
-// The `part` of a stream's chunk items, whose layout core/tree/stream.h describes.
+// The kinds of items in a stream's chunks, as stored in `chunk_item.part`. core/tree/stream.h
+// describes their layout.
 enum stream_part { PART_ENTRIES, PART_GROUPS, PART_CONSUMERS, PART_PENDING, PART_CONSUMER_PENDING };
 
 #endif

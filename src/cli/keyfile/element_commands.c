@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "base/utc_time.h"
 
-// In a template, "$k" is the key, "$0" to "$4" are the element's parts, and "$*" stands for all
-// words in part 1.
+// The Redis command that adds each kind of element to a collection. "$k" stands for the key, "$0"
+// to "$4" for the element's parts, and "$*" for all words in part 1.
 static const char *const templates[ELEMENT_KINDS] = {
     [ELEMENT_LIST_VALUE] = "RPUSH $k $0",
     [ELEMENT_SET_MEMBER] = "SADD $k $0",
@@ -111,8 +111,9 @@ static bool matches(const char *template, struct slice command, struct slice *ke
     return cursor_finish(&in) == ERR_OK;
 }
 
-// Returns true if the command concerns the current collection. DEL opens a collection with the type
-// VALUE_STRING, and the next command determines its type.
+// Returns true if a Redis command on `key` adds to the collection that is being imported. A
+// collection starts with DEL, which does not show the type. The type is VALUE_STRING until the next
+// command determines it.
 static bool continues(struct element_encoder *encoder, struct slice key, enum value_type type)
 {
     struct snapshot_entry *entry = &encoder->chunker.entry;

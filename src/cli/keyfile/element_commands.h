@@ -12,7 +12,8 @@
 // Appends a command in RESP.
 void element_commands_append(struct buf *out, struct slice command);
 
-// Appends the commands for `entry`, which the decoder has opened, in RESP.
+// Appends, in RESP, the Redis commands that recreate one chunk of a collection. The caller must
+// have passed `entry` to element_decoder_open.
 void element_commands_write(struct buf *out, const struct snapshot_entry *entry,
                             struct element_decoder *decoder);
 

@@ -82,7 +82,7 @@ static void convert_group(struct conversion *item)
     uint64_t entries_read = cursor_varint(&item->value);
     set_number(item, 2, entries_read - 1);
     if (entries_read == 0)
-        item->out->parts[2] = slice_of_text("-1"); // unknown
+        item->out->parts[2] = slice_of_text("-1"); // Redis uses -1 for an unknown count
 }
 
 static void set_group(struct conversion *item)
@@ -122,7 +122,8 @@ static void convert_state(struct conversion *item)
     set_number(item, 2, cursor_varint(&item->value));
 }
 
-// Returns false if the item is not an element of its own.
+// Converts one stored item of a stream to an element to export. Returns false for items that yield
+// no element here: the stream's metadata, and the per-consumer index of pending entries.
 static bool convert_stream_item(struct conversion *item, uint8_t part)
 {
     static void (*const converters[])(struct conversion *) = {[PART_ENTRIES] = convert_entry,

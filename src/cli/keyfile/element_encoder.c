@@ -47,7 +47,7 @@ static enum err too_large(struct element_encoder *encoder)
                       VALUE_BYTES_MAX >> 20);
 }
 
-// Adds the item that has been built to the chunk, and clears it.
+// Adds the item in `item_key` and `item_value` to the current chunk, and clears both buffers.
 static void emit(struct element_encoder *encoder, uint8_t part)
 {
     const struct chunk_item item = {part, buf_slice(&encoder->item_key),
@@ -93,8 +93,9 @@ static void append_id(struct buf *out, struct element_id id, void (*append)(stru
     append(out, id.sequence);
 }
 
-// Looks up the consumer of a group, or a group if `group` is 0. If `is_new`, it is added instead.
-// Returns its number, which is never 0.
+// Returns the number that identifies a stream's consumer `name` within `group`. If `group` is 0,
+// `name` is a consumer group instead. If `is_new` is set, assigns a new number. The result is never
+// 0.
 static uint64_t number_of(struct element_encoder *encoder, uint64_t group, struct slice name,
                           bool is_new)
 {
@@ -175,7 +176,8 @@ static void set_state(struct element_encoder *encoder, const struct slice *parts
     encoder->stream.entries_added = parse_number(encoder, parts[2]);
 }
 
-// The state is optional, so the entries raise the last id and the count if necessary.
+// Adds the stream's metadata. The imported file may omit it, so the last ID and the count of added
+// entries are raised to match the imported entries if necessary.
 static void add_metadata(struct element_encoder *encoder)
 {
     const struct element_stream *stream = &encoder->stream;

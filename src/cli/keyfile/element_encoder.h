@@ -16,7 +16,7 @@ struct element_id {
 };
 
 struct element_stream {
-    struct element_id top_id; // of the last entry
+    struct element_id top_id; // the ID of the last entry so far
     uint64_t length;
     struct element_id last_id;
     struct element_id max_deleted_id;
@@ -28,15 +28,16 @@ struct element_encoder {
     bool is_open;           // a collection has begun and is not finished
     struct chunker chunker; // the caller may set `chunker.entry.expiry_ms` at any time
     struct errmsg *problem; // borrowed
-    enum err error;         // the first error; it is sticky
-    struct buf key;         // of the collection
+    enum err error;         // the first error, which later errors do not replace
+    struct buf key;         // the key of the current collection
     struct buf item_key;
     struct buf item_value;
     struct element_stream stream;
     json_t *numbers; // owned; the number of each group and consumer, by its name
 };
 
-// The first three arguments are those of chunker_init. Borrows `problem`.
+// Initializes the encoder. `series`, `visit` and `context` are passed to chunker_init. Error
+// messages go to `problem`, which must outlive the encoder.
 void element_encoder_init(struct element_encoder *encoder, uint64_t series, chunker_visit *visit,
                           void *context, struct errmsg *problem);
 void element_encoder_release(struct element_encoder *encoder);
@@ -45,8 +46,9 @@ void element_encoder_release(struct element_encoder *encoder);
 // bytes.
 void element_encoder_begin(struct element_encoder *encoder, struct slice key, enum value_type type);
 
-// The next two functions return ERR_INVALID or ERR_TOO_LARGE with the problem set, or the visitor's
-// error. The element must suit the collection's type.
+// These two functions add an element, which must suit the collection's type, and end the
+// collection. They return ERR_INVALID or ERR_TOO_LARGE with a message in `problem`, or the error of
+// the `visit` callback.
 WARN_UNUSED enum err element_encoder_add(struct element_encoder *encoder,
                                          const struct element *element);
 WARN_UNUSED enum err element_encoder_finish(struct element_encoder *encoder);

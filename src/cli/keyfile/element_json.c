@@ -6,8 +6,8 @@
 
 #define BASE64_SUFFIX "_base64"
 
-// Escapes can make a text six times as long. A larger element is therefore written in Base64, so
-// that its row stays within the limits of `import`.
+// JSON escapes can make a text six times as long. An element larger than TEXT_BYTES_MAX is
+// therefore written in Base64, so that its row stays within the limits of `import`.
 enum { TEXT_BYTES_MAX = 1 << 20, NAME_BYTES_MAX = 64 };
 
 static bool is_entry_fields(enum element_kind kind, size_t part)

@@ -11,7 +11,8 @@
 // Appends the array of the elements in the decoder's current chunk.
 void element_json_write(struct buf *out, struct element_decoder *decoder);
 
-// Passes the elements of an array to an open encoder, and returns its errors. Accepts any bytes.
+// Parses `text`, a JSON array of a collection's elements, and adds them to the collection that
+// `encoder` has begun. It is safe on arbitrary bytes. Returns any error of the encoder.
 WARN_UNUSED enum err element_json_read(struct slice text, struct element_encoder *encoder);
 
 #endif

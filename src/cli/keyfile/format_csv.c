@@ -17,7 +17,7 @@
 
 struct table {
     struct key_reader *reader;
-    // A CSV reader that stays on the header row.
+    // A CSV reader that stays on the header row, so that the column names remain available.
     struct csv header;
     char numbered_names[CSV_CELLS_MAX][sizeof "column 256"]; // for columns without a name
     struct key_field fields[CSV_CELLS_MAX];
@@ -274,7 +274,8 @@ static void append_base64_cell(struct buf *out, struct slice bytes)
     buf_release(&text);
 }
 
-// The empty key is marked as Base64, which distinguishes it from a blank cell.
+// Returns whether a key can be written as text. The empty key is written as Base64 instead, so that
+// an import can distinguish it from a blank cell.
 static bool is_plain_key(struct slice key)
 {
     return key.length > 0 && is_text(key);

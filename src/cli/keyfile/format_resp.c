@@ -213,7 +213,7 @@ static struct slice word_at(const struct parser *parser, size_t index)
 struct form {
     const char *command;
     size_t count;
-    const char *option; // the fourth word, or NULL
+    const char *option; // the required fourth word, such as "ex", or NULL
     size_t value;
     size_t time; // the position of the expiry argument, or 0 if there is none
     enum key_role time_role;

@@ -3,8 +3,8 @@
 // Jansson cannot do this: it builds a whole document in memory and does not keep the text of a
 // number, so 1.10 or a 20-digit identifier would change.
 //
-// Promise: any bytes are safe to read, in linear time. Only well-formed values are returned, but
-// UTF-8 is not validated.
+// The reader is safe on any bytes and takes linear time. It returns only well-formed values, but
+// does not validate UTF-8.
 #ifndef BRUSIO_CLI_KEYFILE_JSON_TOKENS_H
 #define BRUSIO_CLI_KEYFILE_JSON_TOKENS_H
 

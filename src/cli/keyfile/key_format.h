@@ -1,7 +1,7 @@
 // The interface of a key file format. Each format is implemented in one file, format_*.c.
 //
-// Promise: `read` is safe for any bytes, takes linear time, and keeps one row in memory. It reads
-// the output of `write` back exactly and without warnings.
+// Every format's `read` is safe on any bytes, takes linear time, and keeps one row in memory. It
+// reads the output of `write` back exactly and without warnings.
 #ifndef BRUSIO_CLI_KEYFILE_KEY_FORMAT_H
 #define BRUSIO_CLI_KEYFILE_KEY_FORMAT_H
 
@@ -20,7 +20,8 @@ struct key_format {
     enum err (*read)(struct key_reader *reader);
 
     void (*write)(struct buf *out, const struct snapshot_entry *entry);
-    // Writes one chunk of a collection. The decoder has opened `entry`.
+    // Writes one chunk of a collection. The caller must have passed `entry` to
+    // element_decoder_open.
     void (*write_chunk)(struct buf *out, const struct snapshot_entry *entry,
                         struct element_decoder *decoder);
 };

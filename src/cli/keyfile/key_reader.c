@@ -135,7 +135,7 @@ static enum err decode(struct key_reader *reader, const struct key_field *field,
     return ERR_OK;
 }
 
-// Returns VALUE_STRING unless `name` is the type of a collection.
+// Returns the collection type that is called `name`, or VALUE_STRING if there is none.
 static enum value_type collection_type(struct slice name)
 {
     for (enum value_type type = VALUE_LIST; type < VALUE_TYPE_COUNT; type++)
@@ -154,7 +154,8 @@ static bool take_suffix(struct slice *text, const char *suffix)
     return found;
 }
 
-// A table describes a collection in its column "encoding", as "TYPE[ base64][ more]".
+// Parses the "encoding" cell of a CSV or TSV row that holds a collection. The cell has the form
+// "TYPE[ base64][ more]".
 static bool parse_collection_encoding(struct row *row, struct slice text)
 {
     row->has_more = take_suffix(&text, " more");
@@ -187,7 +188,8 @@ static enum err take_key(struct key_reader *reader, struct row *row, struct slic
                           "the row has no \"key\" that is a string or a number");
     enum err error =
         decode(reader, field, row->is_base64 || row->origin == KEY_ORIGIN_ETCD, &reader->key, out);
-    // An empty key is usually a blank cell, so it is accepted only as `export` writes it.
+    // An empty key is usually a cell that was left blank by mistake. Accept it only in the explicit
+    // forms that `export` writes, such as Base64.
     bool is_deliberate = field->type == KEY_FIELD_BYTES ||
                          (field->type == KEY_FIELD_TEXT && field->role == KEY_ROLE_KEY_BASE64) ||
                          (row->is_base64 && row->origin == KEY_ORIGIN_BRUSIO);
@@ -299,7 +301,8 @@ static enum err take_expiry(struct key_reader *reader, struct row *row, uint64_t
 
 // --- collections
 
-// A JSON object describes a collection with the members "type", "items" and "more".
+// Determines whether a JSON row holds a collection. Such a row has the members "type", "items" and
+// optionally "more".
 static enum err take_type(struct key_reader *reader, struct row *row)
 {
     if (row->fields[KEY_ROLE_VALUE] != NULL || row->fields[KEY_ROLE_VALUE_BASE64] != NULL ||
@@ -337,7 +340,8 @@ static enum err take_items(struct key_reader *reader, struct row *row, struct sl
                       "the items are not UTF-8; save the file as UTF-8");
 }
 
-// The value of `entry` is a JSON array of elements.
+// Adds a row's elements to the collection that is being imported, and ends the collection unless
+// `has_more` is set. The value of `entry` is a JSON array of the elements.
 static enum err add_items(struct key_reader *reader, const struct snapshot_entry *entry,
                           bool has_more)
 {
@@ -375,7 +379,8 @@ static enum err sort_fields(struct key_reader *reader, const struct key_field *f
 
 static enum err add_string(struct key_reader *reader, const struct snapshot_entry *entry)
 {
-    // A long key is stored with its value, after a length of up to three bytes.
+    // The server stores a long key inside its value, with a length prefix of up to three bytes.
+    // Together they must fit within the size limit of a value.
     if (key_is_valid(entry->key) || 3 + entry->key.length + entry->value.length <= VALUE_BYTES_MAX)
         return visit_entry(reader, entry);
     return errmsg_set(&reader->problem, ERR_TOO_LARGE,

@@ -1,10 +1,11 @@
-// Turns the rows of a key file into entries. This is the part that all formats share.
+// Turns the rows of an imported file into key-value entries. This is the part that all formats
+// share.
 //
 // A format only splits its input into rows of named fields. This module decides what each field
 // means, decodes it and checks the limits.
 //
-// Promise: no non-empty field is dropped silently. It becomes part of an entry, is named in a
-// warning (key_report.h), or stops the reading with an error.
+// No non-empty field is dropped silently. It becomes part of an entry, is named in a warning
+// (key_report.h), or stops the reading with an error.
 #ifndef BRUSIO_CLI_KEYFILE_KEY_READER_H
 #define BRUSIO_CLI_KEYFILE_KEY_READER_H
 
@@ -24,7 +25,8 @@ enum key_role {
     KEY_ROLE_EXPIRES_MS, // Unix time in milliseconds
     KEY_ROLE_TTL_S,
     KEY_ROLE_TTL_MS,
-    // The next three describe a collection, and are used only in a row that has no value.
+    // The next three fields of a row describe a collection. They are used only if the row has no
+    // value.
     KEY_ROLE_TYPE,
     KEY_ROLE_ITEMS,
     KEY_ROLE_MORE, // the next row continues the collection

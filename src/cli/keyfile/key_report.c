@@ -46,7 +46,8 @@ static void add_named(struct key_report *report, struct key_warning warning, str
 
 void key_report_key(struct key_report *report, enum key_warning_kind kind, struct slice key)
 {
-    // A `field_hash` of 0 is reserved for the warning that counts the keys that are not named.
+    // Use a nonzero `field_hash`. The value 0 identifies the summary warning, which counts further
+    // keys without naming them.
     struct key_warning warning = {.kind = kind, .names_key = true, .field_hash = 1};
     if (report->field_count < KEY_REPORT_FIELDS_MAX)
         add_named(report, warning, key);

@@ -1,8 +1,8 @@
 // The warnings of an import: every row or field that was skipped, or read in a way that the user
 // may not expect.
 //
-// Promise: a report has a bounded size. Repeated warnings of the same kind about the same field are
-// merged into one, which records their count and the first line number.
+// A report has a bounded size. Repeated warnings of the same kind about the same field are merged
+// into one, which records their count and the first line number.
 #ifndef BRUSIO_CLI_KEYFILE_KEY_REPORT_H
 #define BRUSIO_CLI_KEYFILE_KEY_REPORT_H
 
@@ -56,7 +56,7 @@ struct key_warning {
     enum key_warning_kind kind;
     // The field's name as valid UTF-8, possibly truncated; "" for a warning about a whole row.
     char field[KEY_WARNING_FIELD_BYTES];
-    bool names_key; // `field` is a key
+    bool names_key; // `field` holds a key instead of a field's name
     uint64_t field_hash;
     uint64_t count;
     uint64_t first_line; // 0 if unknown

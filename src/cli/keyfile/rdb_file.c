@@ -30,7 +30,7 @@ struct parser {
 
     struct buf key;
     struct rdb_value value;
-    struct chunker chunker; // its entry describes the current key
+    struct chunker chunker; // splits the current key's collection into chunks
 };
 
 // Returns the version in a header such as "REDIS0011" or "VALKEY080", or 0 for any other bytes.
@@ -125,7 +125,7 @@ static void read_key(struct parser *parser)
 
 static void set_expiry(struct parser *parser, uint64_t time_ms)
 {
-    // An `expiry_ms` of 0 means that the key never expires.
+    // An `expiry_ms` of 0 means that the key never expires, so store a time of 0 or less as 1 ms.
     parser->chunker.entry.expiry_ms = (int64_t)time_ms <= 0             ? 1
                                       : time_ms > REQUEST_EXPIRY_MS_MAX ? REQUEST_EXPIRY_MS_MAX
                                                                         : time_ms;

@@ -1,8 +1,9 @@
 // Reads an RDB file, the snapshot of a Redis 6 to 8 or Valkey server, as a series of entries.
 //
-// The `keyspace` of an entry is its database number, and a collection becomes consecutive entries
-// whose values are chunks (model/chunk.h). Every key is visited or counted in a warning. If a
-// collection has an oversized element, its first chunks may be visited, but its last one is not.
+// The `keyspace` of an entry is its Redis database number. A collection becomes consecutive
+// entries, each with a chunk of its elements as the value (model/chunk.h). Every key is passed to
+// the reader's visitor or counted in a warning. If a collection has an oversized element, the
+// visitor may get its first chunks, but never its last one.
 //
 // The reader is safe on any bytes, and its memory does not grow with the size of the file.
 #ifndef BRUSIO_CLI_KEYFILE_RDB_FILE_H

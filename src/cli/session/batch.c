@@ -98,7 +98,8 @@ enum err batch_delete(struct client *client, const char *keyspace, struct slice 
     uint64_t written;
     if (key_is_valid(key))
         return kv_delete(client, keyspace, key, NULL, detail);
-    // Writing a list without elements deletes the key.
+    // This key cannot be part of a URL. Delete it through the batch route instead, where writing an
+    // empty list deletes a key.
     buf_init(&chunk, CHUNK_BYTES_MAX);
     buf_init(&body, BATCH_BYTES_MAX);
     chunk_append_header(&chunk, &(struct chunk_header){.is_last = true});

@@ -1,9 +1,9 @@
-// Groups entries into jobs for the worker pool (worker_pool.h), so that one request writes many
-// keys.
+// Groups key-value entries into jobs for the worker pool (worker_pool.h), so that one request
+// writes many keys.
 //
-// Promise: every entry has been submitted when batch_end returns. A large value gets a job of its
-// own. Jobs run in no particular order, so the caller must not add a key twice. The chunks of a
-// collection are the exception: each is written after the previous one.
+// Every entry has been submitted when batch_end returns. A large value gets a job of its own. Jobs
+// run in no particular order, so the caller must not add a key twice. The exception is a collection
+// that is split into chunks: each chunk is written after the previous one.
 #ifndef BRUSIO_CLI_SESSION_BATCH_H
 #define BRUSIO_CLI_SESSION_BATCH_H
 

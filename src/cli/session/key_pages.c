@@ -6,7 +6,7 @@
 
 enum { PAGE_KEYS = 1000 };
 
-// Clears `*more` if the iteration must stop.
+// Calls `visit` for each key in one page of a listing. Clears `*more` if the iteration must stop.
 static enum err visit_page(const json_t *keys, key_pages_visit *visit, void *context, bool *more,
                            struct errmsg *detail)
 {

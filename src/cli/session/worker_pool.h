@@ -34,7 +34,8 @@ WARN_UNUSED enum err worker_pool_start(const struct session *session, worker_tas
 // and drops the job, if an earlier job has failed.
 bool worker_pool_submit(struct worker_pool *pool, struct worker_job *job);
 
-// Waits until all queued jobs that hold any bytes have finished, or until a job has failed.
+// Waits until all submitted jobs have finished, or until a job has failed. It does not wait for
+// jobs whose key and value are both empty.
 void worker_pool_wait(struct worker_pool *pool);
 
 // Queues a job for `key`. `pool` points to a struct worker_pool; it is declared as `void *` so that

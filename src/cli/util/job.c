@@ -217,7 +217,7 @@ enum err job_start(struct job *job, char *const *arguments, struct job_deadline 
         close(sockets[0]);
     } else {
         forward_signals(job->socket);
-        if (interrupt_seen()) // the signal arrived before it could be forwarded
+        if (interrupt_seen()) // a signal arrived before forwarding was set up
             send(job->socket, &stop_request, sizeof stop_request, MSG_NOSIGNAL);
         interrupt_clear();
     }

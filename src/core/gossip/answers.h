@@ -24,7 +24,8 @@ void answers_own(struct gossip *gossip, struct effects *effects, uint64_t handle
 // the name followed by a NUL, because an empty value would remove the setting.
 #define SETTING_PENDING_NAME "pending-name"
 
-// Reads a setting. `*value` is not empty, and is borrowed as the result of overlay_get is.
+// Reads a node-local setting, and returns false if it is not set. `*value` is never empty. It
+// points into the store, and stays valid as long as a result of overlay_get does.
 bool answers_find_setting(struct gossip *gossip, struct slice key, struct slice *value);
 void answers_remove_setting(struct gossip *gossip, struct effects *effects, struct slice key);
 

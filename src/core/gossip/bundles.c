@@ -9,11 +9,14 @@
 #include <stdlib.h>
 
 enum {
-    // An importer buffers the bytes between two checkpoints. Smaller bundles have no checkpoint, so
-    // they are imported entirely or not at all, and releases without checkpoints can read them.
+    // Distance between checkpoints, the checksums within a bundle (a file of operations). An
+    // importer buffers the bytes between two checkpoints. Smaller bundles have no checkpoint, so
+    // they are imported entirely or not at all, and releases that do not know checkpoints can read
+    // them.
     CHECKPOINT_BYTES = BUNDLE_BYTES_MAX,
     EXPORT_PIECE_BYTES = 128 << 10,
-    // A transfer that has waited this long for its next request gives way to a new transfer.
+    // A bundle import or export whose client has sent no request for this long can be dropped to
+    // make room for a new one.
     ABANDONED_US = 120 * 1000 * 1000,
 };
 
@@ -22,12 +25,12 @@ struct carried {
     struct list link;
     struct replica *replica; // not owned; the transfer fails when the replica's removal begins
     bool imports;
-    struct bundle_piece piece; // of the latest request
-    uint64_t handle;           // of the latest request
+    struct bundle_piece piece; // the transfer ID, offset and flags of the client's latest request
+    uint64_t handle;           // identifies the client's latest request, for the reply
     bool is_paused;            // the latest request has been answered
     uint64_t paused_us;
     struct buf bytes; // the part of the bundle that is in memory
-    uint64_t start;   // the offset of `bytes` in the bundle; the other offsets count likewise
+    uint64_t start;   // offset of `bytes` from the bundle's start, like `done` and `checked`
     uint64_t done;    // end of the bytes that were sent (export) or applied (import)
     uint64_t checked; // end of the last checkpoint (export) or of the checker's input (import)
     struct bundle_export export;
@@ -108,7 +111,8 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
         header.since = friend->known; // shallow copy; the replica still owns the memory
     enum err error =
         bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
-    // Earlier releases cannot read seals.
+    // Authenticate the bundle with a MAC (a seal, bundle.h) only if the cluster version supports
+    // it, because earlier releases cannot read such bundles.
     const struct cluster_map *map = replica->primary.map;
     if (replica->space.setting.is_signed && map != NULL && cluster_map_speaks(map, LEVEL_PEOPLE))
         carried->export.writer.seal_key = gossip->config.seal_key;
@@ -191,8 +195,8 @@ static void close_import(struct gossip *gossip, struct effects *effects, struct 
     end(gossip, carried);
 }
 
-// Returns whether a transfer must wait, either for its next request or because too many writes are
-// waiting to become durable.
+// Returns whether a bundle import or export must wait, either for the client's next request or
+// because too many writes are waiting to become durable.
 static bool waits(const struct gossip *gossip, const struct carried *carried)
 {
     bool applies = carried->imports && carried->done < carried->import.intact_bytes;
@@ -203,7 +207,8 @@ static enum err finish_check(struct gossip *gossip, struct effects *effects,
                              struct carried *carried)
 {
     enum err error = bundle_import_checked(&carried->import);
-    // An untrusted import judges the operations by the primary's signed list of stable dots.
+    // An import by a non-admin client is checked against the primary's signed list of confirmed
+    // operations. The bundle contains that list, so load it before any operation is applied.
     if (error == ERR_OK && carried->import.is_untrusted)
         take_stability(gossip, effects, carried->replica, &carried->import);
     return error;
@@ -296,7 +301,8 @@ static enum err begin(struct gossip *gossip, struct replica *replica, const stru
     if (!carried->imports)
         return begin_export(gossip, replica, request, carried);
     bundle_import_init(&carried->import, &replica->space);
-    // In an unsigned keyspace, a client that may import may also delete any key.
+    // Only signed keyspaces check an untrusted import. In an unsigned keyspace, a client that may
+    // import may also delete any key, so the checks would protect nothing.
     carried->import.is_untrusted = request->is_untrusted && replica->space.setting.is_signed;
     carried->import.checker.seal_key = gossip->config.seal_key;
     return ERR_OK;
@@ -310,8 +316,8 @@ static bool continues(const struct carried *carried, const struct replica *repli
            request->piece.offset == (carried->imports ? end_offset(carried) : carried->done);
 }
 
-// Finds or starts the transfer that the request belongs to, and passes it the request's bytes.
-// `out` can be set even after an error.
+// Finds or starts the bundle import or export that the request belongs to, and passes it the
+// request's bytes. `*out` can be set to the transfer even after an error.
 static enum err take_request(struct gossip *gossip, struct replica *replica,
                              const struct request *request, struct carried **out)
 {
@@ -328,7 +334,8 @@ static enum err take_request(struct gossip *gossip, struct replica *replica,
     if (error != ERR_OK || request->kind != REQUEST_IMPORT)
         return error;
     buf_append_slice(&(*out)->bytes, request->value);
-    // The buffer overflows only if the bundle lacks a checkpoint that it must have.
+    // The buffer holds the bytes between two checkpoints (checksums in the bundle file). It
+    // overflows only if a required checkpoint is missing, which means that the bundle is corrupt.
     return (*out)->bytes.overflown ? ERR_CORRUPT : ERR_OK;
 }
 

@@ -7,7 +7,9 @@ struct replica *control_find(const struct gossip *gossip, struct slice channel)
                : replica_find_named(gossip, gossip->control_family, channel);
 }
 
-// `context` is the best record so far, which also names the kind and the subject.
+// Callback for each concurrent version of a record, which keeps the version with the highest
+// sequence number. `context` is the best record so far, and also supplies the kind and subject for
+// decoding.
 static bool keep_highest(void *context, const struct space_version *version)
 {
     struct control_record *best = context;

@@ -19,39 +19,48 @@
 #include "core/gossip/control_record.h"
 #include "core/gossip/replica.h"
 
-// No annotation channel has this name, because their names cannot contain a slash.
+// The name of the control channel that counts how often each channel has been deleted. It cannot
+// collide with an annotation channel's name, because those names cannot contain a slash.
 #define CONTROL_CATALOG "all/channels"
 
-// Returns the control channel of an annotation channel, or NULL if this peer has none. The pointer
-// is borrowed until the next step. The functions below accept NULL as an empty control channel.
+// Returns the control channel of an annotation channel, which holds its access and moderation
+// records, or NULL if this peer has none. The pointer is valid until the next event is processed.
+// The functions below treat NULL as an empty control channel.
 struct replica *control_find(const struct gossip *gossip, struct slice channel);
 
-// Reads the current record on a subject. Returns false if there is none.
+// Reads the current access or moderation record of the given kind for `subject`, such as an author
+// or a device. Returns false if there is none.
 bool control_read(struct replica *control, enum control_kind kind, struct slice subject,
                   struct control_record *out);
 
-// Returns whether a ban, hide or device record on the subject exists and is active.
+// Returns whether an active ban, hide or device record exists for `subject`, which is an author, a
+// note's key or a device ID, respectively.
 bool control_is_active(struct replica *control, enum control_kind kind, struct slice subject);
 
 struct control_access {
-    enum channel_role role; // CHANNEL_ROLE_NONE if the subject is unknown, revoked or banned
-    uint32_t number;        // the person's number; 0 if the subject is unknown
+    enum channel_role role; // CHANNEL_ROLE_NONE for an unknown, revoked or banned person or device
+    uint32_t number;        // the person's serial number in the cluster; 0 if the person is unknown
     uint8_t author[CONTROL_AUTHOR_BYTES];
 };
 
-// Return the access that a person or one of their devices has to the channel.
+// These two functions return the access that a person, or one of a person's devices, has to a
+// channel.
 struct control_access control_access_of_author(struct replica *control,
                                                const uint8_t author[CONTROL_AUTHOR_BYTES]);
 struct control_access control_access_of_device(struct replica *control, uint64_t device);
 
-// Returns whether readers must not see the note with this key, because the note is hidden or its
-// author is banned. A note that is not stable is also hidden if its author's grant was revoked.
+// Returns whether readers must not see the note with this key, because a moderator has hidden the
+// note or banned its author. A note is also hidden if its author's access was revoked and the note
+// is not stable, that is, not confirmed by the keyspace's primary.
 bool control_hides(struct replica *control, struct slice key, bool is_stable);
 
-// Returns the generation of an annotation channel as far as this peer knows it.
+// Returns the generation of an annotation channel: how often the channel has been deleted, as far
+// as this peer knows.
 uint64_t control_generation(const struct gossip *gossip, struct slice channel);
 
-// Returns the space id of one generation of a channel. Generation 0 has the id of space_id_of.
+// Returns the ID under which a channel is stored and replicated. `generation` is how often the
+// channel has been deleted, so a recreated channel gets a new ID. For generation 0, the result
+// equals that of space_id_of.
 uint64_t control_space_id(struct cluster_id cluster, uint32_t keyspace, struct slice channel,
                           uint64_t generation);
 

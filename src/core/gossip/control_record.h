@@ -1,8 +1,10 @@
-// The records of control channels (control.h) and their encoding.
+// The access and moderation records that are stored in control channels (control.h), and their
+// encoding. A record's subject is the author, device, note or channel that the record is about.
+// Field sizes are in bytes.
 //
-//     key    fingerprint of the control key (16 bytes), kind (1), subject
+//     key    fingerprint of the control key (16), kind (1), subject
 //     value  format (1), sequence (varint), active (1), role (1), number (varint), author (16),
-//            name (counted)
+//            name (length-prefixed)
 //
 // Invariants of a decoded record
 //  1. The sequence number is at least 1.
@@ -31,15 +33,22 @@ enum channel_role {
     CHANNEL_ROLE_COUNT
 };
 
-// The comments name each kind's subject and the fields that the kind uses.
+// The kinds of access and moderation records. The comment on each kind names its subject (what the
+// record is about) and the fields of struct control_record that it uses.
 enum control_kind {
     CONTROL_NONE,
-    CONTROL_GRANT,    // an author; `number`, and `role`, which is none after a revocation
-    CONTROL_DEVICE,   // a device id, big-endian; `author`, and `active` until it is revoked
-    CONTROL_BAN,      // an author; `active`
-    CONTROL_HIDE,     // a note's key; `active`
-    CONTROL_NAME,     // an author; `name`, which is empty if the author has none
-    CONTROL_DELETION, // a channel name; `sequence` counts the channel's deletions
+    // Subject: an author. Uses `number` and `role`, which is none if revoked.
+    CONTROL_GRANT,
+    // Subject: a big-endian device ID. Uses `author` and `active` (not revoked).
+    CONTROL_DEVICE,
+    // Subject: an author. Uses `active`.
+    CONTROL_BAN,
+    // Subject: a note's key. Uses `active`.
+    CONTROL_HIDE,
+    // Subject: an author. Uses `name`, which is empty if the author has none.
+    CONTROL_NAME,
+    // Subject: a channel name. `sequence` counts the channel's deletions.
+    CONTROL_DELETION,
 };
 
 struct control_record {
@@ -49,7 +58,7 @@ struct control_record {
     uint64_t sequence; // of two records with one kind and subject, the higher number wins
     bool active;
     enum channel_role role;
-    uint32_t number; // the person's number, at most CONTROL_NUMBER_MAX
+    uint32_t number; // the person's serial number in the cluster, at most CONTROL_NUMBER_MAX
     uint8_t author[CONTROL_AUTHOR_BYTES];
     char name[CONTROL_NAME_BYTES_MAX + 1];
 };
@@ -59,7 +68,7 @@ const char *channel_role_name(enum channel_role role);
 // Accepts "read", "write" and "moderate". Returns ERR_INVALID for any other name.
 WARN_UNUSED enum err channel_role_parse(struct slice name, enum channel_role *out);
 
-// Returns a record whose other fields are zero. `subject` is copied.
+// Returns a record with the given kind and a copy of `subject`. All other fields are zero.
 struct control_record control_record_of(enum control_kind kind, struct slice subject);
 
 // Like control_record_of, for the kind CONTROL_DEVICE.
@@ -70,7 +79,8 @@ static inline struct slice control_record_subject(const struct control_record *r
     return slice_of(record->subject, record->subject_bytes);
 }
 
-// Appends the key of a record in a control channel that `owner` signs.
+// Appends the key under which a record is stored in a control channel. `owner` is the public key
+// that signs all records of that channel.
 void control_key_encode(struct buf *out, const struct signing_key *owner, enum control_kind kind,
                         struct slice subject);
 // Returns the kind that a key names, or CONTROL_NONE if the key is malformed.
@@ -79,8 +89,8 @@ enum control_kind control_key_kind(struct slice key);
 struct slice control_key_subject(struct slice key);
 
 void control_record_encode(struct buf *out, const struct control_record *record);
-// Accepts any bytes. Returns ERR_INVALID if they break an invariant, and ERR_VERSION if a newer
-// release wrote them.
+// Decodes a record's value, which may be arbitrary bytes. Returns ERR_INVALID if the value is
+// malformed or breaks an invariant listed above, and ERR_VERSION if a newer release wrote it.
 WARN_UNUSED enum err control_record_decode(enum control_kind kind, struct slice subject,
                                            struct slice value, struct control_record *out);
 

@@ -3,8 +3,9 @@
 #include "core/gossip/pace.h"
 
 enum {
-    // A replica becomes idle after this many sessions without a difference. Until then it helps to
-    // deliver its last change to the peers that the rumors missed.
+    // A replica becomes idle, and starts to skip anti-entropy sessions, after this many sessions
+    // have found no difference. Until then, its sessions deliver its last change to peers that
+    // missed the change's announcement (rumor).
     EQUAL_SESSIONS_MIN = 6,
     BACKOFF_FACTOR = 4,
     HELLO_ONE_IN = 8,
@@ -46,8 +47,9 @@ static uint32_t intervals_between_sessions(const struct replica *replica)
     return intervals;
 }
 
-// Prefers members, because they store every replica. Unreachable members are probed too, so that
-// the end of a partition is noticed.
+// Chooses the peer for the next probe, which is a cheap check for changes. Prefers cluster members,
+// because they store every replica. Unreachable members are probed too, so that the end of a
+// partition is noticed.
 static struct peer *choose_for_probe(struct gossip *gossip, const struct replica *replica)
 {
     struct peer *chosen = NULL;
@@ -67,7 +69,9 @@ static struct peer *choose_for_probe(struct gossip *gossip, const struct replica
 
 static void probe(struct gossip *gossip, struct effects *effects, const struct replica *replica)
 {
-    // The replica's timer fires after at least three quarters of the interval.
+    // Send at most one probe (a cheap check for changes) per anti-entropy interval. The calling
+    // timer has jitter and can fire after three quarters of the interval, so that is the minimum
+    // pause.
     uint64_t pause_us = replica->setting.anti_entropy_ms * 1000 / 4 * 3;
     struct peer *peer =
         gossip->now_us >= gossip->probed_us + pause_us ? choose_for_probe(gossip, replica) : NULL;
@@ -100,10 +104,12 @@ void idle_on_session(struct gossip *gossip, const struct session *session)
     if (session->verdict == SESSION_EQUAL) {
         replica->idle.equal_sessions += session->opener;
     } else if (session->verdict != SESSION_APPLIED || session->out_verdict != SESSION_APPLIED) {
-        // The peer may still lack this replica's last change, so the next probe offers it again.
+        // The session failed, so the peer may still lack this replica's last change. Mark the
+        // change as not offered, so that the next probe (idle.h) opens another session.
         if (peer != NULL && replica->idle.change > 0 && peer->offered >= replica->idle.change)
             peer->offered = replica->idle.change - 1;
-        // A peer that never answered is no reason to keep contacting the others.
+        // Return to the normal session interval only if the peer answered. An unreachable peer must
+        // not keep this replica from becoming idle.
         if (session->known_seen)
             end_backoff(replica);
     }
@@ -111,7 +117,8 @@ void idle_on_session(struct gossip *gossip, const struct session *session)
 
 bool idle_skips_hello(struct gossip *gossip, const struct peer *peer)
 {
-    // Hello messages also carry the clock readings that settle a disagreement between clocks.
+    // Never skip the first hello (peer discovery) message to a peer. Also skip none while the local
+    // clock disagrees with other peers, because these messages carry the clock readings.
     if (!peer->greeted || clocks_compare(&gossip->clocks, gossip->now_us).ahead_ms != 0)
         return false;
     for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next)

@@ -19,20 +19,25 @@
 
 #define IDLE_INTERVALS_MAX 256u
 
-// Returns whether the replica takes part in the back-off and in probes (guarantee 4).
+// Returns whether the replica may skip anti-entropy sessions while it is idle. A replica whose
+// configured interval is longer than the default never does (guarantee 4 above).
 bool idle_applies_to(const struct replica *replica);
 
-// Called once per anti-entropy interval. Returns whether the replica skips this session, and then
-// sends a probe if one is due.
+// Returns whether the replica skips the anti-entropy session that is due, because the replica is
+// idle. In that case, sends a probe (a cheap check for changes on a peer) if one is due. Call it
+// once per anti-entropy interval.
 bool idle_skips_session(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
-// Records the outcome of a session that has ended or was dropped.
+// Updates a replica's idle state with the outcome of an anti-entropy session that has ended or was
+// dropped.
 void idle_on_session(struct gossip *gossip, const struct session *session);
 
-// Returns whether the periodic hello message to `peer` is skipped.
+// Returns whether to skip the periodic hello (peer discovery) message to `peer`. Most of these
+// messages are skipped while all replicas are idle.
 bool idle_skips_hello(struct gossip *gossip, const struct peer *peer);
 
-// Returns the number of the replica's latest change. Numbers increase across all replicas.
+// Returns the sequence number of the replica's latest change. One counter numbers the changes of
+// all replicas on this node, so a higher number means a more recent change.
 uint64_t idle_last_change(struct gossip *gossip, struct replica *replica);
 
 #endif

@@ -4,8 +4,8 @@
 
 #include "core/gossip/session.h"
 
-// Sending begins when the other peer's version vector has arrived, and resumes after an audit (full
-// repair).
+// Starts sending the operations that the other peer lacks. Call it when that peer's version vector
+// has arrived, and again after an audit (full repair).
 void session_send_begin(struct session *session);
 
 void session_send_resume(struct session *session);

@@ -179,7 +179,8 @@ void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint
         if (replica->leaving || !idle_applies_to(replica) || replica->idle.change <= offered ||
             !peer_keeps(peer, replica->space.id))
             continue;
-        // If the session table is full, a new change number leaves the replica to the next probe.
+        // If the session table is full, mark the replica as changed again, so that the next probe
+        // (idle.h) retries the session.
         if (sessions_open(gossip, effects, replica, to, false) == ERR_BUSY)
             replica->idle.change = ++gossip->changes;
     }

@@ -11,8 +11,9 @@ bool sessions_exchange(struct gossip *gossip, struct effects *effects, uint64_t 
 
 void sessions_tick(struct gossip *gossip, struct effects *effects, struct replica *replica);
 
-// Handles a probe or its answer (idle.h). Opens a session with `peer` for each replica that has
-// changed since the previous probe.
+// Opens an anti-entropy session with `peer` for each replica that has changed since the previous
+// probe of that peer. A probe is a cheap check for changes (idle.h). Call this function when a
+// probe or its answer arrives.
 void sessions_offer_changes(struct gossip *gossip, struct effects *effects, uint64_t peer);
 
 // Like sessions_exchange. Returns ERR_NOT_FOUND for an unknown peer, ERR_UNAVAILABLE if there is no

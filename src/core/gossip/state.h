@@ -9,9 +9,10 @@
 #include "core/gossip/session.h"
 
 #define GOSSIP_SESSIONS_MAX 64u
-// The limit on channels, not counting control channels (control.h).
+// The limit on channels, not counting those that hold access and moderation records (control.h).
 #define GOSSIP_CHANNELS_MAX 1024u
-// Room for all channels, their control channels, and the keyspaces that have no channels.
+// The limit on local replicas. It leaves room for all channels, the control channel of each
+// (control.h), and the keyspaces that have no channels.
 #define GOSSIP_REPLICAS_MAX PEER_SPACES_MAX
 #define GOSSIP_REPLIES_MAX 65536u
 #define GOSSIP_CARRIED_MAX 4u // running bundle imports and exports
@@ -34,7 +35,7 @@ struct gossip_config {
     // Bytes of a bundle to import or export per event. It must not exceed the batch size of an
     // anti-entropy session. 0 means GOSSIP_STEP_BYTES.
     size_t step_bytes;
-    const struct sha256 *seal_key; // seals bundles (bundle.h); borrowed; may be NULL
+    const struct sha256 *seal_key; // key for the MAC of exported bundles; not owned; may be NULL
 };
 
 struct gossip_counts {
@@ -61,7 +62,7 @@ struct gossip {
     struct table replicas_by_id;
     struct table replicas_by_name;
     uint32_t replica_count;
-    uint32_t control_family; // the id of KEYSPACE_CONTROL; 0 before its first replica
+    uint32_t control_family; // ID of the keyspace KEYSPACE_CONTROL; 0 until this node replicates it
     bool has_new_deletions;  // a channel deletion has arrived; the caller resets this flag
     uint64_t wake_us;        // the earliest timer of any replica
     struct list sessions;
@@ -77,10 +78,10 @@ struct gossip {
     struct effects *effects; // collects the output of the event being handled
     uint64_t now_us;
     uint64_t next_hello_us;
-    uint64_t changes;           // the highest number that idle_last_change has assigned
-    uint64_t probed_us;         // time of the last probe (idle.h)
-    uint32_t idle_hellos;       // hello messages that were due while all replicas were idle
-    uint64_t next_found_us;     // earliest time for the next hello to a peer found by broadcast
+    uint64_t changes;       // counts the changes of all replicas; see idle_last_change
+    uint64_t probed_us;     // when this node last checked a peer for changes with a probe (idle.h)
+    uint32_t idle_hellos;   // hello messages that were due while all replicas were idle
+    uint64_t next_found_us; // earliest time for the next hello to a peer found by broadcast
     uint64_t handover_until_us; // deadline for handing over data before shutdown; 0 if not stopping
     uint64_t next_handover_us;
     bool parts_for_good; // this node was removed from the cluster, and its disk may be discarded

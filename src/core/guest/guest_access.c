@@ -4,7 +4,8 @@
 
 _Static_assert(GUEST_AUTHOR_BYTES == CONTROL_AUTHOR_BYTES, "certificates name control's authors");
 
-// A device ID has only 64 bits, so the certificate must also name the device's person.
+// Returns whether the grant belongs to the person that the peer's certificate names. The grant was
+// found by device ID, which has only 64 bits and is too short to prove identity on its own.
 static bool is_of_peer(const struct control_access *grant, const struct guest_identity *peer)
 {
     return grant->number != 0 && memcmp(grant->author, peer->author, sizeof peer->author) == 0;

@@ -1,32 +1,38 @@
-// Decides which spaces the other end of a guest connection may use (rule R22).
+// Decides which channels the other end of a guest connection may use (rule R22). A guest is an
+// untrusted peer that has access only to the channels that it was invited to.
 //
-// Members and guests both decide from their own copy of a channel's control records. Callers ask
-// again for every message, so a revocation or a ban takes effect on open connections.
+// Members and guests both decide from their own copy of a channel's access records (control.h).
+// Callers repeat the check for every message, so a revocation or a ban takes effect on open
+// connections.
 #ifndef BRUSIO_CORE_GUEST_GUEST_ACCESS_H
 #define BRUSIO_CORE_GUEST_GUEST_ACCESS_H
 
 #include "core/gossip/control.h"
 #include "core/guest/guest_local.h"
 
-// Valid for one step.
+// The access that the other end of a guest connection has to one channel. It is valid only while
+// the current event is processed.
 struct guest_access {
     struct replica *replica;     // NULL if access is denied
-    bool is_control;             // the replica is a control channel
+    bool is_control;             // the replica holds a channel's access records, not its notes
     bool is_member;              // the other end is a member, which is trusted
-    struct control_access grant; // of a guest
+    struct control_access grant; // the other end's role and person, if it is a guest
 };
 
-// `space` may be any number. It grants nothing unless it names an annotation channel or a control
-// channel to which `peer` has access.
+// Returns the access of `peer` to the replica with the ID `space`, which may be any number. Access
+// is denied unless the ID belongs to an annotation channel that `peer` may use, or to the control
+// channel that holds that channel's access records.
 struct guest_access guest_access_of(const struct guest_local *local,
                                     const struct guest_identity *peer, uint64_t space);
 
-// Returns the first control channel after `previous`, which is NULL to start, or NULL at the end.
+// Iterates over the local control channels, which hold the access records of annotation channels.
+// Pass NULL as `previous` to get the first one. Returns NULL after the last one.
 struct replica *guest_access_next_control(const struct guest_local *local,
                                           const struct replica *previous);
 
-// Appends the control operations that determine the access of `peer`: its device record, and its
-// person's grant and ban. Appends nothing if the control channel has no record of the device.
+// Appends the signed records that determine the access of `peer` to a channel: the record of its
+// device, and the grant and ban of the device's owner. Appends nothing if `control` has no record
+// of the device.
 void guest_access_append_records(struct buf *out, struct replica *control,
                                  const struct guest_identity *peer);
 

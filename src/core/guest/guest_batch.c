@@ -2,7 +2,8 @@
 
 #include "core/guest/guest_dots.h"
 
-// Each interval of dots costs one scan of the store, even if it has no operation.
+// Limits the store scans per batch. Each range of operation IDs costs one scan, even if the range
+// contains no stored operation.
 enum { SCANS_MAX = 2048 };
 
 void guest_progress_release(struct guest_progress *progress)
@@ -29,8 +30,8 @@ struct walk {
     bool sends_bare;
     uint32_t operations_left;
     uint32_t scans_left;
-    struct dot last;     // of the previous operation
-    uint64_t stopped_at; // the sequence number that did not fit, or 0
+    struct dot last;     // the ID of the previous operation in the batch
+    uint64_t stopped_at; // the first sequence number that did not fit into the batch, or 0
     bool is_full;
 };
 
@@ -69,8 +70,11 @@ static enum err walk_interval(struct walk *walk, uint64_t origin, struct interva
     return knowledge_add_interval(covered, origin, interval);
 }
 
-// knowledge_missing truncates an origin at KNOWLEDGE_INTERVALS_MAX intervals. SCANS_MAX is lower,
-// so a batch with a truncated set is never the last.
+// Adds the operations whose IDs are in `set` to the batch, until the batch is full.
+//
+// `set` can be incomplete, because knowledge_missing keeps at most KNOWLEDGE_INTERVALS_MAX ranges
+// per writer. SCANS_MAX is lower than that limit, so such a set always fills the batch, and the
+// batch is not mistaken for the last one.
 static enum err walk_set(struct walk *walk, const struct knowledge *set, struct knowledge *covered)
 {
     enum err error = ERR_OK;
@@ -82,8 +86,9 @@ static enum err walk_set(struct walk *walk, const struct knowledge *set, struct 
     return error;
 }
 
-// Removes the dots that the receiver would refuse from a guest (rules R23 and R25). A member
-// accepts the guest's own operations. Another guest also accepts stable ones.
+// Removes from `set` the IDs of operations that the receiver would refuse from this guest (rules
+// R23 and R25). A member accepts only the guest's own operations. Another guest also accepts
+// operations that the keyspace's primary has confirmed (stable ones).
 static void restrict_to_acceptable(const struct guest_local *local,
                                    const struct guest_access *receiver, struct knowledge *set)
 {
@@ -116,7 +121,8 @@ enum err guest_batch_collect(const struct guest_local *local, const struct guest
         knowledge_missing(&space->strays, &have->known, &wanted.strays);
         knowledge_missing(&wanted.strays, &have->strays, &wanted.strays);
     }
-    // Control records prove their own origin, so guests pass all of them on to each other.
+    // A guest sends only operations that the receiver would accept. Access records (control
+    // channels) are signed by the cluster, so a guest may send all of them to another guest.
     if (!guest_local_is_member(local) && (receiver->is_member || !receiver->is_control)) {
         restrict_to_acceptable(local, receiver, &wanted.known);
         restrict_to_acceptable(local, receiver, &wanted.strays);

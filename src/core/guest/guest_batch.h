@@ -1,8 +1,9 @@
 // Selects the operations to send over a guest connection, one batch at a time.
 //
-// The sender keeps no cursor. The side that drives the transfer adds each batch's covered dots to
-// the set that the receiver has, and asks for the next batch until one is the last. The last batch
-// has everything that the sender stores and the receiver still lacks at that moment (rule R11).
+// The sender keeps no cursor. The client side of the connection tracks the set of operation IDs
+// (dots) that the receiver has. It adds the IDs that each batch covers to that set, and asks for
+// further batches until one is marked as the last. The last batch has everything that the sender
+// stores and the receiver still lacks at that moment (rule R11).
 #ifndef BRUSIO_CORE_GUEST_GUEST_BATCH_H
 #define BRUSIO_CORE_GUEST_GUEST_BATCH_H
 
@@ -10,19 +11,21 @@
 
 #define GUEST_BATCH_BYTES (256u << 10)
 #define GUEST_PULL_OPERATIONS 2048u
-// A member verifies the signatures of an upload on its event loop, so uploads are small. Operations
-// with the same dot stay together, which can make a batch longer than GUEST_PUSH_OPERATIONS.
+// The number of operations in one upload from a guest. It is small because a member verifies their
+// signatures on its event loop. Operations with the same ID (dot) are never split across batches,
+// so a batch can exceed GUEST_PUSH_OPERATIONS.
 #define GUEST_PUSH_OPERATIONS 128u
 #define GUEST_PUSH_OPERATIONS_MAX 256u
 
-// Dots of operations, and dots of bare headers that arrived without their operation (strays).
+// The operation IDs (dots) that a receiver has. `known` lists applied operations. `strays` lists
+// superseded operations of which only the header has arrived.
 struct guest_progress {
     struct knowledge known;
     struct knowledge strays;
 };
 
 void guest_progress_release(struct guest_progress *progress);
-// Returns false if a set would exceed its limits.
+// Merges the operation IDs of `from` into `to`. Returns false if a set would exceed its size limit.
 WARN_UNUSED bool guest_progress_add(struct guest_progress *to, const struct guest_progress *from);
 
 struct guest_batch {
@@ -31,8 +34,8 @@ struct guest_batch {
     bool is_last;
 };
 
-// Collects the next operations that `receiver` may get from this node and lacks according to
-// `have`. The batch must be released even after an error of the store.
+// Collects the next batch of operations that `receiver` may get from this node. `have` lists the
+// operations that it already has. The caller must release `out` even if this function fails.
 WARN_UNUSED enum err guest_batch_collect(const struct guest_local *local,
                                          const struct guest_access *receiver,
                                          const struct guest_progress *have, uint32_t operations_max,

@@ -1,6 +1,6 @@
-// The addresses at which guests were last seen. Guests use them to reach each other while no member
-// is reachable. Correctness does not depend on them (rule R5), because certificates prove who
-// answers at an address.
+// The addresses at which guests were last seen. Guests use them to reach each other while no
+// cluster member is reachable. A wrong address is harmless (rule R5), because TLS certificates
+// prove who answers at an address.
 #ifndef BRUSIO_CORE_GUEST_GUEST_CONTACTS_H
 #define BRUSIO_CORE_GUEST_GUEST_CONTACTS_H
 
@@ -15,18 +15,21 @@ struct guest_contact {
     char address[GUEST_CONTACT_BYTES_MAX + 1]; // "host:port"
 };
 
-// A zeroed struct is an empty list. When the list is full, the oldest entry is removed.
+// A list of guests' addresses. A zeroed struct is an empty list. When the list is full, adding an
+// entry removes the oldest one.
 struct guest_contacts {
-    struct guest_contact items[GUEST_CONTACTS_MAX]; // most recently noted first
+    struct guest_contact items[GUEST_CONTACTS_MAX]; // most recently seen first
     uint32_t count;
     uint64_t revision; // increases when a device is added or its address changes
 };
 
-// Returns false if the address is empty, too long or not printable.
+// Initializes a guest's address entry. Returns false if the address is empty, too long or not
+// printable.
 WARN_UNUSED bool guest_contact_init(struct guest_contact *contact, uint64_t device,
                                     struct slice address);
 void guest_contact_encode(struct buf *out, const struct guest_contact *contact);
-// Returns false at the end of the input, and for malformed input, which also fails the cursor.
+// Decodes the next guest address entry. Returns false at the end of the input. For malformed input,
+// it also returns false and sets `in->failed`.
 bool guest_contact_next(struct cursor *in, struct guest_contact *out);
 
 void guest_contacts_note(struct guest_contacts *contacts, const struct guest_contact *contact);

@@ -16,7 +16,9 @@ void guest_deletion_ask(const struct guest_local *local, struct replica *control
     buf_release(&records);
 }
 
-// Returns whether the first operation is the device's record. Its signature covers the space ID.
+// Returns whether the request proves that `device` once had access to the channel. Its first
+// operation must be the device's access record, signed by `owner`. The signature covers the
+// channel's ID, so a record from another channel is not accepted.
 static bool proves_access(const struct signing_key *owner, uint64_t device,
                           const struct guest_message_inquire *request)
 {

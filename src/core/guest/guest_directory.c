@@ -2,8 +2,9 @@
 
 #include "core/gossip/control.h"
 
-// The key of an address has the kind CONTROL_NONE, so readers of control records ignore it. Its
-// subject is this text and the member's store ID.
+// A member's address for guests is stored under this prefix followed by the member's persistent
+// node ID. The key has the kind CONTROL_NONE, so readers of access records in the same channel
+// ignore it.
 static const char subject_prefix[] = "guest-address/";
 
 static void encode_key(struct buf *out, const struct space *catalog, uint64_t store_id)
@@ -35,7 +36,8 @@ void guest_directory_refresh(struct guest_local *local)
 {
     const struct agreement *agreement = local->node.agreement;
     struct replica *catalog = control_find(local->gossip, slice_of_text(CONTROL_CATALOG));
-    // Both numbers only grow, so their sum changes whenever one of them does.
+    // `mark` detects a change of the stored addresses or of the cluster map. The revision and the
+    // epoch only grow, so their sum changes whenever one of them does.
     uint64_t mark = catalog != NULL ? catalog->space.revision + agreement->map.epoch : 0;
     struct buf key;
     if (mark == local->directory_mark || catalog == NULL)

@@ -1,12 +1,14 @@
-// The guest addresses of the members. Each member stores its own address in the control channel
-// CONTROL_CATALOG, which only members and roaming peers replicate. Every member can therefore put
-// all addresses into the view.
+// The addresses at which cluster members accept connections from guests. Each member stores its own
+// address in the channel CONTROL_CATALOG, which all members replicate and guests do not. Every
+// member can therefore include all addresses in the cluster description that it sends to guests
+// (guest_view.h).
 #ifndef BRUSIO_CORE_GUEST_GUEST_DIRECTORY_H
 #define BRUSIO_CORE_GUEST_GUEST_DIRECTORY_H
 
 #include "core/guest/guest_local.h"
 
-// Publishes this member's address if necessary, and updates `local->addresses`.
+// Publishes the address at which this member accepts guests, if it has changed. Then reads all
+// members' addresses into `local->addresses`.
 void guest_directory_refresh(struct guest_local *local);
 
 #endif

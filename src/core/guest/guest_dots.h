@@ -1,15 +1,16 @@
-// Operations on sets of dots that only the guest protocol needs.
+// Helpers for sets of dots (operation IDs) that only the guest protocol needs.
 #ifndef BRUSIO_CORE_GUEST_GUEST_DOTS_H
 #define BRUSIO_CORE_GUEST_GUEST_DOTS_H
 
 #include "core/causal/knowledge.h"
 #include "core/causal/origin_range.h"
 
-// Replaces `out` with the dots of `set` in the origin range of `person`. For person 0, selects the
-// dots that members and roaming peers wrote.
+// Replaces `out` with the operation IDs (dots) in `set` that the guest devices of `person` wrote.
+// If `person` is 0, selects those that members and roaming peers wrote.
 void guest_dots_of_person(const struct knowledge *set, uint32_t person, struct knowledge *out);
 
-// Replaces `out` with the decoded set. Returns false, and leaves `out` empty, for malformed bytes.
+// Decodes a set of operation IDs into `out`. For malformed bytes, returns false and leaves `out`
+// empty.
 WARN_UNUSED bool guest_dots_decode(struct slice bytes, struct knowledge *out);
 
 // Returns the encoded set in a new buffer, which the caller releases.

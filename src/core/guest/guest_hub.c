@@ -61,7 +61,7 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
         guest_local_load(local);
     }
     hub->has_started = true;
-    hub->wake_us = 0; // every event except a tick is followed by a tick
+    hub->wake_us = 0; // requests an immediate tick, unless this event is itself a tick
     if (event->kind == GUEST_EVENT_TICK)
         hub->wake_us = guest_inbound_tick(&hub->inbound);
     else if (event->kind == GUEST_EVENT_BEACON)

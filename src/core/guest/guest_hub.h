@@ -1,7 +1,8 @@
-// The guest protocol on one node, which is a member or a guest (docs/internals/guests.md).
+// The entry point of the guest protocol, with which untrusted peers (guests) synchronize the
+// channels that they were invited to (docs/internals/guests.md). It runs on members and on guests.
 //
-// This module is pure. It takes the events of the guest port and works on the node's replicas. Its
-// output is the node's effects and the actions in `outbox`.
+// This module does no I/O. It takes the events of guest connections and works on the node's
+// replicas. It outputs store writes as the node's effects, and network actions in `outbox`.
 #ifndef BRUSIO_CORE_GUEST_GUEST_HUB_H
 #define BRUSIO_CORE_GUEST_GUEST_HUB_H
 
@@ -10,10 +11,10 @@
 
 enum guest_event_kind {
     GUEST_EVENT_TICK,
-    GUEST_EVENT_OPENED,  // `identity`, and the other end's host in `text`
-    GUEST_EVENT_MESSAGE, // `message`
-    GUEST_EVENT_CLOSED,  // the reason in `text`
-    GUEST_EVENT_BEACON   // `identity.device`, and its address in `text`
+    GUEST_EVENT_OPENED,  // a connection has opened; sets `identity`, and `text` to the remote host
+    GUEST_EVENT_MESSAGE, // a message has arrived; sets `message`
+    GUEST_EVENT_CLOSED,  // a connection has closed; sets `text` to the reason
+    GUEST_EVENT_BEACON   // a LAN broadcast; sets `identity.device`, and `text` to its address
 };
 
 struct guest_event {
@@ -24,14 +25,16 @@ struct guest_event {
     struct slice message; // borrowed
 };
 
-// Must not be moved after guest_hub_init.
+// All state of the guest protocol on one node. Its fields point to each other, so it must not be
+// moved after guest_hub_init.
 struct guest_hub {
     struct guest_local local;
     struct guest_outbox outbox;
     struct guest_inbound inbound;
     struct guest_outbound outbound;
     bool has_started;
-    // A tick is needed at this time, and soon after any replica has changed.
+    // The caller must deliver GUEST_EVENT_TICK at this time, and also soon after any replica has
+    // changed.
     uint64_t wake_us;
 };
 

@@ -4,7 +4,8 @@
 
 #include <stdlib.h>
 
-// Listing a client's channels reads every control channel, so one tick does it for a few clients.
+// Limits how many clients have their channel access rechecked per tick, because each check reads
+// the access records of every channel.
 enum { LISTINGS_PER_TICK = 8 };
 
 struct connection {
@@ -12,10 +13,10 @@ struct connection {
     uint64_t id;
     struct guest_client client;
     uint64_t heard_us;
-    uint64_t granted_us;      // when the client last had a channel, or when it connected
-    uint64_t listed_controls; // controls_revision when its channels were last listed
-    uint64_t last_reply;      // the position of its last reply in the outbox
-    bool is_notified;         // it was sent CHANGED since its last greeting
+    uint64_t granted_us;      // when the client last had access to a channel, or when it connected
+    uint64_t listed_controls; // controls_revision() when its channel access was last checked
+    uint64_t last_reply;      // the position of the last reply to this client in the outbox
+    bool is_notified;         // the client was sent a CHANGED message since its last HELLO
 };
 
 static struct connection *connection_at(struct list *link)
@@ -111,7 +112,8 @@ void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t id, struct
     if (connection == NULL)
         return;
     buf_init(&reply, GUEST_MESSAGE_BYTES_MAX);
-    // A client that does not wait for its replies could fill the outbox.
+    // Disconnect a client that sends a request while its previous reply is still queued. Such a
+    // client could otherwise fill the outbox.
     bool stays = connection->last_reply <= inbound->outbox->taken &&
                  guest_message_decode(message, &request) == ERR_OK &&
                  guest_server_answer(&inbound->server, inbound->local, &connection->client,
@@ -131,7 +133,7 @@ void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t id, struct
     buf_release(&reply);
 }
 
-// Returns a nonzero number that changes whenever a control channel changes.
+// Returns a nonzero number that changes whenever the access records of any channel change.
 static uint64_t controls_revision(const struct guest_local *local)
 {
     uint64_t sum = 0;

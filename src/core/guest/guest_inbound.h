@@ -9,10 +9,11 @@
 #define GUEST_INBOUND_MAX 512u
 // Above this many connections, the server asks clients that are up to date to disconnect and poll.
 #define GUEST_INBOUND_STAY_MAX 384u
-// A further connection of the same person closes the oldest one.
+// The limit on connections from one person's devices. A further connection closes the oldest one.
 #define GUEST_INBOUND_PER_PERSON_MAX 8u
 #define GUEST_INBOUND_IDLE_US (UINT64_C(180) * 1000 * 1000)
-// How long a client without any channel stays connected. It can fetch the reason in that time.
+// How long a client that has access to no channel stays connected. In that time, it can fetch the
+// records that say why its access ended.
 #define GUEST_INBOUND_DENIED_US (UINT64_C(5) * 1000 * 1000)
 
 struct guest_inbound {
@@ -33,7 +34,8 @@ void guest_inbound_on_message(struct guest_inbound *inbound, uint64_t connection
                               struct slice message);
 void guest_inbound_on_closed(struct guest_inbound *inbound, uint64_t connection);
 
-// Must run after a replica has changed. Returns the time at which it must run again otherwise.
+// Notifies clients of changes and closes idle connections. Returns the time of the next call. Also
+// call it whenever a replica has changed.
 uint64_t guest_inbound_tick(struct guest_inbound *inbound);
 
 #endif

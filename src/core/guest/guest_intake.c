@@ -3,7 +3,9 @@
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
 
-// space_apply verifies that the author whose ID starts the key has signed the operation.
+// Returns whether the person with this grant may write and owns both the operation's key and its
+// writer ID (origin). The signature is not checked here: space_apply later verifies that the author
+// whose ID starts the key has signed the operation.
 static bool is_own(const struct control_access *grant, const struct operation *operation)
 {
     bool has_own_key = slice_begins(operation->key, slice_of(grant->author, sizeof grant->author));
@@ -11,8 +13,9 @@ static bool is_own(const struct control_access *grant, const struct operation *o
            (origin_person(operation->dot.origin) == grant->number || !RULE(GUEST_ORIGIN));
 }
 
-// A context that names a dot which has not been written yet would make the owner of that origin
-// abandon it and reissue its writes (rule R1). Only the sender's own origins are exempt.
+// Returns false if the causal context names another writer's operation that, as far as this node
+// knows, has not been written yet. That writer would conclude that it has been cloned, abandon its
+// writer ID (origin) and reissue its writes (rule R1). The sender's own writer IDs are not checked.
 static bool context_is_plausible(const struct space *space, const struct context *context,
                                  uint32_t sender)
 {
@@ -26,9 +29,13 @@ static bool context_is_plausible(const struct space *space, const struct context
     return true;
 }
 
-// A guest cannot check that the author of a stable operation owns its dot, so a forged operation
-// can take the place of the real one until the next repair. That must not happen in the local
-// person's range, because this guest may claim those dots at a member.
+// Returns whether this guest accepts a third person's operation that another guest forwards. The
+// operation's ID (dot) must be one that the keyspace's primary has confirmed.
+//
+// A guest cannot check that the ID belongs to the operation's author, so a forgery can take the
+// place of the real operation until the next repair. An ID of this guest's own person is accepted
+// only with that person's key, because this guest may later report such IDs to a member as
+// superseded.
 static bool is_relayed(const struct guest_local *local, const struct guest_access *sender,
                        const struct operation *operation)
 {
@@ -40,14 +47,15 @@ static bool is_relayed(const struct guest_local *local, const struct guest_acces
             slice_begins(operation->key, slice_of(self->self.author, sizeof self->self.author)));
 }
 
-// Judges an operation from a guest whose dot is not known yet.
+// Decides whether to accept an operation that a guest has sent and this node does not have yet.
 static enum guest_outcome judge(const struct guest_local *local, const struct guest_access *sender,
                                 struct guest_quota *quota, const struct operation *operation,
                                 enum operation_form form)
 {
     const struct space *space = &sender->replica->space;
     bool is_member = guest_local_is_member(local);
-    // A relayed bare header would hide a note without delivering its replacement.
+    // A guest refuses a superseded operation without its value (a bare header) from another guest.
+    // The header would hide the note that it supersedes without delivering a replacement.
     if (form == OPERATION_BARE && !is_member && RULE(GUEST_BARE))
         return GUEST_REFUSED;
     if (sender->is_control)

@@ -1,8 +1,10 @@
-// Applies what arrives over a guest connection. All trust rules for data from a guest are here
-// (rules R23 to R25), and they are the same whether the guest is the client or the server.
+// Checks and applies the data that arrives over a guest connection. All trust rules for data from a
+// guest are here (rules R23 to R25). They are the same whether the guest is the client or the
+// server.
 //
 // Invariants
-//  1. A guest changes a member's replica only within its person's origin range and keys.
+//  1. A guest can add to a member's replica only operations whose writer ID (origin) and key belong
+//     to the guest's owner.
 //  2. An operation that is refused changes nothing.
 #ifndef BRUSIO_CORE_GUEST_GUEST_INTAKE_H
 #define BRUSIO_CORE_GUEST_GUEST_INTAKE_H
@@ -10,17 +12,20 @@
 #include "core/guest/guest_access.h"
 #include "core/guest/guest_message.h"
 
-// Applies the acceptable ones of at most `operations_max` encoded operations from `sender`.
+// Decodes the operations from `sender` and applies those that pass the trust rules. More than
+// `operations_max` operations count as malformed input. Returns the worst outcome of any operation.
 enum guest_outcome guest_intake_operations(struct guest_local *local,
                                            const struct guest_access *sender,
                                            struct slice operations, uint32_t operations_max);
 
-// Adds a guest's own dots to a member's version vector K. They are the dots of operations that the
-// guest superseded before it could upload them.
+// Adds the operation IDs in `claim` to this member's version vector. A guest sends the IDs of its
+// own operations that it superseded before it could upload them. They would otherwise remain gaps
+// in the version vector.
 enum guest_outcome guest_intake_claim(struct guest_local *local, const struct guest_access *sender,
                                       struct slice claim);
 
-// Adopts a stability record if the keyspace's primary signed it. Ignores an empty slice.
+// On a guest, adopts a stability record (the list of confirmed operations) if the keyspace's
+// primary signed it. Does nothing if `record` is empty.
 void guest_intake_record(struct guest_local *local, struct replica *replica, struct slice record);
 
 #endif

@@ -35,7 +35,7 @@ const struct optimistic_keyspace *guest_local_family(const struct guest_local *l
     return NULL;
 }
 
-// --- the view
+// --- the view: the part of the cluster map that guests receive
 
 void guest_local_refresh_view(struct guest_local *local)
 {
@@ -49,7 +49,8 @@ void guest_local_refresh_view(struct guest_local *local)
     local->addresses_changed = false;
 }
 
-// Takes over `map`, which is the decoded form of `view`.
+// Makes the signed cluster description `view` the current one. `map` is its decoded form, and this
+// function takes ownership of the map's contents.
 static void install_view(struct guest_local *local, struct slice view, struct cluster_map *map)
 {
     buf_clear(&local->view);
@@ -63,7 +64,9 @@ static void install_view(struct guest_local *local, struct slice view, struct cl
     agreement_learn(local->node.agreement, local->effects, map);
 }
 
-// Members announce new addresses without a new epoch, so their view also wins a tie.
+// Returns whether a received cluster description, `map`, replaces this guest's current one. A
+// description from a member does so even at the same epoch, because members' addresses can change
+// without a new epoch.
 static bool is_newer(struct guest_local *local, const struct cluster_map *map,
                      enum guest_role sender)
 {
@@ -92,9 +95,10 @@ bool guest_local_adopt_view(struct guest_local *local, struct slice view, enum g
     return is_valid;
 }
 
-// --- the store
+// --- loading and saving
 
-// A member sends the view and the contacts again if the stored ones are missing or damaged.
+// Missing or damaged data is ignored, because a member sends the cluster description and the other
+// guests' addresses again.
 void guest_local_load(struct guest_local *local)
 {
     struct overlay *store = &local->gossip->overlay;

@@ -11,13 +11,15 @@
 struct guest_config {
     struct guest_identity self;
     struct signing_key authority;
-    // Only a member has these three fields. `address` is where guests reach it.
+    // The next three fields are set only on a cluster member: the private keys that sign
+    // certificates and access records, and the address at which guests reach the member.
     struct signing_secret authority_secret;
     struct signing_secret control_secret;
     char address[ADDRESS_BYTES_MAX + 1];
-    uint32_t person; // the number of a guest's person
+    uint32_t person; // on a guest, the serial number of the person who owns it
     uint16_t port;   // where a guest listens; 0 if it does not
-    // The guest addresses from a guest's invitation, separated by commas; borrowed.
+    // On a guest, the comma-separated addresses of members from its invitation. The caller owns the
+    // bytes.
     struct slice seeds;
     struct guest_limits limits;
     uint64_t seed; // random, and different at every start
@@ -27,17 +29,19 @@ struct guest_local {
     struct guest_config config;
     struct rng rng;
     struct guest_quotas quotas;
-    struct buf view; // the newest signed view; empty if there is none yet
+    struct buf view; // the newest signed cluster description for guests (guest_view.h), or empty
     uint64_t view_epoch;
-    // On a member, the addresses for the next view. On a guest, the addresses from `view`.
+    // The addresses at which members accept guests. A member puts them into the next cluster
+    // description that it signs (`view`). A guest has read them from `view`.
     struct guest_addresses addresses;
     bool addresses_changed;
-    uint64_t directory_mark;        // see guest_directory.c
-    struct guest_contacts contacts; // on a guest, the other guests of its channels
+    uint64_t directory_mark; // lets guest_directory_refresh detect that its inputs have changed
+    struct guest_contacts contacts; // on a guest, the addresses of its channels' other guests
     uint64_t saved_contacts;        // the revision of `contacts` that is in the store
-    // A member's view describes another cluster, which was restored from a backup of this one.
+    // A member has reported a different cluster ID, which means that the cluster was restored from
+    // a backup.
     bool cluster_was_replaced;
-    // These three fields are valid during a step.
+    // The next three fields are valid only during a call of guest_hub_step.
     struct node_parts node;
     struct gossip *gossip;
     struct effects *effects;
@@ -52,19 +56,22 @@ static inline bool guest_local_is_member(const struct guest_local *local)
     return local->config.self.role == GUEST_ROLE_MEMBER;
 }
 
-// On a guest, loads the view and the contacts that an earlier process stored.
+// On a guest, loads the cluster description (guest_view.h) and the other guests' addresses that an
+// earlier process stored.
 void guest_local_load(struct guest_local *local);
-// On a guest, stores the contacts if they have changed.
+// On a guest, stores the other guests' addresses if they have changed.
 void guest_local_save(struct guest_local *local);
 
-// On a member, signs a new view if the cluster map or a guest address has changed.
+// On a member, signs a new cluster description for guests (guest_view.h) if the cluster map or a
+// member's address for guests has changed.
 void guest_local_refresh_view(struct guest_local *local);
-// On a guest, adopts a view that is newer than its own. Ignores an empty slice. Returns false if
-// the view is malformed or forged.
+// On a guest, adopts the signed cluster description `view` if it is newer than the stored one. Does
+// nothing if `view` is empty. Returns false if it is malformed or forged.
 WARN_UNUSED bool guest_local_adopt_view(struct guest_local *local, struct slice view,
                                         enum guest_role sender);
 
-// Returns the family of annotation channels or of control channels, or NULL if the map lacks it.
+// Returns the keyspace that contains the annotation channels or, if `is_control` is set, their
+// access records. Returns NULL if the cluster map has no such keyspace.
 const struct optimistic_keyspace *guest_local_family(const struct guest_local *local,
                                                      bool is_control);
 

@@ -9,12 +9,13 @@
 
 #define GUEST_PROTOCOL_VERSION 1u
 
-// The result of delivering operations. Higher values take precedence.
+// The result of sending operations over a guest connection. If the operations have different
+// results, the highest value is reported.
 enum guest_outcome {
     GUEST_ACCEPTED,
     GUEST_REFUSED, // the receiver did not apply some operations, but may do so later
     GUEST_OVER_QUOTA,
-    GUEST_DENIED, // the space does not exist, or the sender has no access to it
+    GUEST_DENIED, // the channel does not exist, or the sender has no access to it
     GUEST_MALFORMED
 };
 
@@ -52,7 +53,7 @@ struct guest_message {
 };
 
 void guest_message_encode(struct buf *out, const struct guest_message *message);
-// Accepts any bytes. The slices of `out` point into `bytes`.
+// Decodes a message, which may be arbitrary bytes. The slices in `out` point into `bytes`.
 WARN_UNUSED enum err guest_message_decode(struct slice bytes, struct guest_message *out);
 
 #endif

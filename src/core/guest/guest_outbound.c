@@ -7,7 +7,7 @@
 enum {
     SECOND_US = 1000 * 1000,
     RETRY_US_MIN = 250 * 1000,
-    GRACE_US = SECOND_US, // how long a guest looks for another member before it turns to guests
+    GRACE_US = SECOND_US, // how long a guest tries members before it connects to other guests
     GREETING_US = 20 * SECOND_US,
     REPLY_US = 60 * SECOND_US
 };
@@ -17,13 +17,14 @@ enum {
 struct guest_target {
     struct list link;
     char address[ADDRESS_BYTES_MAX + 1];
-    uint64_t device; // 0 for a member
+    uint64_t device; // the device ID of another guest; 0 if the target is a member
     bool is_listed;
-    uint64_t connection; // 0 if there is none
+    uint64_t connection; // the connection's ID; 0 if not connected
     bool is_open;
-    // When to connect. On an open connection, when to poll or to give up waiting for a reply.
+    // The time of the next connection attempt. On an open connection, the time of the next poll, or
+    // the deadline for the pending reply.
     uint64_t next_us;
-    uint64_t failing_since_us; // 0 if the last attempt succeeded
+    uint64_t failing_since_us; // when the current series of failures began; 0 if there is none
     struct guest_visit visit;
 };
 
@@ -79,7 +80,7 @@ void guest_outbound_release(struct guest_outbound *outbound)
     }
 }
 
-// --- ending a visit
+// --- closing connections and scheduling retries
 
 static void hurry(struct guest_outbound *outbound, uint64_t delay_us)
 {
@@ -108,7 +109,8 @@ static void hang_up(struct guest_outbound *outbound, struct guest_target *target
     hurry(outbound, RETRY_US_MIN);
 }
 
-// The delay before the next attempt is a quarter of the time for which the target has been failing.
+// Closes the connection after a failure and schedules a retry. The delay is about a quarter of the
+// time for which the target has been failing.
 static void give_up(struct guest_outbound *outbound, struct guest_target *target,
                     const char *reason)
 {
@@ -126,9 +128,10 @@ static void give_up(struct guest_outbound *outbound, struct guest_target *target
     buf_release(&text);
 }
 
-// --- the list of targets
+// --- the targets: addresses of members and other guests to connect to
 
-// Marks the target as listed, and adds it if it is new.
+// Adds an address to the connection targets if it is new. Sets the target's `is_listed`, so that
+// update_targets does not remove it.
 static void list_target(struct guest_outbound *outbound, struct slice address, uint64_t device)
 {
     uint32_t members = 0;
@@ -334,7 +337,8 @@ static void advance(struct guest_outbound *outbound, struct guest_target *target
         guest_visit_poll(visit);
         target->next_us = jittered_us(outbound, GUEST_POLL_US);
     }
-    // A greeting is enough while another member is being synchronized. Nothing is then sent twice.
+    // Skip synchronizing with this member while a request to another member is pending, so that no
+    // data is sent twice. The HELLO exchange has already told this member the guest's address.
     bool is_redundant = is_member(target) && target != outbound->home && visit->is_greeted &&
                         is_any_waiting(outbound, true);
     buf_init(&request, GUEST_MESSAGE_BYTES_MAX);
@@ -348,7 +352,8 @@ static void advance(struct guest_outbound *outbound, struct guest_target *target
     buf_release(&request);
 }
 
-// Returns the time at which the target needs the next tick.
+// Connects to the target (a member or another guest), or continues its exchange. Returns the time
+// at which the target next needs attention.
 static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target *target)
 {
     uint64_t now_us = now_of(outbound);
@@ -367,7 +372,8 @@ static uint64_t tick_target(struct guest_outbound *outbound, struct guest_target
     return target->connection != 0 && !target->is_open ? UINT64_MAX : target->next_us;
 }
 
-// A local write makes a guest that has no home try again soon.
+// If there was a local write and this guest has no lasting connection to a member, schedules new
+// connection attempts soon.
 static void watch_writes(struct guest_outbound *outbound)
 {
     const struct list *replicas = &outbound->local->gossip->replicas;
@@ -390,7 +396,8 @@ uint64_t guest_outbound_tick(struct guest_outbound *outbound)
         update_targets(outbound);
     outbound->has_started = true;
     watch_writes(outbound);
-    // The home comes first, because it takes precedence over the other members.
+    // Serve the member that this guest stays connected to (`home`) first, so that data is
+    // synchronized with it rather than with another member.
     if (outbound->home != NULL)
         advance(outbound, outbound->home);
     for (struct list *at = outbound->targets.next; at != &outbound->targets; at = at->next) {

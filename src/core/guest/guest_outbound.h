@@ -10,7 +10,8 @@
 #include "core/guest/guest_visit.h"
 
 #define GUEST_MEMBER_TARGETS_MAX 16u
-// An idle guest greets its home this often, which keeps the connection alive.
+// An idle guest sends a HELLO message to its connected member this often, to keep the connection
+// alive.
 #define GUEST_POLL_US (UINT64_C(60) * 1000 * 1000)
 // The longest delay between attempts to reach an address.
 #define GUEST_RETRY_US_MAX (UINT64_C(120) * 1000 * 1000)
@@ -23,13 +24,13 @@ struct guest_outbound {
     struct guest_local *local;   // borrowed
     struct guest_outbox *outbox; // borrowed
     struct list targets;
-    struct guest_target *home; // NULL if there is none
+    struct guest_target *home; // the member that this guest stays connected to, or NULL
     uint64_t last_connection;
     uint64_t cut_off_us;        // from this time on, the guest regards all members as unreachable
-    uint64_t contacts_revision; // of the contacts from which the targets were made
+    uint64_t contacts_revision; // the revision of the guests' address list that `targets` reflects
     uint64_t writes_mark;       // changes with every local write
     bool has_started;
-    enum guest_link_state state; // of the link to the members, as last reported
+    enum guest_link_state state; // the connection state that was last reported to the log
 };
 
 void guest_outbound_init(struct guest_outbound *outbound, struct guest_local *local,
@@ -42,12 +43,13 @@ void guest_outbound_on_message(struct guest_outbound *outbound, uint64_t connect
                                struct slice message);
 void guest_outbound_on_closed(struct guest_outbound *outbound, uint64_t connection,
                               const char *reason);
-// A broadcast on the local network says that the device is at `address`.
+// Handles a discovery broadcast on the local network, which says that the guest `device` is at
+// `address`.
 void guest_outbound_on_beacon(struct guest_outbound *outbound, uint64_t device,
                               struct slice address);
 
-// Must run after a replica has changed, and after each of the events above. Returns the time at
-// which it must run again otherwise.
+// Opens connections and sends the requests that are due. Returns the time of the next call. Also
+// call it after a replica has changed, and after each guest_outbound_on_* call.
 uint64_t guest_outbound_tick(struct guest_outbound *outbound);
 
 // Returns whether an exchange with a member or a guest is in progress.

@@ -1,4 +1,5 @@
-// The output of the guest protocol: actions for the host, in order.
+// The output of the guest protocol: a queue of actions, such as sending a message, that the caller
+// performs in order.
 //
 // An action waits until everything that the node had written when the action was added is durable.
 // A member therefore never acknowledges an upload, or passes on an operation, that a crash can
@@ -12,7 +13,8 @@ enum guest_action_kind {
     GUEST_ACTION_CONNECT, // `bytes` is the address
     GUEST_ACTION_SEND,
     GUEST_ACTION_CLOSE,
-    // The remaining kinds are for the log. `bytes` is a member's address unless stated otherwise.
+    // The remaining kinds only report an event to the log. `bytes` is a member's address unless
+    // stated otherwise.
     GUEST_REPORT_CONNECTED,
     GUEST_REPORT_OFFLINE,    // `bytes` is the last reason why no member could be reached
     GUEST_REPORT_NO_ACCESS,  // the member grants this device no channel
@@ -24,7 +26,7 @@ struct guest_action {
     struct list link;
     enum guest_action_kind kind;
     uint64_t connection;
-    uint64_t token; // of the data store
+    uint64_t token; // the action waits until the store write with this number is durable
     size_t length;
     char bytes[]; // followed by a NUL
 };
@@ -38,11 +40,12 @@ struct guest_outbox {
 void guest_outbox_init(struct guest_outbox *outbox);
 void guest_outbox_release(struct guest_outbox *outbox);
 
-// Copies `bytes`.
+// Queues an action with a copy of `bytes`.
 void guest_outbox_add(struct guest_outbox *outbox, struct guest_local *local,
                       enum guest_action_kind kind, uint64_t connection, struct slice bytes);
 
-// Removes the first action if its token is at most `durable`, or returns NULL. The caller frees it.
+// Removes and returns the first action if the store writes that it waits for are durable, that is,
+// if its `token` is at most `durable`. Otherwise returns NULL. The caller frees the action.
 struct guest_action *guest_outbox_take(struct guest_outbox *outbox, uint64_t durable);
 
 #endif

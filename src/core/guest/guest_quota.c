@@ -13,11 +13,13 @@ enum {
     INTERVALS = 8192,
     CHANNEL_INTERVALS = 128 << 10,
     USAGE_US = 10 * 1000 * 1000,
-    HEADER_BYTES = 200,      // the approximate size of a signed header without its context
-    INTERVAL_BYTES_MAX = 22, // the encoded size of an interval that has its own origin
+    HEADER_BYTES = 200, // approximate size of a signed operation without value and causal context
+    INTERVAL_BYTES_MAX = 22, // encoded size of a sequence number range, including a writer ID
 };
 
-// A refusal between members would block their sessions from closing (rule R18).
+// Guests can upload to all members at once. The sum of their uploads must stay below the limits at
+// which members refuse each other's operations, or anti-entropy between members could not finish
+// (rule R18).
 _Static_assert(HEADERS_PER_KEY < VERSIONS_MAX / NODES_MAX, "a key has room for all uploads");
 _Static_assert(2 * CHANNEL_INTERVALS * INTERVAL_BYTES_MAX < STABILITY_BYTES_MAX,
                "a stability record has room for the guests' dots in both of its sets");
@@ -57,7 +59,9 @@ static void count_stored(struct guest_usage *usage, struct space *space,
     (void)error;
 }
 
-// Counts the origins and intervals of `set`, which is the space's K or its strays.
+// Adds the writer IDs (origins) and sequence number ranges in `set` to the quota's usage. `set` is
+// the replica's version vector, or its set of operations of which only the header has arrived. If
+// `counts_store` is set, also counts the person's stored operations.
 static void count_set(struct guest_quota *quota, const struct knowledge *set, bool counts_store)
 {
     const struct knowledge *known = &quota->space->known;
@@ -102,8 +106,10 @@ static uint32_t count_headers(const struct versions *versions)
     return count;
 }
 
-// A key at its limit still accepts an operation that replaces at least one header, so that the
-// author can resolve conflicts. This function applies the operation to a copy of the headers.
+// Returns whether the key stays within its limit on stored versions (headers) with this operation.
+// A key at the limit still accepts an operation that replaces at least one version, so that the
+// author can resolve conflicts. The check applies the operation to an in-memory copy of the
+// versions.
 static bool key_has_room(const struct guest_quota *quota, const struct operation *operation,
                          enum operation_form form)
 {

@@ -1,34 +1,36 @@
 // Limits what one person's devices can upload to one channel (rule R27).
 //
-// The limits apply to the operations in the person's origin range. Each receiver checks its own
-// replica, so concurrent uploads to several members can exceed a limit by the number of members.
+// The limits apply to the operations whose writer ID (origin) belongs to the person. Each receiver
+// checks only its own replica. With concurrent uploads to N members, a person can therefore store
+// up to N times a limit.
 #ifndef BRUSIO_CORE_GUEST_GUEST_QUOTA_H
 #define BRUSIO_CORE_GUEST_GUEST_QUOTA_H
 
 #include "core/space/space.h"
 
-// The highest sequence number that a guest may use. It bounds the encoded size of an interval.
+// The highest sequence number that a guest may give an operation. It bounds the encoded size of a
+// range of sequence numbers in a version vector.
 #define GUEST_SEQUENCE_MAX UINT32_MAX
 #define GUEST_USAGES_MAX 1024u
 
 struct guest_limits {
-    // The stored operations and their size. Deletes may use twice as much, so that a person who
-    // has reached a limit can still delete notes.
+    // Limits on the number and total size of one person's stored operations. Deletes may use twice
+    // as much, so that a person who has reached a limit can still delete notes.
     uint64_t operations;
     uint64_t bytes;
     uint32_t headers_per_key;
     uint32_t origins;
-    uint32_t intervals;         // of the person's dots in the version vector K
-    uint32_t channel_intervals; // of all persons together
+    uint32_t intervals;         // one person's sequence number ranges in the version vector
+    uint32_t channel_intervals; // the same ranges, for all persons together
 };
 
 struct guest_limits guest_limits_default(void);
 
-// What one person stores in one space.
+// How much one person stores in one channel.
 struct guest_usage {
     uint64_t space;
     uint32_t person;
-    uint64_t expires_us; // when the store must be counted again
+    uint64_t expires_us; // when these cached totals must be recounted from the store
     uint64_t operations;
     uint64_t bytes;
 };
@@ -39,7 +41,8 @@ struct guest_quotas {
     struct guest_usage usages[GUEST_USAGES_MAX]; // a direct-mapped cache
 };
 
-// The accounting of one upload. It is valid for one step.
+// The quota usage of one person during one upload. It is valid only while the current event is
+// processed.
 struct guest_quota {
     const struct guest_limits *limits;
     struct space *space;
@@ -52,12 +55,14 @@ struct guest_quota {
 struct guest_quota guest_quota_begin(struct guest_quotas *quotas, struct space *space,
                                      uint32_t person, uint64_t now_us);
 
-// Returns whether the operation fits within the limits, and if so adds it to the usage. The
-// operation must be in the person's range, and its dot must not be known yet.
+// Returns whether the operation fits within the person's quota, and if so adds it to the usage. The
+// operation's writer ID (origin) must belong to the person, and the replica must not have the
+// operation yet.
 bool guest_quota_charge(struct guest_quota *quota, const struct operation *operation,
                         enum operation_form form);
 
-// Returns whether the person's dots in `claim` may be added to the version vector K.
+// Returns whether the person's quota allows adding the operation IDs in `claim` to the version
+// vector.
 bool guest_quota_allows_claim(const struct guest_quota *quota, const struct knowledge *claim);
 
 #endif

@@ -163,10 +163,11 @@ bool guest_repair_next(struct guest_repair *repair, struct space *space, struct 
     return true;
 }
 
-// --- the guest's changes
+// --- changing the guest's replica to match the member's
 
-// Returns whether the author of the key can no longer upload. Members will then never get the
-// operations that this author gave only to other guests. The local person's notes are never lost.
+// Returns whether `author` has lost write access to the channel. Members will never get the
+// operations that such an author gave only to other guests, so a repair undoes them. Always returns
+// false for this guest's own person, so that a repair never discards that person's notes.
 static bool is_excluded(const struct guest_local *local, struct replica *replica,
                         const uint8_t author[CONTROL_AUTHOR_BYTES])
 {
@@ -190,8 +191,8 @@ static int compare_items(const void *left, const void *right)
 }
 
 struct comparison {
-    struct session_items listed; // sorted
-    struct session_items extra;  // live here, but not listed
+    struct session_items listed; // the member's current versions, sorted
+    struct session_items extra;  // versions that are current on this guest but not on the member
 };
 
 static bool note_extra(void *context, const struct space_item *item)
@@ -204,7 +205,8 @@ static bool note_extra(void *context, const struct space_item *item)
     return session_items_add(&comparison->extra, item, GROUP_ITEMS_MAX);
 }
 
-// Returns whether the item is a live version here, and if so copies its author's ID.
+// Returns whether `item` identifies a current version in this replica, and if so copies its
+// author's ID to `author`.
 static bool find_live(struct space *space, const struct space_item *item,
                       uint8_t author[CONTROL_AUTHOR_BYTES])
 {
@@ -268,7 +270,8 @@ static bool on_versions(struct guest_repair *repair, struct guest_local *local,
     if (reply->count == 0 || reply->count > repair->wanted.count - repair->fetched)
         return false;
     repair->fetched += (uint32_t)reply->count;
-    // The horizon can advance during a repair.
+    // Check again that the repair is safe, because this guest may have garbage-collected more
+    // tombstones since the repair began.
     repair->has_failed = !guest_repair_is_safe(space, repair->known);
     while (cursor_left(&in) > 0 && !repair->has_failed) {
         struct operation operation;

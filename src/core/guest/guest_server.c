@@ -23,7 +23,8 @@ void guest_client_release(struct guest_client *client)
 
 // --- the client's channels
 
-// Returns the index of the channel's roster. Reuses the roster of a deleted channel if possible.
+// Returns the index of a channel's roster (its list of recently seen guests), and creates the
+// roster if necessary. A new roster reuses the entry of a deleted channel if possible.
 static uint32_t roster_of(struct guest_server *server, const struct gossip *gossip,
                           uint64_t control)
 {
@@ -40,7 +41,9 @@ static uint32_t roster_of(struct guest_server *server, const struct gossip *goss
     return at;
 }
 
-// A channel that has a grant but no notes yet may have no replica. A member then creates it.
+// Returns the replica that holds the notes of the channel whose access records are in `control`, or
+// NULL. A shared channel that has no notes yet may have no such replica, and a member then creates
+// it.
 static const struct replica *notes_of(struct guest_local *local, const struct replica *control)
 {
     const struct optimistic_keyspace *family = guest_local_family(local, false);
@@ -94,10 +97,11 @@ uint64_t guest_server_mark(const struct guest_server *server, const struct guest
     return mark;
 }
 
-// --- greetings
+// --- answering HELLO messages
 
-// A guest names only its port. The host comes from the connection, so a guest cannot direct other
-// guests to a third party (rule R24).
+// Records the client's address, so that other guests can reach it. The client supplies only the
+// port. The host comes from the connection, so a guest cannot direct other guests to a third party
+// (rule R24).
 static void note_address(struct guest_server *server, struct guest_local *local,
                          const struct guest_client *client, uint64_t port)
 {
@@ -125,7 +129,8 @@ static void append_channel(struct buf *out, const struct guest_local *local,
     buf_append_varint(out, revision_of(local, channel->notes));
 }
 
-// Appends at most `*room` contacts, and subtracts them from `*room`. The most recent comes last.
+// Appends the addresses of a channel's guests, most recently seen last. Appends at most `*room`
+// addresses, and subtracts their number from `*room`.
 static void append_contacts(struct buf *out, const struct guest_local *local,
                             const struct guest_roster *roster, uint64_t except, uint32_t *room)
 {
@@ -140,7 +145,8 @@ static void append_contacts(struct buf *out, const struct guest_local *local,
     }
 }
 
-// Tells a revoked or banned guest why it has lost a channel, so that it stops accepting writes.
+// Appends the records that revoke or ban this guest, for each channel to which it has lost access.
+// The guest then stops accepting local writes to those channels.
 static void append_notices(struct buf *out, const struct guest_local *local,
                            const struct guest_identity *identity)
 {
@@ -201,7 +207,8 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
         !guest_local_adopt_view(local, hello->view, GUEST_ROLE_GUEST))
         return false;
     guest_server_list_channels(server, local, client);
-    // One address per connection, so that a guest cannot keep waking the others.
+    // Record the client's address only once per connection. Each address change notifies the other
+    // guests, so a client could otherwise keep them busy.
     if (!client->is_greeted)
         note_address(server, local, client, hello->port);
     welcome(server, local, client, hello->view_hash, reply);
@@ -218,8 +225,9 @@ static bool done(enum guest_outcome outcome, struct buf *reply)
     return outcome != GUEST_MALFORMED;
 }
 
-// The client has no access yet, so the reply must not show whether this guest has the channel. The
-// records need no access check, because only the control key can sign them.
+// Handles INTRODUCE, in which another guest presents the records that prove its access to a
+// channel. The client has no access yet, so the reply must not reveal whether this node has the
+// channel. The records need no access check, because only the cluster's control key can sign them.
 static bool on_introduce(struct guest_local *local, const struct guest_message_introduce *request,
                          struct buf *reply)
 {
@@ -232,7 +240,8 @@ static bool on_introduce(struct guest_local *local, const struct guest_message_i
     return done(GUEST_ACCEPTED, reply);
 }
 
-// A guest has no deletion records, so only a member can confirm a deletion.
+// Answers a guest that asks whether one of its channels has been deleted. Only a member can confirm
+// that, because guests do not replicate the list of deletions.
 static bool on_inquire(const struct guest_local *local, const struct guest_client *client,
                        const struct guest_message_inquire *request, struct buf *reply)
 {
@@ -290,7 +299,8 @@ static bool on_pull(struct guest_local *local, const struct guest_access *access
 static bool on_push(struct guest_local *local, const struct guest_access *access,
                     const struct guest_message_push *request, struct buf *reply)
 {
-    // A removed member's disk may be discarded (rule R17).
+    // A member that was removed from the cluster refuses uploads, because its disk may be discarded
+    // (rule R17).
     if (local->gossip->parts_for_good)
         return done(GUEST_REFUSED, reply);
     guest_intake_record(local, access->replica, request->record);
@@ -301,7 +311,8 @@ static bool on_push(struct guest_local *local, const struct guest_access *access
     return done(outcome, reply);
 }
 
-// Returns false for a message that is not a request about a space.
+// Sets `*out` to the replica ID that a request names. Returns false if the message is not a request
+// about one replica.
 static bool space_of(const struct guest_message *request, uint64_t *out)
 {
     switch (request->kind) {

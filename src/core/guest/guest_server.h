@@ -1,9 +1,10 @@
-// The dispatcher of the guest port. A member or a guest uses it to answer a guest's requests.
+// The server side of the guest protocol. A member or a guest uses it to answer a guest's requests.
 //
 // Invariants
-//  1. Every request that names a space passes guest_access_of before anything is read or written.
-//  2. The reply for a space without access is the same as for a space that does not exist.
-//  3. A greeting lists only the channels to which the client has access, and their guests.
+//  1. Every request that names a channel passes the access check (guest_access_of) before anything
+//     is read or written.
+//  2. The reply for a channel without access is the same as for a channel that does not exist.
+//  3. The reply to HELLO lists only the channels to which the client has access, and their guests.
 #ifndef BRUSIO_CORE_GUEST_GUEST_SERVER_H
 #define BRUSIO_CORE_GUEST_GUEST_SERVER_H
 
@@ -12,31 +13,31 @@
 
 // The recently seen guests of one channel.
 struct guest_roster {
-    uint64_t control; // the space ID of the channel's control channel
+    uint64_t control; // identifies the channel by the replica ID of its access records
     struct guest_contacts contacts;
 };
 
-// A zeroed struct is ready for use.
+// The state that all incoming guest connections share. A zeroed struct is ready for use.
 struct guest_server {
-    struct guest_roster *rosters; // owned; only a member has any
+    struct guest_roster *rosters; // each channel's recent guests; owned; empty on a guest
     uint32_t roster_count;
 };
 
 struct guest_channel {
-    uint64_t control; // space IDs
+    uint64_t control; // replica ID of the channel's access records (`notes`: of its notes)
     uint64_t notes;
-    uint32_t roster; // the index in the server's rosters, or UINT32_MAX
+    uint32_t roster; // index of the channel's guest list in `rosters`, or UINT32_MAX
 };
 
 // A guest that has connected to this node.
 struct guest_client {
     struct guest_identity identity;
     char host[GUEST_CONTACT_BYTES_MAX + 1]; // the IP address that it connected from
-    struct guest_channel *channels;         // owned; those that it had access to at the last check
+    struct guest_channel *channels; // owned; the channels that it could access at the last check
     uint32_t channel_count;
     bool may_stay; // set by the caller: there is room to keep the connection open
     bool is_greeted;
-    uint64_t told_mark; // guest_server_mark at the time of the last greeting
+    uint64_t told_mark; // guest_server_mark() when the client's last HELLO was answered
 };
 
 void guest_server_release(struct guest_server *server);
@@ -47,11 +48,12 @@ WARN_UNUSED bool guest_server_answer(struct guest_server *server, struct guest_l
                                      struct guest_client *client,
                                      const struct guest_message *request, struct buf *reply);
 
-// Lists the client's channels again. This reads every control channel.
+// Recomputes which channels the client may access. This reads the access records of every channel.
 void guest_server_list_channels(struct guest_server *server, struct guest_local *local,
                                 struct guest_client *client);
 
-// Returns a hash that changes when the client has something new to fetch. It reads no store.
+// Returns a hash that changes when the client has something new to fetch. It does not read the
+// store.
 uint64_t guest_server_mark(const struct guest_server *server, const struct guest_local *local,
                            const struct guest_client *client);
 

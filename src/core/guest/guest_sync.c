@@ -30,7 +30,7 @@ static void note_outcome(struct guest_sync *sync, enum guest_outcome outcome)
         sync->outcome = outcome;
 }
 
-// --- pulling
+// --- downloading from the server (pull)
 
 static void ask_pull(const struct guest_sync *sync, const struct replica *replica,
                      struct buf *request)
@@ -93,11 +93,15 @@ static bool on_batch(struct guest_sync *sync, struct guest_local *local,
     return batch->is_last ? end_pull(sync, local, server, batch) : add_covered(sync, batch);
 }
 
-// --- pushing
+// --- uploading to the server (push)
 
-// Selects the guest's own dots that the member would still lack after the push (rule R24). The
-// member must have every operation that may have superseded them: those that the person wrote at a
-// member, and those in the horizon, whose tombstones are gone.
+// Selects the claim: the IDs of this person's operations that the member lacks. They include
+// superseded operations that are never uploaded, and the member adds them to its version vector
+// (rule R24).
+//
+// The claim is empty unless the member has every operation that may have superseded them. Those are
+// the operations that were written at members, and those within the garbage collection horizon,
+// whose tombstones are gone.
 static void select_claim(const struct guest_sync *sync, const struct guest_local *local,
                          const struct space *space, struct knowledge *out)
 {
@@ -112,7 +116,8 @@ static void select_claim(const struct guest_sync *sync, const struct guest_local
     knowledge_missing(out, &sync->known, out);
 }
 
-// Returns false if the batch has nothing to send.
+// Appends a PUSH (upload) request for the batch. Returns false, and appends nothing, if there is
+// nothing to send.
 static bool encode_push(struct guest_sync *sync, const struct guest_local *local,
                         const struct guest_access *server, const struct guest_batch *batch,
                         struct buf *request)
@@ -159,7 +164,7 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
     return has_request;
 }
 
-// --- the stages
+// --- advancing through the stages: pull, push and repair
 
 static void end_push(struct guest_sync *sync, struct guest_local *local, struct space *space)
 {
@@ -205,7 +210,8 @@ bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
     if (reply->kind == GUEST_DONE && reply->done.outcome < GUEST_MALFORMED) {
         enum guest_outcome outcome = (enum guest_outcome)reply->done.outcome;
         note_outcome(sync, outcome);
-        // A push continues after a refusal, because later batches may be accepted.
+        // A refusal ends a download or a repair. An upload continues unless access is denied,
+        // because later batches may be accepted.
         if (sync->stage != GUEST_SYNC_PUSH || outcome == GUEST_DENIED)
             sync->stage = GUEST_SYNC_DONE;
         return true;

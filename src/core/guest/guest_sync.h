@@ -1,8 +1,10 @@
-// A guest synchronizes one space with a member or another guest. It pulls what it lacks, pushes
-// what the server lacks and accepts, and then repairs its replica if the server is a member.
+// A guest synchronizes one channel with a server, which is a member or another guest. It downloads
+// (pulls) the operations that it lacks, and uploads (pushes) those that the server lacks and
+// accepts. If the server is a member, the guest then repairs its replica.
 //
-// The guest merges a member's version vector K only after the last batch (rule R11), and never
-// merges that of another guest (rule R25).
+// The guest merges a member's version vector only after the last batch, so that an interrupted
+// download leaves no operation marked as received (rule R11). It never merges the version vector of
+// another guest, which is not trusted (rule R25).
 #ifndef BRUSIO_CORE_GUEST_GUEST_SYNC_H
 #define BRUSIO_CORE_GUEST_GUEST_SYNC_H
 
@@ -11,17 +13,17 @@
 
 enum guest_sync_stage { GUEST_SYNC_DONE, GUEST_SYNC_PULL, GUEST_SYNC_PUSH, GUEST_SYNC_REPAIR };
 
-// A zeroed struct is a finished sync.
+// The progress of one channel's synchronization. A zeroed struct counts as finished.
 struct guest_sync {
     enum guest_sync_stage stage;
     uint64_t space;
-    struct guest_progress have; // what the receiver of the current stage has
-    uint32_t batches;           // received so far
-    uint64_t restored;          // from the first batch
-    bool may_merge;             // the pulled operations are complete so far
-    struct stamp stability;     // the number of the server's stability record
-    struct knowledge known;     // the server's K, from the last batch
-    struct digest live;         // of the server's live versions, from the last batch
+    struct guest_progress have; // operations that this guest (pull) or the server (push) has
+    uint32_t batches;           // the number of batches downloaded so far
+    uint64_t restored;          // the server's count of repairs, from the first batch
+    bool may_merge; // the download is complete so far, so the server's version vector may be merged
+    struct stamp stability; // version of the server's list of confirmed operations
+    struct knowledge known; // the server's version vector, from the last batch
+    struct digest live;     // digest of the server's current versions, from the last batch
     bool is_last_push;
     uint64_t pushed_revision; // the replica's revision when the last push was collected
     enum guest_outcome outcome;
@@ -35,7 +37,7 @@ void guest_sync_release(struct guest_sync *sync);
 bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
                      const struct guest_access *server, struct buf *request);
 
-// Returns false if the reply is malformed or unexpected.
+// Processes the server's reply. Returns false if it is malformed or unexpected.
 WARN_UNUSED bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
                                      const struct guest_access *server,
                                      const struct guest_message *reply);

@@ -5,7 +5,8 @@
 
 #include <stdlib.h>
 
-// A view consists of this text, the encoded map, and a signature over both.
+// An encoded view (a guest's part of the cluster map) consists of this text, the encoded map, and a
+// signature over both.
 static const char domain[] = "brusio guest view 1";
 
 static void copy_family(struct cluster_map *view, const struct optimistic_keyspace *family)
@@ -15,8 +16,9 @@ static void copy_family(struct cluster_map *view, const struct optimistic_keyspa
         view->next_keyspace_id = family->id + 1;
 }
 
-// Fills an empty map field by field, so that a new field of the cluster map stays private. The
-// level is fixed, so that a guest can read the view of a cluster that runs a newer release.
+// Copies the fields of `map` that guests may see into the empty map `view`. Fields are copied one
+// by one, so that a field added later stays private by default. The cluster version (`level`) is
+// set to a constant, so that a guest can read the view of a cluster that runs a newer release.
 static void copy_public_fields(struct cluster_map *view, const struct cluster_map *map,
                                const struct guest_addresses *addresses)
 {

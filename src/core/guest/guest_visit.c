@@ -38,8 +38,9 @@ static bool is_with_member(const struct guest_visit *visit)
 
 // --- requests
 
-// Another guest may have been offline since before this guest was invited. It then needs this
-// guest's control records, for each channel that both have.
+// Appends an INTRODUCE request with the records that prove this guest's access to the next shared
+// channel. The server is another guest, and lacks these records if it has been offline since before
+// this guest was invited. Returns false if no channel remains.
 static bool ask_introduce(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
     struct replica *next = NULL;
@@ -139,7 +140,8 @@ static bool is_outdated(const struct guest_shared_space *shared, const struct gu
                                shared->synced_local_revision != replica->space.revision);
 }
 
-// Continues the pass over the shared spaces. Returns false at the end of the pass.
+// Appends the next synchronization request for the replicas that this guest shares with the server.
+// Returns false after the last replica.
 static bool ask_sync(struct guest_visit *visit, struct guest_local *local, struct buf *request)
 {
     while (visit->next < visit->space_count) {
@@ -189,14 +191,15 @@ bool guest_visit_next(struct guest_visit *visit, struct guest_local *local, stru
     return true;
 }
 
-// --- the server's greeting
+// --- processing the server's WELCOME message
 
 struct space_list {
     struct guest_shared_space *items;
     uint32_t count;
 };
 
-// Reads one space of a channel. Adds it to `list` if this guest shares it with the server.
+// Reads the ID and revision of one replica (a channel's notes or its access records) from the
+// server's WELCOME message. Adds the replica to `list` if this guest shares it with the server.
 static void take_space(struct guest_visit *visit, struct guest_local *local, struct cursor *in,
                        struct slice channel, bool is_control, struct space_list *list)
 {
@@ -283,7 +286,9 @@ static void on_inquired(struct guest_visit *visit, struct guest_local *local, ui
     guest_deletion_apply(local, control);
 }
 
-// The user may have chosen yet another name while the request was pending.
+// Handles a member's reply to a request to change the user's display name. The locally saved name
+// is removed only if it is the one that was sent, because the user may have chosen another name in
+// the meantime.
 static void on_renamed(struct guest_visit *visit, struct guest_local *local, uint64_t outcome)
 {
     struct slice name;
@@ -312,7 +317,8 @@ bool guest_visit_on_message(struct guest_visit *visit, struct guest_local *local
         on_renamed(visit, local, message->done.outcome);
     if (asked == GUEST_INTRODUCE || asked == GUEST_INQUIRE || asked == GUEST_RENAME)
         return message->kind == GUEST_DONE;
-    // The next request ends the sync if the server has lost its access in the meantime.
+    // If the server, another guest, has lost its access to the channel in the meantime, ignore its
+    // reply. The next call of guest_visit_next then ends the synchronization.
     struct guest_access server = guest_access_of(local, &visit->server, visit->sync.space);
     return server.replica == NULL || guest_sync_on_reply(&visit->sync, local, &server, message);
 }

@@ -11,7 +11,8 @@ void space_revert(struct space *space, struct effects *effects, struct slice key
         struct version *version = &space->versions.list[i];
         if (operation_covers(&version->header, dot))
             version->is_gone = true;
-        // An audit restores only a version that has no value here.
+        // Drop the values of the removed versions, and of superseded versions that were retained
+        // for reads. A repair restores a version only if its value is missing here.
         if (state_has_value(version->state) && (version->is_gone || version->state == VERSION_KEPT))
             version->state = VERSION_BARE;
     }

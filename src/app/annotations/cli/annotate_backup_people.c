@@ -39,7 +39,7 @@ enum err annotate_backup_save_people(struct client *client, json_t *state, struc
     if (json_array_size(batches) > 0)
         json_object_set(state, "registry", batches);
     json_decref(batches);
-    return error == ERR_NOT_FOUND ? ERR_OK : error; // an older release has no registry
+    return error == ERR_NOT_FOUND ? ERR_OK : error; // older servers lack this route
 }
 
 static bool is_unchanged(struct client *client, const json_t *saved)

@@ -6,11 +6,13 @@
 
 #include "cli/client/client.h"
 
-// Adds the registry to `state`, unless the cluster has none.
+// Adds the cluster's people and moderation decisions (the registry) to the backup's `state`. Does
+// nothing if the cluster has none.
 WARN_UNUSED enum err annotate_backup_save_people(struct client *client, json_t *state,
                                                  struct errmsg *detail);
 
-// Implements signed_family.restore_authors.
+// Restores the people and moderation decisions from the backup's `state`. This is the
+// `restore_authors` hook of struct signed_family.
 WARN_UNUSED enum err annotate_backup_restore_people(struct client *client, const json_t *state,
                                                     bool is_new_cluster, json_t *omissions,
                                                     struct errmsg *detail);

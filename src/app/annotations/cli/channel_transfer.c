@@ -32,7 +32,8 @@ static enum err visit_page(const json_t *document, channel_visit *visit, void *c
     return e;
 }
 
-// `*has_begun` is set once a page has arrived.
+// Downloads a channel page by page from the path `start`, and calls `visit` for each annotation.
+// Sets `*has_begun` once a page has arrived.
 static enum err download(struct client *client, const char *start, const char *channel,
                          channel_visit *visit, void *context, bool *has_begun,
                          struct errmsg *detail)
@@ -71,7 +72,8 @@ enum err channel_for_each_stored(struct client *client, const char *channel, cha
     bool has_begun = false;
     enum err e = download(client, "/v1/annotations/export?hidden=true", channel, visit, context,
                           &has_begun, detail);
-    // A release without moderation rejects the argument as invalid.
+    // Retry without "hidden=true" if the first request is rejected. Older servers do not know that
+    // argument, and some tokens may not read hidden annotations.
     bool is_refused = !has_begun && (e == ERR_INVALID || e == ERR_FORBIDDEN);
     return is_refused ? channel_for_each(client, channel, visit, context, detail) : e;
 }

@@ -14,8 +14,8 @@ enum { PAGES_MAX = 1000000 };
 // --- matching
 
 struct wanted {
-    struct slice digits; // empty if the text cannot be the start of an id
-    struct slice name;   // empty if the text selects by id alone
+    struct slice digits; // the ID prefix to match; empty if the user's text cannot be one
+    struct slice name;   // the display name to match; empty if only IDs are matched
 };
 
 static bool cut_suffix(struct slice *text, const char *suffix)
@@ -148,8 +148,8 @@ enum err naming_find_person(struct client *client, const char *text, char id[NAM
     return error;
 }
 
-// `authors` is an object that maps each id to its item, so that its size does not depend on the
-// number of notes.
+// Adds an author to `authors`, a JSON object that maps each ID to {"id", "name"}. An author is
+// stored only once, so memory use does not depend on the number of notes.
 static void add_author(json_t *authors, const json_t *id, const json_t *name)
 {
     const char *key = json_string_value(id);
@@ -158,7 +158,8 @@ static void add_author(json_t *authors, const json_t *id, const json_t *name)
                     json_pack("{ss,ss?}", "id", key, "name", json_string_value(name)));
 }
 
-// Adds the authors that a response of any of the routes in naming_find_author mentions.
+// Adds the authors in one page of a server's response. The page can list annotations, bans, hidden
+// notes, people or muted authors.
 static void add_authors(json_t *authors, const json_t *page)
 {
     static const char *const lists[] = {"annotations", "bans", "hidden", "people", "authors"};
@@ -177,7 +178,8 @@ static void add_authors(json_t *authors, const json_t *page)
     }
 }
 
-// Adds the authors from a route that the token or the server's release may not support.
+// Adds the authors that GET `path` lists. Ignores errors other than network errors and timeouts,
+// because the token may lack permission or an older server may lack the route.
 static enum err add_optional(struct client *client, const char *path, json_t *authors,
                              struct errmsg *detail)
 {
@@ -227,7 +229,7 @@ enum err naming_find_author(struct client *client, const char *channel, const ch
     enum err error = fetch_authors(client, channel, authors, detail);
     if (error == ERR_OK && match_author(authors, text, id, detail) == ERR_NOT_FOUND)
         error =
-            add_optional(client, "/v1/people", authors, detail); // includes people without notes
+            add_optional(client, "/v1/people", authors, detail); // finds people who have no notes
     if (error == ERR_OK)
         error = match_author(authors, text, id, detail);
     json_decref(authors);

@@ -10,9 +10,10 @@
 
 enum { NAMING_DIGITS_MIN = 4, NAMING_SHORT_DIGITS = 8, NAMING_ID_BYTES = 33 };
 
-// Finds the one item of `items` that `text` names, and copies its id. Each item is an object with
-// "id" and optionally "name", and an id may be repeated. `what` is the kind of item, for messages.
-// Returns ERR_NOT_FOUND if no item matches, and ERR_INVALID if several do.
+// Finds the one item of `items` whose name or ID matches the user's `text`, and copies its ID. Each
+// item is an object with "id" and optionally "name", and several items may have the same ID. `what`
+// is the kind of item, for messages. Returns ERR_NOT_FOUND if no item matches, and ERR_INVALID if
+// several do.
 WARN_UNUSED enum err naming_match(const json_t *items, const char *text, const char *what,
                                   char id[NAMING_ID_BYTES], struct errmsg *detail);
 
@@ -23,8 +24,9 @@ WARN_UNUSED enum err naming_fetch_people(struct client *client, json_t **people,
 WARN_UNUSED enum err naming_find_person(struct client *client, const char *text,
                                         char id[NAMING_ID_BYTES], struct errmsg *detail);
 
-// Searches the authors of the notes in `channel`, or in all channels if it is NULL. Also searches
-// the muted authors, and the people and banned authors if the token may list them.
+// Resolves `text`, a display name or the start of an ID, to an author's full ID. Searches the
+// authors of the notes in `channel`, or in all channels if it is NULL. Also searches the muted
+// authors and, if the token may list them, the people and banned authors.
 WARN_UNUSED enum err naming_find_author(struct client *client, const char *channel,
                                         const char *text, char id[NAMING_ID_BYTES],
                                         struct errmsg *detail);

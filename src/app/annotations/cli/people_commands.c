@@ -156,7 +156,8 @@ enum exit_code people_list_command(struct session *session)
 
 // --- one person
 
-// Sends a request about the person whom the first operand names. Takes ownership of `body`.
+// Resolves the command's first operand to a person, sends a request to /v1/people/ID followed by
+// `suffix`, and prints the result. Takes ownership of `body`.
 static enum exit_code ask_about_person(struct session *session, enum method method,
                                        const char *suffix, json_t *body, sharing_print *print)
 {
@@ -171,7 +172,8 @@ static enum exit_code ask_about_person(struct session *session, enum method meth
     return sharing_finish(session, error, &detail, answer, print);
 }
 
-// Sets the role in each channel of --channel. A NULL role removes the access.
+// Sets the person's role in each channel that --channel lists. If `role` is NULL, removes the
+// person's access to these channels.
 static enum exit_code set_roles(struct session *session, const char *role)
 {
     json_t *channels = sharing_channels(session);

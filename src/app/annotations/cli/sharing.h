@@ -29,7 +29,7 @@ typedef void sharing_print(const struct session *session, const json_t *answer);
 enum exit_code sharing_finish(const struct session *session, enum err error,
                               const struct errmsg *detail, json_t *answer, sharing_print *print);
 
-// Adds a cell with the day and minute of a time in a JSON object.
+// Adds a table cell that shows the timestamp in the member `name` of `object`, to the minute.
 void sharing_add_time(struct grid *grid, const json_t *object, const char *name);
 // Adds a cell with a text, or with a dash if the text is empty.
 void sharing_add_text(struct grid *grid, struct slice text);

@@ -137,7 +137,7 @@ static bool is_private(enum field_role role, struct slice value)
         return !is_one_of(value, public_words);
     case FIELD_PUBLISHED:
         return value.length > 0 && !is_one_of(value, yes_words) && !looks_like_date(value);
-    case FIELD_UNKNOWN: // for example, a column "Status"
+    case FIELD_UNKNOWN: // a field such as "Status" can have the value "private"
         return is_one_of(value, private_words);
     default:
         return false;
@@ -171,7 +171,8 @@ static struct slice text_of(const json_t *value, char room[NUMBER_BYTES])
     return slice_of_text(room);
 }
 
-// Hypothesis lists the readers of a note in {"permissions": {"read": [...]}}.
+// Returns true if everybody may read a Hypothesis note. Hypothesis lists a note's readers in
+// {"permissions": {"read": [...]}}.
 static bool is_world_readable(const json_t *permissions)
 {
     const json_t *readers = json_object_get(permissions, "read");

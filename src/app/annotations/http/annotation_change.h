@@ -9,8 +9,9 @@
 // A change to an annotation or, if `is_name` is set, to an author's display name.
 struct annotation_change {
     bool is_name;
-    // CONTROL_NAME, CONTROL_HIDE, CONTROL_BAN or CONTROL_DELETION if a control record has changed,
-    // and otherwise CONTROL_NONE. A ban sets only the author in `id`, and a deletion sets no `id`.
+    // The kind of change if it concerns a published name, a hidden note, a ban or a channel's
+    // deletion: CONTROL_NAME, CONTROL_HIDE, CONTROL_BAN or CONTROL_DELETION. Otherwise
+    // CONTROL_NONE. For a ban, only the author in `id` is set. For a deletion, `id` is not set.
     enum control_kind control;
     uint32_t family;
     struct annotation_channel channel;
@@ -22,8 +23,8 @@ struct annotation_change {
 bool annotation_change_take(const struct host *host, const struct feed_change *change,
                             struct annotation_change *out);
 
-// Returns the name of the channel in which the change has altered a grant or a device, or NULL. The
-// name is valid until control returns to the event loop.
+// If the change alters which people or devices may access a channel, returns that channel's name.
+// Otherwise returns NULL. The name is valid until control returns to the event loop.
 const char *annotation_change_of_access(const struct host *host, const struct feed_change *change);
 
 // Returns a request that reads the changed annotation. The request points into `key`, which this

@@ -1,5 +1,8 @@
-// The conversion first collects the caller's annotations in the channel, so that a file that was
-// imported before yields the same ids and versions. It then reads the file on the worker thread.
+// POST /v1/annotation-files converts another program's file into annotations to import.
+//
+// The handler first collects the user's existing annotations in the channel, so that a file that
+// was imported before yields the same IDs and versions. It then parses the file on the worker
+// thread.
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/files/import_plan.h"
 #include "app/annotations/http/annotation_files.h"
@@ -12,7 +15,7 @@
 
 enum {
     ITEMS_MAX = 20000,
-    REPORT_LINES_MAX = 100, // of each list in the response
+    REPORT_LINES_MAX = 100, // limit on each list in the response's import report
     RESPONSE_BYTES_MAX = 32 << 20,
 };
 
@@ -48,7 +51,8 @@ static json_t *list_json(const json_t *lines)
     return json_pack("{sI,so}", "count", (json_int_t)json_array_size(lines), "first", first);
 }
 
-// Writes the items one at a time, because a JSON tree of all of them would be ten times larger.
+// Builds the JSON response. The annotations are serialized one at a time, because a JSON tree of
+// all of them would need ten times as much memory.
 static void write_response(struct work *work)
 {
     const struct import_report *report = &work->plan.report;
@@ -98,7 +102,8 @@ static void convert(struct job *job)
     if (work->error == ERR_OK)
         work->error = convert_file(work, &file);
     source_file_close(&file);
-    // The worker runs one job at a time, so only one file's plan is ever in memory.
+    // Free the parsed annotations (the plan) right away. The worker thread converts one file at a
+    // time, so only one plan is then ever in memory.
     import_plan_release(&work->plan);
     import_plan_init(&work->plan, work->target.id.author, slice_of(NULL, 0), 0);
 }

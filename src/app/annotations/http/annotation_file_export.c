@@ -12,7 +12,7 @@ struct work {
     struct annotation_target target;
     const struct note_format *format;
     struct export_output output;
-    size_t held_bytes; // of the output, counted against the server's memory limit
+    size_t held_bytes; // output bytes charged to the server's memory limit so far
 };
 
 static void end_work(void *context)
@@ -47,7 +47,8 @@ static void finish(struct exchange *exchange)
     } else {
         if (work->format->write_tail != NULL)
             work->format->write_tail(&work->output);
-        // A browser must never render a bookmark file as a page of this origin.
+        // Send the file as a binary download. A bookmark file is HTML with users' text, and a
+        // browser must never render it as a page of this server.
         exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&work->output.bytes));
     }
 }

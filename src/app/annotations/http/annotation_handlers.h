@@ -9,17 +9,17 @@
 void handle_channels(struct exchange *exchange);
 void handle_channel_subscribe(struct exchange *exchange);
 void handle_channel_unsubscribe(struct exchange *exchange);
-// Records whether this node's user has chosen the channel, and continues with `respond`.
+// Records whether this node's user is subscribed to the channel, and then calls `respond`.
 void channels_set_subscribed(struct exchange *exchange, struct slice channel, bool is_subscribed,
                              exchange_respond *respond);
 
-// channel_deletion.c
+// channel_deletion.c: deletes a channel on every peer.
 void handle_channel_delete(struct exchange *exchange);
 
-// annotation_list.c
+// annotation_list.c: sorted listings of annotations.
 void handle_annotations(struct exchange *exchange);
 
-// annotation_unsorted.c
+// annotation_unsorted.c: listings of annotations in storage order.
 void handle_annotations_unsorted(struct exchange *exchange);
 
 // annotations.c: single annotations, and dispatch of the other paths below /v1/annotations/.
@@ -30,7 +30,8 @@ void handle_annotation_restore(struct exchange *exchange);
 void handle_annotation_patch(struct exchange *exchange);
 void handle_annotation_delete(struct exchange *exchange);
 
-// annotation_export.c, annotation_import.c, annotation_feed.c
+// annotation_export.c, annotation_import.c and annotation_feed.c: export, import and the feed of
+// changes.
 void handle_annotation_export(struct exchange *exchange);
 void handle_annotation_import(struct exchange *exchange);
 void handle_annotation_feed(struct exchange *exchange);
@@ -60,17 +61,18 @@ void handle_person(struct exchange *exchange);
 void handle_person_change(struct exchange *exchange);
 void handle_person_token_create(struct exchange *exchange);
 void handle_person_revoke(struct exchange *exchange);
-// Sets the name of the person who has sent the request to `exchange->key`, which must be valid.
+// Renames the person who has sent the request. `exchange->key` holds the new display name, which
+// must be valid.
 void handle_person_rename_self(struct exchange *exchange);
 
-// invitations.c
+// invitations.c: creating, listing, cancelling and accepting invitations.
 void handle_invitations(struct exchange *exchange);
 void handle_invitation_create(struct exchange *exchange);
 void handle_invitation_cancel(struct exchange *exchange);
 void handle_invitation(struct exchange *exchange);
 void handle_invitation_accept(struct exchange *exchange);
 
-// registry_backup.c
+// registry_backup.c: backup and restore of people and moderation decisions.
 void handle_registry_export(struct exchange *exchange);
 void handle_registry_restore(struct exchange *exchange);
 

@@ -26,13 +26,14 @@ struct report {
     struct annotation_query mutes; // used only for its list of muted authors
 };
 
-// The clients that receive an "annotation" event. All zeros stands for every client of the channel.
+// Selects the clients that receive an "annotation" event. A zeroed struct selects every client that
+// may read the channel.
 struct audience {
     bool can_be_muted;
-    bool is_muted_by_node;                   // for the clients that are not persons
+    bool is_muted_by_node;                   // applies to clients without a personal token
     uint8_t writer[ANNOTATION_AUTHOR_BYTES]; // the author whom a person may have muted
-    // A reply to another author has two events. The one with `answers_me` is for that author, and
-    // the other one is for everybody else.
+    // A reply to another author's note is sent as two events. The event with `answers_me` set goes
+    // to that author (`addressee`), and the event without it goes to all other clients.
     bool has_addressee;
     bool answers_me;
     uint8_t addressee[ANNOTATION_AUTHOR_BYTES];
@@ -76,7 +77,8 @@ static json_t *event_json(const struct report *report, const struct annotation *
     return event;
 }
 
-// Returns the id under which the annotation was first written. An import gives it another one.
+// Returns the ID under which the annotation was first written. It differs from the current ID if
+// the annotation was imported.
 static struct annotation_id original_id(const struct annotation *annotation)
 {
     struct annotation_proof proof;
@@ -172,7 +174,8 @@ static void ask_mutes(struct report *report)
     ask(report, &request, on_mutes);
 }
 
-// Reports a changed control record: a person's name, or a change of the notes that a channel shows.
+// Sends the event for a change of a person's display name, or for a moderation action or channel
+// deletion.
 static void report_control(const struct report *report)
 {
     const struct annotation_change *change = &report->change;

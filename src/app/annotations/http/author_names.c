@@ -39,8 +39,9 @@ bool author_names_read_record(struct host *host, uint32_t family,
     return out->sequence > 0;
 }
 
-// Only guests use the published name of an author who is not a person, because that copy outlives
-// the name's deletion.
+// Reads an author's display name from a channel's access records, `control`. For an author without
+// a grant, the record is only a copy that remains after the author deletes the name. Only guests
+// use such a copy, because they do not have the original.
 static bool read_from(const struct exchange *exchange, struct replica *control, struct slice author,
                       struct control_record *out)
 {
@@ -48,8 +49,8 @@ static bool read_from(const struct exchange *exchange, struct replica *control, 
            control_read(control, CONTROL_NAME, author, out);
 }
 
-// Looks for the author's name in the control channel of `channel`, or in all of them if it is
-// empty.
+// Looks for the author's display name in the access records of `channel`. If `channel` is empty,
+// searches those of all channels that the client may read.
 static bool read_published(const struct exchange *exchange, struct slice channel,
                            struct slice author, struct control_record *out)
 {
@@ -81,7 +82,8 @@ static void on_pending_name(void *context, const struct reply *reply)
     }
 }
 
-// Returns whether `author` is this guest's own, and has a new name that no member has stored yet.
+// Reads a display name that this guest's user has chosen and no cluster member has stored yet.
+// Returns false if there is none, or if `author` is not this guest's user.
 static bool read_pending(struct host *host, const uint8_t author[ANNOTATION_AUTHOR_BYTES],
                          struct control_record *out)
 {
@@ -155,7 +157,8 @@ static void respond_write(struct exchange *exchange, const struct reply *reply)
         exchange_fail_reply(exchange, reply);
 }
 
-// A guest sends the name to a member when it next reaches one (core/guest/guest_visit.c).
+// On a guest, saves the user's new display name in a local setting. The guest sends the name to a
+// cluster member when it next reaches one (core/guest/guest_visit.c).
 static void write_pending(struct exchange *exchange)
 {
     struct buf value;

@@ -1,7 +1,8 @@
 // Adds the authors' display names to annotations in replies.
 //
-// The names of nodes' authors are stored in the reserved channel AUTHOR_NAMES_CHANNEL. The names of
-// people come from the control channels, where guests also find the names of the other authors.
+// The name of a node's own user is stored in the reserved channel AUTHOR_NAMES_CHANNEL. The names
+// of invited people are stored with each channel's access records (core/gossip/control.h). Guests
+// do not replicate AUTHOR_NAMES_CHANNEL, so they read all names from the access records.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_AUTHOR_NAMES_H
 
@@ -12,15 +13,19 @@
 #include <jansson.h>
 
 // Returns a new reference to the author's display name, or JSON null. `channel` is a channel in
-// which the author has written, or empty if none is known. Call it from an exchange_later step.
-// While the host (host/host.h) runs a reply callback, it cannot serve another read.
+// which the author has written, or empty if none is known. It must not be called from a reply
+// callback of host_request, because the node cannot serve another read at that time. Defer the call
+// with exchange_later.
 json_t *author_names_read(const struct exchange *exchange, struct slice channel,
                           const uint8_t author[ANNOTATION_AUTHOR_BYTES]);
 
-// Sets "author_name" in a JSON annotation. It must not be called within a reply callback either.
+// Sets "author_name" in a JSON annotation. Like author_names_read, it must not be called from a
+// reply callback of host_request.
 void author_names_put(const struct exchange *exchange, json_t *annotation);
 
-// Reads a name from AUTHOR_NAMES_CHANNEL. The record's sequence number is the name's logical clock.
+// Reads an author's display name from AUTHOR_NAMES_CHANNEL and returns it as a record for
+// publishing (registry/repair.h). The record's sequence number is the logical clock of the write
+// that set the name.
 repair_name_reader author_names_read_record;
 
 #endif

@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-// The response waits this long for the local replica to be removed. Until it is, the channel's name
-// cannot be used again on this node.
+// After a channel is deleted, the response waits at most this long for its local data to be
+// removed. Until then, the channel's name cannot be used again on this node.
 enum { REMOVAL_WAIT_US = 5 * 1000 * 1000 };
 
 struct work {
@@ -22,7 +22,9 @@ struct work {
 static void respond_forgotten(struct exchange *exchange, const struct reply *reply)
 {
     const struct work *work = exchange->work;
-    (void)reply; // a leftover subscription only marks a later channel of this name as subscribed
+    // Ignore a failure to remove the subscription. Its only effect would be that a later channel of
+    // the same name starts out as subscribed.
+    (void)reply;
     json_t *answer = exchange_success();
     members_put(answer, "name", json_string(work->channel.name));
     members_put(answer, "deleted", json_true());

@@ -1,6 +1,7 @@
-// Creates the channels that an invitation or a grant names, so that the person finds them.
+// Creates the channels that an invitation or a grant of access names, so that they exist when the
+// person looks for them.
 //
-// A `struct channel_maker` must be the first member of the exchange's work.
+// The request's state, `exchange->work`, must have a `struct channel_maker` as its first member.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_CHANNEL_MAKER_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_CHANNEL_MAKER_H
 
@@ -9,7 +10,7 @@
 
 struct channel_maker {
     const char *names[PERSON_GRANTS_MAX]; // borrowed
-    unsigned count;                       // of the channels that remain to be created
+    unsigned count;                       // how many channels in `names` remain to be created
     exchange_step *then;
 };
 

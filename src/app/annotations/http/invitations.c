@@ -30,9 +30,9 @@ struct work {
     struct invitation invitation;
     struct redemption redemption;
     char name[PERSON_NAME_BYTES_MAX + 1];        // holds the bytes of `redemption.name`
-    uint8_t token_secret[PERSONAL_SECRET_BYTES]; // of the token that a redemption creates
-    struct access existing;                      // of a person who is already signed in
-    uint64_t id;                                 // of the invitation to cancel
+    uint8_t token_secret[PERSONAL_SECRET_BYTES]; // the secret of the token that accepting creates
+    struct access existing; // the identity of an invited person who is already signed in
+    uint64_t id;            // the ID of the invitation to cancel
     struct registry_page page;
     json_t *invitations;
 };
@@ -66,7 +66,8 @@ static struct sha256 hash_of_secret(const struct work *work)
 typedef enum err field_reader(struct exchange *exchange, const json_t *fields,
                               struct errmsg *problem);
 
-// Starts the work and reads the body. Returns NULL if it has sent an error response.
+// Allocates the request's state and parses its JSON body with `read`. Returns NULL if it has sent
+// an error response.
 static struct work *take_body(struct exchange *exchange, field_reader *read)
 {
     struct work *work = begin_work(exchange);
@@ -85,7 +86,7 @@ static struct work *take_body(struct exchange *exchange, field_reader *read)
 // --- links
 
 // Returns the "host:port" at which other people reach this node's web page. Behind a trusted proxy,
-// that is the address that the administrator has used.
+// that is the address to which the administrator sent this request.
 static struct slice public_address(const struct exchange *exchange)
 {
     const struct host *host = exchange->front->host;
@@ -122,7 +123,8 @@ static bool is_first_loopback(const struct buf *addresses)
     return length > 0 && is_loopback(slice_of(addresses->bytes, length));
 }
 
-// Appends the part of the link after '#', which browsers do not send to servers.
+// Appends the part of an invitation link after '#'. The secret goes there because browsers do not
+// send that part to servers.
 static void append_fragment(struct buf *out, const struct work *work,
                             const struct registry_root *root, struct slice guest_addresses)
 {
@@ -159,7 +161,7 @@ static void answer_created(struct exchange *exchange)
     struct buf link;
     struct buf guests;
     if (registry_root(exchange->front->registry, &root) != ERR_OK) {
-        exchange_poll(exchange, answer_created); // this member's copy is still catching up
+        exchange_poll(exchange, answer_created); // the local copy of the registry lags
         return;
     }
     log_line(LOG_INFO, "invitation %016" PRIx64 " was created by \"%s\"",

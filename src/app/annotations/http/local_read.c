@@ -7,7 +7,9 @@
 struct reading {
     host_reply *on_reply;
     void *context;
-    bool is_over; // set by forward or by local_read, whichever finishes first; the other frees this
+    // Set by `forward` or local_read, whichever finishes first. The function that finishes second
+    // frees this struct.
+    bool is_over;
 };
 
 static void end_once(struct reading *reading)

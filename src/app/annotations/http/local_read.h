@@ -4,8 +4,9 @@
 
 #include "host/host.h"
 
-// Sends a request that the node answers by itself. Calls `on_reply` before it returns, or never.
-// The latter happens within a reply of the host, where the host queues requests.
+// Sends a read request that the node can answer from its local data, and calls `on_reply` before
+// returning. If this function is called from a reply callback of host_request, the node queues the
+// request instead, and `on_reply` is never called.
 void local_read(struct host *host, const struct request *request, host_reply *on_reply,
                 void *context);
 

@@ -1,4 +1,5 @@
-// /v1/moderation/<channel>: lists, makes and undoes bans and hides.
+// /v1/moderation/<channel>: bans authors and hides notes, undoes both, and lists the current bans
+// and hidden notes.
 #include "app/annotations/http/moderation.h"
 
 #include "app/annotations/annotation_json.h"
@@ -25,7 +26,7 @@ static struct slice key_of(const struct annotation_id *id)
     return slice_of(id, sizeof *id);
 }
 
-// --- the filter
+// --- hiding moderated notes from readers
 
 bool moderation_hides(const struct host *host, struct slice channel, struct slice key,
                       const struct version_entry *winner)
@@ -51,10 +52,12 @@ bool moderation_hides_read(const struct host *host, struct slice channel,
 
 struct work {
     struct moderation moderation;
-    struct annotation_id original; // of a restored note that is being hidden; otherwise none
+    // When hiding a note that was restored from a backup, the note's ID in the source cluster.
+    // Otherwise unset.
+    struct annotation_id original;
     uint32_t family;
     struct slice action; // the rest of the path after the channel; borrowed
-    uint16_t slot;       // with `after`, the listing's cursor in the control channel
+    uint16_t slot;       // with `after`, the cursor for listing bans and hidden notes
     struct buf after;
     json_t *answer;
 };
@@ -72,8 +75,8 @@ static struct slice channel_of(const struct work *work)
     return slice_of_text(work->moderation.channel.name);
 }
 
-// Starts the work on the channel that the path names, and checks that the caller may moderate it.
-// Returns NULL if it has sent an error response.
+// Allocates the request's state for the channel in the URL path, and checks that the client may
+// moderate that channel. Returns NULL if it has sent an error response.
 static struct work *take_channel(struct exchange *exchange)
 {
     struct work *work = memory_zeroed(1, sizeof *work);
@@ -103,8 +106,8 @@ static bool copy_winner(void *context, const struct space_version *version)
     return false;
 }
 
-// Reads a note without the filter. Initializes `value`, which the caller must release, and leaves
-// it empty if this node does not have the note.
+// Reads a note, even if it is hidden or its author is banned. Initializes `value`, which the caller
+// must release, and leaves it empty if this node does not have the note.
 static void read_note(const struct exchange *exchange, const struct annotation_id *id,
                       struct buf *value)
 {
@@ -212,7 +215,8 @@ static bool skip(struct slice *text, const char *prefix)
     return true;
 }
 
-// A restored note is hidden under its original id too, which stays the same in every later restore.
+// If the note was restored from a backup, sets `work->original` to its ID in the source cluster.
+// The note is then also hidden under that ID, which stays the same in every later restore.
 static void take_original(struct exchange *exchange, const struct annotation_id *id)
 {
     struct work *work = exchange->work;
@@ -259,7 +263,8 @@ static void answer_changed(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-// A registry_change whose argument is the work.
+// Stores a moderation decision in the registry transaction `draft`. `argument` is the request's
+// struct work.
 static enum err moderate(struct draft *draft, void *argument, struct errmsg *detail)
 {
     struct work *work = argument;

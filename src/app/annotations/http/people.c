@@ -18,7 +18,7 @@ enum { PEOPLE_PER_RESPONSE = 512, ID_DIGITS = 2 * PERSON_ID_BYTES };
 struct work {
     struct channel_maker maker;
     struct person_edit edit;
-    uint8_t secret[PERSONAL_SECRET_BYTES]; // of the token that the edit adds
+    uint8_t secret[PERSONAL_SECRET_BYTES]; // the secret of the token that this request creates
     struct registry_page page;
     json_t *people;
 };
@@ -206,8 +206,9 @@ static enum err read_patch(const json_t *fields, struct person_edit *edit, struc
 
 // --- /v1/people/<id>[/credentials[/<id>]]
 
-// Starts the work on the person whom the path names. The rest of the path must begin with `suffix`,
-// and `*tail` is what follows it. Returns NULL if it has sent an error response.
+// Allocates the request's state for the person whose ID is in the URL path. After the ID, the path
+// must continue with `suffix`, and `*tail` is set to what follows `suffix`. Returns NULL if it has
+// sent an error response.
 static struct work *take_person(struct exchange *exchange, const char *suffix, struct slice *tail)
 {
     struct work *work = begin_work(exchange);

@@ -1,11 +1,13 @@
-// Reads the request fields that people and invitations have in common, and writes both as JSON.
+// Parses the request fields that people and invitations have in common, and converts people and
+// invitations to JSON.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_PERSON_JSON_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_PERSON_JSON_H
 
 #include "front/http/server/personal.h"
 #include "registry/invitation.h"
 
-// The readers return ERR_INVALID or ERR_TOO_LARGE, with the reason in `problem`.
+// The person_json_read_* functions return ERR_INVALID or ERR_TOO_LARGE for a bad field, with the
+// reason in `problem`.
 
 // Reads the optional field "name". Spaces around the name are removed.
 WARN_UNUSED enum err person_json_read_name(const json_t *fields,
@@ -24,11 +26,13 @@ WARN_UNUSED enum err person_json_read_channels(const json_t *fields, unsigned mo
 // Returns the bytes as a string of hexadecimal digits.
 json_t *person_json_hex(struct slice bytes);
 
-// Omits grants for deleted channels, and revoked grants and devices.
+// Returns a person as JSON, without revoked grants, revoked devices and grants for deleted
+// channels.
 json_t *person_to_json(const struct gossip *gossip, const struct person *person);
 json_t *invitation_to_json(const struct invitation *invitation);
 
-// Answers with the person. If `secret` is not NULL, the response includes that secret's token.
+// Sends the person as the JSON response. If `secret` is not NULL, the response also includes the
+// personal token that is built from that secret.
 void person_json_answer(struct exchange *exchange, unsigned status, const struct person *person,
                         const uint8_t *secret);
 

@@ -1,4 +1,5 @@
-// /v1/registry: reads the registry for a backup, and restores it (registry/transfer.h).
+// /v1/registry: exports the people and moderation decisions for a backup, and restores them
+// (registry/transfer.h).
 #include "app/annotations/http/annotation_handlers.h"
 #include "app/annotations/http/annotation_target.h"
 #include "app/annotations/http/registry_call.h"
@@ -39,7 +40,8 @@ static struct work *begin_work(struct exchange *exchange)
     return work;
 }
 
-// A backup lists one kind of entry after the other, and begins with the root.
+// Moves the listing to the next kind of registry entry once the current kind is finished. The entry
+// with the cluster's secrets (the root) comes first, because it must be restored first.
 static void advance_kind(struct registry_page *page)
 {
     static const enum entry_kind order[] = {ENTRY_ROOT, ENTRY_PERSON, ENTRY_DEVICE,

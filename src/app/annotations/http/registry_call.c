@@ -45,7 +45,8 @@ static void on_done(void *context, enum err error, const struct errmsg *detail)
     exchange_go_on(context, resume, &(struct outcome){error, detail});
 }
 
-// Prepares the exchange to wait for a job. Returns false if it has sent an error response instead.
+// Prepares the HTTP request to wait for a registry change or listing, and to continue with `then`.
+// Returns false if it has sent an error response instead.
 static bool begin(struct exchange *exchange, exchange_step *then)
 {
     front_look_for_pause(exchange->front);

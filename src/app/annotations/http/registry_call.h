@@ -1,7 +1,8 @@
-// Runs jobs of the registry (registry/registry.h) for an HTTP request.
+// Runs changes and listings of the registry of people (registry/registry.h) for an HTTP request.
 //
-// Each function continues with `then` after the job has succeeded, and sends the error response
-// otherwise. The job's argument must be part of the exchange's work, which outlives the job.
+// Each function calls `then` after the operation has succeeded, and sends the error response
+// otherwise. The operation's argument must be stored in `exchange->work`, which outlives the
+// operation.
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_REGISTRY_CALL_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_REGISTRY_CALL_H
 
@@ -12,8 +13,9 @@ void registry_call_change(struct exchange *exchange, registry_change *change, vo
                           exchange_step *then);
 void registry_call_list(struct exchange *exchange, struct registry_page *page, exchange_step *then);
 
-// Reads the query argument "cursor" into the position of `page`, including its kind. Leaves `page`
-// unchanged without that argument. If it is invalid, sends the error response and returns false.
+// Sets the position and kind of the listing `page` from the query argument "cursor". Leaves `page`
+// unchanged if the argument is absent. If the argument is invalid, sends the error response and
+// returns false.
 bool registry_call_take_cursor(struct exchange *exchange, struct registry_page *page);
 // Returns the cursor of the page after `page`, or null after the last page.
 json_t *registry_call_cursor(const struct registry_page *page);
