@@ -196,7 +196,8 @@ static bool find_header(struct csv *csv, csv_columns *take_columns, size_t colum
     return false;
 }
 
-// With a wrong separator, a value in a later row can look like a header, so the earliest one wins.
+// Tries each separator, and picks the one that finds a header in the earliest row. With a wrong
+// separator, a value in a later row could be mistaken for the header.
 bool csv_begin(struct csv *csv, struct slice text, csv_columns *take_columns, size_t columns[])
 {
     char best = '\0';

@@ -7,7 +7,7 @@ enum {
     ENCODING_AT = 4,
     ENCODING_DENSE = 0,
     ENCODING_SPARSE = 1,
-    STALE_BIT = 0x80, // in the header's last byte
+    STALE_BIT = 0x80, // in the header's last byte; marks the cached estimate as out of date
     INDEX_BITS = 14,
     RANK_BITS = 64 - INDEX_BITS,
     REGISTER_MAX = 63,
@@ -35,7 +35,7 @@ static void raise_register(uint8_t *target, unsigned value)
     *target = value > *target ? (uint8_t)value : *target;
 }
 
-// Three bytes hold four registers.
+// Merges densely encoded registers into `counter`. Every three bytes hold four 6-bit registers.
 static void merge_dense(struct hyperloglog *counter, const uint8_t *bytes)
 {
     for (size_t i = 0; i < HYPERLOGLOG_REGISTERS; i += 4, bytes += 3) {
@@ -175,7 +175,8 @@ static size_t run_length(const uint8_t *registers, size_t start)
     return end - start;
 }
 
-// Returns the length of the whole string, or 0 if the counter needs the dense encoding.
+// Writes the registers in the sparse encoding, after the header in `out`. Returns the length
+// including the header, or 0 if the counter needs the dense encoding.
 static size_t encode_sparse(const struct hyperloglog *counter, uint8_t *out)
 {
     size_t length = HEADER_BYTES;

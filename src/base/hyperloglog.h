@@ -15,7 +15,7 @@
 #define HYPERLOGLOG_REGISTERS 16384u
 #define HYPERLOGLOG_BYTES_MAX (16 + HYPERLOGLOG_REGISTERS * 6 / 8)
 
-// A decoded counter. A zeroed struct is empty.
+// A decoded HyperLogLog counter. A zeroed struct is an empty counter.
 struct hyperloglog {
     uint8_t registers[HYPERLOGLOG_REGISTERS];
     bool is_dense; // as in Redis, a counter never returns to the sparse encoding
@@ -24,16 +24,18 @@ struct hyperloglog {
 // Returns whether a string has the header of a counter, and the right length if it is dense.
 bool hyperloglog_is_valid(struct slice encoded);
 
-// Adds all elements of a valid string to `counter`. Returns false if the string is corrupt.
+// Merges the encoded counter into `counter`. `encoded` must pass hyperloglog_is_valid. Returns
+// false if its registers are corrupt.
 bool hyperloglog_merge(struct hyperloglog *counter, struct slice encoded);
 
-// Returns whether the counter has changed.
+// Adds an element to the counter. Returns whether a register has changed.
 bool hyperloglog_add(struct hyperloglog *counter, struct slice element);
 
 // Estimates the number of distinct elements, with a standard error of 0.81%.
 uint64_t hyperloglog_estimate(const struct hyperloglog *counter);
 
-// The result points into `memory`. Its cached estimate is marked as stale.
+// Encodes the counter as a Redis string in `memory`, and returns the part that is used. The cached
+// estimate in the header is marked as stale.
 struct slice hyperloglog_encode(const struct hyperloglog *counter,
                                 uint8_t memory[HYPERLOGLOG_BYTES_MAX]);
 

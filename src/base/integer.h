@@ -14,7 +14,7 @@ bool integer_read(struct slice text, int64_t *out);
 // Reads one or more decimal digits. Unlike integer_read, it accepts leading zeros.
 bool integer_read_unsigned(struct slice text, uint64_t *out);
 
-// Returns the number of bytes written. The text is not NUL-terminated.
+// Writes `value` in decimal and returns the number of bytes. The text is not NUL-terminated.
 size_t integer_write(int64_t value, char out[INTEGER_TEXT_BYTES_MAX]);
 
 #endif

@@ -13,7 +13,7 @@ struct mac {
     uint8_t bytes[MAC_BYTES];
 };
 
-// The key and the message may have any length, including 0.
+// Returns the HMAC-SHA256 of `message`. The key and the message may have any length, including 0.
 struct mac mac_of(struct slice key, struct slice message);
 
 // Compares in constant time for inputs of equal length, so that timing does not reveal how much of

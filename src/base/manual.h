@@ -6,7 +6,7 @@
 
 #include "base/option_spec.h"
 
-// `page` is the name and section, such as "brusiod(8)".
+// Prints the title and the NAME section. `page` is the name and section, such as "brusiod(8)".
 void manual_begin(const char *page, const char *version, const char *summary);
 void manual_heading(const char *name);
 void manual_subheading(const char *name);

@@ -11,7 +11,7 @@ struct md5 {
     uint8_t bytes[MD5_BYTES];
 };
 
-// The input may have any length, including 0.
+// Returns the MD5 hash of `bytes`, which may have any length, including 0.
 struct md5 md5_of(struct slice bytes);
 
 #endif

@@ -11,12 +11,12 @@
 #include <stdlib.h>
 
 #define SIGN_BIT (UINT64_C(1) << 63)
-#define EXACT_INTEGER_MAX 0x1p53 // every integer up to this one is a double
+#define EXACT_INTEGER_MAX 0x1p53 // a double represents every integer up to this one exactly
 #define PLAIN_INTEGER_MAX 0x1p62 // Redis prints integers up to this one with all their digits
 
 enum {
     LOCAL_TEXT_BYTES = 64,
-    FRACTION_DIGITS_MAX = 9, // of the numbers that are formatted without snprintf
+    FRACTION_DIGITS_MAX = 9, // the fast formatting path handles at most this many decimal places
     PLAIN_ZEROS_MAX = 7,
     PLAIN_FRACTION_DIGITS_MAX = 6,
     PLAIN_EXPONENT_MAX = 3
@@ -84,8 +84,9 @@ bool score_parse_bound(struct slice text, uint64_t *out)
     return parse(text, false, out);
 }
 
-// Handles numbers with a short fraction, such as prices and timestamps. Dividing two exact doubles
-// rounds in the same way as parsing the decimal text.
+// Fast path that finds the decimal digits of a number with a short fraction, such as a price or a
+// timestamp. Returns false for other numbers. It checks a candidate by dividing it by a power of
+// ten, which rounds in the same way as parsing the decimal text.
 static bool find_digits_quickly(double value, struct digits *out)
 {
     double scale = 1;

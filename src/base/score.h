@@ -1,7 +1,7 @@
 // The scores of sorted sets: IEEE 754 doubles in an encoding that sorts as unsigned integers.
 //
-// Cores contain no floating point, so they compare scores as integers and call this module for
-// everything else. There is no NaN, and -0 is the same score as 0.
+// The protocol code (src/core) uses no floating point, so it compares scores as integers and calls
+// this module for everything else. There is no NaN, and -0 is the same score as 0.
 #ifndef BRUSIO_BASE_SCORE_H
 #define BRUSIO_BASE_SCORE_H
 
@@ -29,7 +29,7 @@ bool score_parse_bound(struct slice text, uint64_t *out);
 // length. The text is not NUL-terminated.
 size_t score_format(uint64_t score, char out[SCORE_TEXT_BYTES_MAX]);
 
-// These return false, and the score 0, if the result is NaN.
+// Add or multiply two scores. If the result is NaN, they return false and set `out` to the score 0.
 bool score_add(uint64_t left, uint64_t right, uint64_t *out);
 bool score_multiply(uint64_t left, uint64_t right, uint64_t *out);
 

@@ -10,12 +10,13 @@ struct guest_host {
     struct guest_net net;
     struct guest_hub hub;
     uint64_t ticked_us;
-    // The data store's token and the epoch at the last tick. A change calls for another tick.
+    // The data store's write sequence number and the cluster map's epoch when the guest protocol
+    // last ran. If either has changed, the protocol must run again.
     uint64_t ticked_token;
     uint64_t ticked_epoch;
 };
 
-// --- a guest's node
+// --- running this node as a guest
 
 void guest_host_configure_node(struct node_config *node, const struct guest_config *guest)
 {
@@ -53,7 +54,7 @@ struct net guest_host_peer_net(void)
     return (struct net){.ops = &ops};
 }
 
-// --- the guest host
+// --- creating and freeing the driver
 
 struct guest_host *guest_host_new(struct host *host, const struct guest_config *config)
 {
@@ -94,7 +95,8 @@ static void run_step(void *context, const struct node_parts *node)
     guest_hub_step(step->hub, node, step->event);
 }
 
-// A node that has not started yet, or whose store has failed, closes the connection.
+// Passes an event to the guest protocol. If the node has not started yet or its store has failed,
+// closes the event's connection instead.
 static void deliver(struct guest_host *guests, const struct guest_event *event)
 {
     struct step step = {.hub = &guests->hub, .event = event};
@@ -138,7 +140,7 @@ void guest_host_on_beacon(struct guest_host *guests, uint64_t device, const char
                         .kind = GUEST_EVENT_BEACON, .identity.device = device, .text = address});
 }
 
-// --- turns
+// --- work in each event loop iteration
 
 static void perform(const struct guest_net *net, const struct guest_action *action)
 {

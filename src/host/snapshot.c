@@ -12,8 +12,9 @@ enum {
     // Limits the records examined per snapshot page, so that one page cannot stall the event loop.
     VISITS_MAX = 8192,
     SLOT_BYTES = SLOTS / 8,
-    // When a collection with at least this many page numbers has been read, a note says that its
-    // pages need not be saved any longer. Such notes may use a quarter of the snapshot's memory.
+    // Once a collection has been read, its pages need no copy-on-write any longer. The snapshot
+    // remembers this with a marker if the collection's page numbers reach NOTED_EXTENT_END. Markers
+    // are added only while less than 1/NOTES_SHARE of the snapshot's memory is in use.
     NOTED_EXTENT_END = 64,
     NOTES_SHARE = 4,
     EXTENT_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES
@@ -42,10 +43,11 @@ struct snapshot {
     struct open_collection collection;
     bool over;        // everything has been read
     uint64_t page;    // the number of the last page read
-    struct buf bytes; // the entries of that page
+    struct buf bytes; // the entries of the last page read, kept so that it can be resent
 };
 
-// Continues at the first keyspace of the snapshot whose id is at least `least`.
+// Moves the read position to the start of the first included keyspace whose ID is at least `least`.
+// Marks the snapshot as fully read if there is none.
 static void start_keyspace(struct snapshot *snapshot, uint64_t least)
 {
     uint64_t found = UINT64_MAX;
@@ -104,8 +106,9 @@ static bool covers(const struct snapshot *snapshot, struct slice name)
 
 // --- copy on write
 
-// The pages and the flush record of a keyspace sort after its keys, so they are needed until the
-// whole keyspace has been read.
+// Returns whether the snapshot may still read the record `name`, so that its old version must be
+// saved before a write. Collection pages and the FLUSHDB record sort after all keys of their
+// keyspace, so they are needed until the whole keyspace has been read.
 static bool is_needed(const struct snapshot *snapshot, struct slice name)
 {
     if (snapshot->view.error != ERR_OK || snapshot->over || !store_key_is_valid(name) ||
@@ -120,14 +123,15 @@ static bool is_needed(const struct snapshot *snapshot, struct slice name)
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
                    bool is_removal)
 {
-    // No tree of the snapshot refers to a page that was created later. Forgetting such a page when
-    // it is removed keeps a busy queue from exhausting the memory.
+    // If a collection page was created after the snapshot began, the snapshot never reads it. Its
+    // copy-on-write entry is therefore dropped when the page is removed. Otherwise a busy queue
+    // would exhaust the snapshot's memory.
     if (is_needed(snapshot, name))
         snapshot_view_keep(&snapshot->view, store, name,
                            is_removal && store_key_kind(name) == RECORD_PAGE);
 }
 
-// Drops the saved pages of a collection that has been read.
+// Frees the old page versions that were saved for a collection, once the snapshot has read it.
 static void forget_pages(struct snapshot *snapshot, uint32_t keyspace)
 {
     struct snapshot_view *view = &snapshot->view;
@@ -151,7 +155,7 @@ struct reading {
     struct snapshot *snapshot;
     const struct store *store;
     uint32_t keyspace;
-    struct stamp flushed; // keys with a lower version are absent
+    struct stamp flushed; // version of the last FLUSHDB; keys with a lower version are skipped
     unsigned visits;
     bool is_damaged;
     bool has_stopped; // the scan ended before the end of the keyspace
@@ -223,7 +227,8 @@ static void open_collection(struct open_collection *open, const struct snapshot_
     buf_append_slice(&open->head, entry->value);
 }
 
-// Returns false if the record is malformed.
+// Adds a string key to the snapshot page, or starts reading a collection. Skips keys that are
+// deleted, flushed or not included. Returns false if the record is malformed.
 static bool take_key(struct reading *reading, struct slice name, struct slice value)
 {
     struct snapshot *snapshot = reading->snapshot;
@@ -243,7 +248,8 @@ static bool take_key(struct reading *reading, struct slice name, struct slice va
     return true;
 }
 
-// The store cannot be read during its scan, so the scan stops at each collection.
+// Scan callback that adds one key to the snapshot page. It stops the scan at each collection,
+// because the collection's pages cannot be read while a scan of the store is in progress.
 static bool visit_key(void *context, struct slice name, const struct slice *value)
 {
     struct reading *reading = context;

@@ -32,7 +32,7 @@ typedef bool snapshot_has(void *context, uint32_t keyspace, uint16_t slot);
 // and is SNAPSHOT_BYTES_MAX except in tests.
 struct snapshot *snapshot_new(const uint32_t *keyspaces, size_t count, snapshot_has *has,
                               void *context, size_t bytes_max);
-// Accepts NULL.
+// Frees the snapshot. `snapshot` may be NULL.
 void snapshot_free(struct snapshot *snapshot);
 
 // Returns whether the snapshot includes this slot of the keyspace at `index` in snapshot_new's

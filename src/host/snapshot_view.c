@@ -10,7 +10,7 @@ struct former {
     struct ordered_node node;
     bool exists;
     struct slice value;
-    uint8_t bytes[]; // the name and the value
+    uint8_t bytes[]; // holds the record's store key and its old value
 };
 
 static struct former *former_of(struct ordered_node *node)
@@ -109,7 +109,7 @@ enum err snapshot_view_get(const struct snapshot_view *view, const struct store 
 }
 
 struct scan {
-    struct former *former; // the next saved state to merge into the store's scan
+    struct former *former; // the next saved record version to merge into the store's scan
     snapshot_view_visit *visit;
     void *context;
     bool goes_on;

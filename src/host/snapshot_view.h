@@ -10,35 +10,37 @@
 #include "port/store.h"
 
 struct snapshot_view {
-    struct ordered formers; // the saved states, by store key
-    size_t bytes;           // the memory that they use
+    struct ordered formers; // the old versions of modified records, by store key
+    size_t bytes;           // the memory that `formers` uses
     size_t bytes_max;
     enum err error;
 };
 
 void snapshot_view_init(struct snapshot_view *view, size_t bytes_max);
 void snapshot_view_release(struct snapshot_view *view);
-// Records the first error and frees the saved states.
+// Marks the view as failed, unless it has already failed, and frees all saved record versions.
 void snapshot_view_fail(struct snapshot_view *view, enum err error);
 
-// Saves the state of a record that is about to be written, unless it was saved before. With
-// `forgets_new`, the view instead drops the state of a record that did not exist. The caller must
-// not read that record afterwards.
+// Saves the current version of a record that is about to be written, unless one is already saved.
+// If `forgets_new` is true and the record did not exist when the view was created, the view keeps
+// nothing for it. The caller must then not read that record through the view.
 void snapshot_view_keep(struct snapshot_view *view, const struct store *store, struct slice name,
                         bool forgets_new);
 
-// Drops the saved states with first <= name < end.
+// Frees the saved record versions whose store keys satisfy first <= name < end.
 void snapshot_view_forget(struct snapshot_view *view, struct slice first, struct slice end);
 
-// A note is a name that no record has. It is forgotten like a saved state.
+// Add and look up a marker ("note") for the caller's own use. `name` must not be the store key of a
+// record. snapshot_view_forget removes markers in the same way as saved versions.
 void snapshot_view_add_note(struct snapshot_view *view, struct slice name);
 bool snapshot_view_has_note(const struct snapshot_view *view, struct slice name);
 
-// These work like the store's functions of the same name, on the table STORE_RECORDS.
+// snapshot_view_get and snapshot_view_scan work like the store's get and scan on the table
+// STORE_RECORDS, but return the records as they were when the view was created.
 WARN_UNUSED enum err snapshot_view_get(const struct snapshot_view *view, const struct store *store,
                                        struct slice name, struct slice *out);
-// `visit` also receives the records that were created later, with a NULL value, so that it can
-// limit its work.
+// The callback of snapshot_view_scan. It also receives the records that were created after the
+// view, with a NULL `value`, so that it can count them towards its limit on work.
 typedef bool snapshot_view_visit(void *context, struct slice name, const struct slice *value);
 WARN_UNUSED enum err snapshot_view_scan(const struct snapshot_view *view, const struct store *store,
                                         struct slice first, struct slice end,

@@ -13,20 +13,20 @@
 // The limit on the key and the value of one item together.
 #define CHUNK_ITEM_BYTES_MAX (VALUE_BYTES_MAX + (64u << 10))
 #define CHUNK_BYTES_MAX (CHUNK_ITEM_BYTES_MAX + 64)
-// The part of the item whose value is the collection's metadata.
+// The value of chunk_item.part for the item that holds the collection's metadata.
 #define CHUNK_METADATA 255
 
 struct chunk_header {
     bool is_last;
     uint64_t position; // the number of items in the earlier chunks of the collection
-    uint64_t series;   // equal in all chunks of one collection, and unlikely to be so in others
-    uint64_t seed;     // the key of the hash by which the items are ordered, or 0
+    uint64_t series;   // identifies the collection: a hash that is the same in all of its chunks
+    uint64_t seed;     // the seed of the hash function that orders the items, or 0
 };
 
 // An entry of one of the collection's trees (core/tree/collection.h). The index of a sorted set is
 // left out.
 struct chunk_item {
-    uint8_t part; // the number of the tree, or CHUNK_METADATA
+    uint8_t part; // index of the collection's tree that has the item, or CHUNK_METADATA
     struct slice key;
     struct slice value;
 };
@@ -35,7 +35,8 @@ void chunk_append_header(struct buf *out, const struct chunk_header *header);
 void chunk_append_item(struct buf *out, const struct chunk_item *item);
 
 struct chunk_header chunk_read_header(struct cursor *in);
-// Returns false at the end, or if the bytes are malformed. The slices point into the input.
+// Decodes the next item of a chunk. Returns false at the end, or if the bytes are malformed. The
+// slices in `out` point into the input.
 bool chunk_next_item(struct cursor *in, struct chunk_item *out);
 
 #endif

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 
-// This flag shares a byte with the role.
+// In an encoded token, this bit of the role byte says that the token may run Lua scripts.
 #define SCRIPTS_BIT 0x80u
 
 static const char *const names[ROLE_COUNT] = {[ROLE_NONE] = "none",

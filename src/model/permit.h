@@ -22,7 +22,7 @@ enum role { ROLE_NONE, ROLE_READ, ROLE_WRITE, ROLE_DRILL, ROLE_ADMIN, ROLE_COUNT
 struct permit {
     char name[PERMIT_NAME_BYTES_MAX + 1];
     enum role role;
-    bool has_scripts;  // see permit_allows_scripts
+    bool has_scripts;  // the token may run Lua scripts; see permit_allows_scripts
     struct sha256 sum; // hash of the API token
     uint64_t made_ms;  // creation time, UTC
     // Ids of the keyspaces that the token can access. An empty list means all keyspaces.

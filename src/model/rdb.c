@@ -19,7 +19,8 @@ enum {
     CHECKSUM_BYTES = 8,
 };
 
-// A CRC is linear, so only the entries for single bits need the polynomial.
+// Builds the CRC-64 lookup table. A CRC is linear, so only the entries for single bits are computed
+// from the polynomial. Every other entry is the XOR of such entries.
 static void make_table(uint64_t table[256])
 {
     uint64_t entry = 1;
@@ -126,7 +127,7 @@ static bool expand(struct cursor in, uint64_t length, struct buf *out)
         if (copy == NULL)
             return false;
         const uint8_t *original = copy - distance;
-        for (size_t i = 0; i < count; i++) // the two ranges may overlap
+        for (size_t i = 0; i < count; i++) // not memcpy, because the two ranges may overlap
             copy[i] = original[i];
     }
     return cursor_finish(&in) == ERR_OK && out->length == length && !out->overflown;
@@ -177,7 +178,8 @@ void rdb_skip_string(struct rdb_reader *reader)
 
 uint64_t rdb_score_from_bits(uint64_t bits)
 {
-    return bits > SIGN_BIT ? ~bits : bits | SIGN_BIT; // SIGN_BIT alone is -0, which becomes 0
+    // SIGN_BIT alone is the double -0, which is stored as the score 0.
+    return bits > SIGN_BIT ? ~bits : bits | SIGN_BIT;
 }
 
 uint64_t rdb_score_to_bits(uint64_t score)

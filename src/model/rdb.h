@@ -45,13 +45,14 @@ struct rdb_reader {
     uint64_t now_ms;         // hash fields that have expired by this time are left out
     uint64_t expansion_left; // how many more bytes decompression may produce
     uint64_t offset;         // the number of bytes read
-    uint64_t checksum;       // of the bytes read
+    uint64_t checksum;       // CRC-64 of the bytes read so far
     enum err error;          // ERR_INVALID for malformed or truncated input
     bool is_truncated;
     uint64_t checksum_table[256];
 };
 
-// The reader takes over `input`, which the caller releases as `reader->input`.
+// Initializes a reader that takes ownership of `input`. When it is done, the caller must call
+// input_release on `reader->input`.
 void rdb_reader_init(struct rdb_reader *reader, struct input input, uint64_t now_ms);
 
 // Records an error, unless there is one already.
@@ -59,11 +60,12 @@ void rdb_fail(struct rdb_reader *reader, enum err error);
 // Fails with ERR_INVALID unless the condition holds. Returns true if the reader has no error.
 bool rdb_require(struct rdb_reader *reader, bool condition);
 
-// The result is valid until the next read.
+// Reads exactly `length` bytes. The result is valid until the next read.
 struct slice rdb_read_bytes(struct rdb_reader *reader, size_t length);
 uint64_t rdb_read_little_endian(struct rdb_reader *reader, unsigned bytes);
 uint64_t rdb_read_length(struct rdb_reader *reader);
-// Replaces the contents of `out`. A string that does not fit is skipped, and `out` has overflown.
+// Reads a string into `out`, replacing its contents. A string that does not fit is skipped, and
+// `out->overflown` is set.
 void rdb_read_string(struct rdb_reader *reader, struct buf *out);
 void rdb_skip_string(struct rdb_reader *reader);
 
@@ -79,8 +81,8 @@ void rdb_append_string(struct buf *out, struct slice string);
 
 // Appends the version and the checksum to a buffer that holds only a type and a value.
 void rdb_payload_finish(struct buf *out, uint64_t version);
-// Initializes a reader of the payload's type and value, which owns no memory. Returns false for a
-// wrong checksum or an unknown version.
+// Checks a DUMP payload, and initializes `reader` to read its type and value. The reader needs no
+// cleanup. Returns false if the checksum is wrong or the RDB version is unknown.
 WARN_UNUSED bool rdb_payload_open(struct rdb_reader *reader, struct slice payload, uint64_t now_ms);
 
 #endif

@@ -8,16 +8,18 @@
 struct rdb_items {
     struct rdb_reader *reader;
     struct rdb_value *value;
-    // The item that is being built.
+    // The key and the value of the collection element that is being decoded.
     struct buf key;
     struct buf content;
-    struct buf array; // the bytes of the current packed array
+    struct buf array; // the bytes of the current ziplist, listpack or intset
 };
 
-// Visits the item that has been built, and clears it.
+// Passes the element in `items->key` and `items->content` to the caller's visit function, and
+// clears both buffers. `part` is the index of the tree that the element belongs to (chunk.h).
 void rdb_items_emit(struct rdb_items *items, uint8_t part);
 
-// Reads a packed array into `items->array`. One that is too large appears empty.
+// Reads a ziplist, listpack or intset into `items->array`, and returns an iterator over it. If the
+// array exceeds the size limit, the iterator is empty.
 struct packed rdb_items_read_packed(struct rdb_items *items, enum packing packing);
 
 #endif

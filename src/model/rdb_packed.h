@@ -15,11 +15,11 @@ enum packing { PACKING_NONE, PACKING_ZIPLIST, PACKING_LISTPACK, PACKING_INTSET }
 struct packed {
     enum packing packing;
     struct cursor in; // the remaining elements; `failed` is set if the array is malformed
-    unsigned width;   // of the integers in an intset
+    unsigned width;   // the size of each integer of an intset, in bytes
     char digits[INTEGER_TEXT_BYTES_MAX];
 };
 
-// Borrows `bytes`.
+// Returns an iterator over the packed array in `bytes`, which must stay valid while it is used.
 struct packed packed_open(enum packing packing, struct slice bytes);
 
 static inline bool packed_has_more(const struct packed *packed)
@@ -29,10 +29,10 @@ static inline bool packed_has_more(const struct packed *packed)
 
 // Returns the next element, with integers as text. The result is valid until the next call.
 struct slice packed_next(struct packed *packed);
-// Fails if the next element is not an integer.
+// Returns the next element as an integer. Sets `packed->in.failed` if it is not an integer.
 int64_t packed_next_integer(struct packed *packed);
 
-// These append one element to the elements of a listpack.
+// Append one encoded listpack element to `elements`. listpack_write adds the header later.
 void listpack_append_string(struct buf *elements, struct slice string);
 void listpack_append_integer(struct buf *elements, int64_t number);
 // Appends the listpack that has these elements, as an RDB string.

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-// The trees of a stream, as chunks number them.
+// The indexes of a stream's trees. They must match enum stream_tree in core/tree/stream.h.
 enum { ENTRIES, GROUPS, CONSUMERS, PENDING, CONSUMER_PENDING };
 
 struct id {
@@ -20,16 +20,17 @@ struct stream_reader {
     struct rdb_items *items;
     struct rdb_reader *reader;
     uint64_t rdb_type;
-    struct id top_id; // of the last entry read
+    struct id top_id; // the ID of the last entry read
     uint64_t length;
-    uint64_t next_number;  // for the next group or consumer
+    uint64_t next_number;  // the number to assign to the next group or consumer
     struct buf deliveries; // the pending entries of the current group, in the order of their ids
-    struct buf name;       // of the current consumer
+    struct buf name;       // the name of the current consumer
     bool has_nameless;     // the current group has a consumer whose name is empty
-    uint64_t nameless;     // the number of that consumer
+    uint64_t nameless;     // the number assigned to the consumer with the empty name
 };
 
-// Also compares structs that start with an id.
+// Compares two stream IDs, for qsort and bsearch. It also works on structs whose first field is an
+// ID.
 static int compare_ids(const void *left, const void *right)
 {
     const struct id *a = left;
@@ -69,7 +70,8 @@ static void append_value_id(struct buf *value, struct id id)
 
 // --- entries
 
-// `header` is positioned at the node's number of fields.
+// Reads one stream entry from the listpack `node`. `id` is the node's base ID. `header` points at
+// the field count in the node's header, whose field names the entry may reuse.
 static void read_entry(struct stream_reader *stream, struct id id, struct packed header,
                        struct packed *node)
 {
@@ -164,7 +166,7 @@ static void read_pending(struct stream_reader *stream, uint64_t group, uint64_t 
     rdb_items_emit(items, CONSUMER_PENDING);
 }
 
-// Visits a consumer that has the current name, and returns its number.
+// Emits the item for the consumer named `stream->name`, and returns the number assigned to it.
 static uint64_t emit_consumer(struct stream_reader *stream, uint64_t group, uint64_t seen_ms,
                               uint64_t active_ms)
 {
@@ -183,7 +185,7 @@ static uint64_t emit_consumer(struct stream_reader *stream, uint64_t group, uint
     return number;
 }
 
-// Returns the number of the consumer's pending entries.
+// Reads one consumer and its pending entries. Returns the number of those entries.
 static uint64_t read_consumer(struct stream_reader *stream, uint64_t group)
 {
     struct rdb_reader *reader = stream->reader;
@@ -221,7 +223,7 @@ static void read_group(struct stream_reader *stream)
     rdb_read_string(reader, &items->key);
     buf_append_varint(&items->content, number);
     append_value_id(&items->content, read_id(reader));
-    // Redis stores an unknown number of entries read as -1.
+    // Redis stores the group's read count as -1 if it is unknown.
     uint64_t entries_read = stream->rdb_type == RDB_STREAM_1 ? UINT64_MAX : rdb_read_length(reader);
     buf_append_varint(&items->content, entries_read + 1);
     rdb_items_emit(items, GROUPS);
@@ -237,8 +239,8 @@ static void read_group(struct stream_reader *stream)
 // Skips the ids with which XADD IDMP recognizes a repeated entry. Returns true if there are any.
 static bool skip_producers(struct rdb_reader *reader)
 {
-    (void)rdb_read_length(reader); // how long ids are kept
-    (void)rdb_read_length(reader); // how many are kept
+    (void)rdb_read_length(reader); // how long idempotency IDs are kept
+    (void)rdb_read_length(reader); // how many idempotency IDs are kept
     uint64_t count = rdb_read_length(reader);
     for (uint64_t i = 0; i < count && reader->error == ERR_OK; i++) {
         rdb_skip_string(reader);
@@ -247,8 +249,8 @@ static bool skip_producers(struct rdb_reader *reader)
             (void)read_id(reader);
         }
     }
-    (void)rdb_read_length(reader); // the number of ids ever added
-    (void)rdb_read_length(reader); // the number of duplicates
+    (void)rdb_read_length(reader); // the number of idempotency IDs ever added
+    (void)rdb_read_length(reader); // the number of duplicate entries detected
     return count > 0;
 }
 
@@ -265,7 +267,7 @@ void rdb_stream_read(struct rdb_items *items, uint64_t rdb_type)
     uint64_t entries_added = length;
     struct id last_id = read_id(reader);
     if (rdb_type != RDB_STREAM_1) {
-        (void)read_id(reader); // the first id
+        (void)read_id(reader); // skip the ID of the stream's first entry
         max_deleted_id = read_id(reader);
         entries_added = rdb_read_length(reader);
     }

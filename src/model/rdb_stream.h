@@ -1,5 +1,6 @@
-// Reads a stream from the RDB format. Its items have the layout that core/tree/stream.h describes,
-// and satisfy the invariants there unless two of them have the same key.
+// Reads a Redis stream from the RDB format, and converts it to the items of the trees that
+// core/tree/stream.h describes. The items satisfy the invariants there, except that duplicate keys
+// are not detected.
 //
 // Redis stores the entries in nodes. A node is a base id and a listpack with these elements:
 //

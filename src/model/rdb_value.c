@@ -16,7 +16,7 @@ struct encoding {
 
 static const struct encoding *encoding_of(uint64_t rdb_type);
 
-// Visits the member in `content` as an entry of a sorted set.
+// Passes one element of a sorted set to the visit function. Its member is in `items->content`.
 static void emit_scored(struct rdb_items *items, uint64_t score)
 {
     (void)rdb_require(items->reader, score_is_valid(score));
@@ -27,7 +27,8 @@ static void emit_scored(struct rdb_items *items, uint64_t score)
     rdb_items_emit(items, 0);
 }
 
-// Visits a hash field unless it has expired. An `expiry_ms` of 0 means that it has no TTL.
+// Passes a hash field to the visit function, unless the field has expired. An `expiry_ms` of 0
+// means that it has no TTL.
 static void emit_field(struct rdb_items *items, uint64_t expiry_ms)
 {
     if (expiry_ms != 0 && expiry_ms <= items->reader->now_ms) {
@@ -80,8 +81,9 @@ static void read_sorted_set(struct rdb_items *items, uint64_t rdb_type)
     }
 }
 
-// Redis stores a field's expiry time before the field, as 1 plus its distance from the earliest
-// one. Valkey stores it after the value, with -1 for none.
+// Reads a hash, whose fields may have expiry times. Redis stores such a time before the field, as 1
+// plus its offset from the hash's earliest expiry time. Valkey stores the time after the value, and
+// uses -1 for none.
 static void read_hash(struct rdb_items *items, uint64_t rdb_type)
 {
     struct rdb_reader *reader = items->reader;
@@ -97,7 +99,7 @@ static void read_hash(struct rdb_items *items, uint64_t rdb_type)
     }
 }
 
-// --- values in packed arrays
+// --- values stored as ziplists, listpacks or intsets
 
 static void read_packed_item(struct rdb_items *items, uint64_t rdb_type, struct packed *packed)
 {
@@ -123,7 +125,7 @@ static void read_packed_item(struct rdb_items *items, uint64_t rdb_type, struct 
 static void read_packed(struct rdb_items *items, uint64_t rdb_type)
 {
     if (rdb_type == RDB_HASH_LISTPACK_TTL)
-        (void)rdb_read_bytes(items->reader, 8); // the earliest expiry time
+        (void)rdb_read_bytes(items->reader, 8); // skip the hash's earliest expiry time
     struct packed packed = rdb_items_read_packed(items, encoding_of(rdb_type)->packing);
     while (rdb_require(items->reader, !packed.in.failed) && packed_has_more(&packed))
         read_packed_item(items, rdb_type, &packed);
@@ -150,9 +152,9 @@ static void read_array(struct rdb_items *items, uint64_t rdb_type)
     items->value->is_array = true;
     uint64_t left = rdb_read_length(reader);
     if (rdb_read_length(reader) != 0)
-        (void)rdb_read_length(reader); // the index of the next insertion
+        (void)rdb_read_length(reader); // skip the array's next insertion index
     for (; left > 0 && reader->error == ERR_OK; left--) {
-        (void)rdb_read_length(reader); // the index
+        (void)rdb_read_length(reader); // skip the element's index
         uint64_t kind = rdb_read_length(reader);
         if (kind == ARRAY_INTEGER || kind == ARRAY_DOUBLE)
             (void)rdb_read_bytes(reader, 8);
@@ -181,7 +183,7 @@ static void read_module(struct rdb_items *items, uint64_t rdb_type)
     rdb_skip_module(items->reader);
 }
 
-// Returns NULL for an unknown encoding.
+// Returns how to read a value of this RDB type, or NULL if the type is unknown.
 static const struct encoding *encoding_of(uint64_t rdb_type)
 {
     static const struct encoding encodings[] = {
@@ -221,14 +223,16 @@ void rdb_value_read(struct rdb_reader *reader, uint64_t rdb_type, struct rdb_val
     const struct encoding *encoding = encoding_of(rdb_type);
     struct rdb_items items = {.reader = reader, .value = value};
     *value = (struct rdb_value){.visit = value->visit, .context = value->context};
-    // Release candidates of Redis 7.4 used Valkey's number for a different encoding.
+    // Accept RDB_VALKEY_HASH_TTL only in Valkey's RDB version. Release candidates of Redis 7.4 used
+    // the same type number for a different encoding.
     if (encoding == NULL ||
         (rdb_type == RDB_VALKEY_HASH_TTL && reader->version < RDB_VERSION_VALKEY_9)) {
         rdb_fail(reader, ERR_VERSION);
         return;
     }
     value->type = encoding->type;
-    buf_init(&items.key, VALUE_BYTES_MAX + sizeof(uint64_t)); // a score precedes a member
+    // A sorted set's key is an 8-byte score followed by the member.
+    buf_init(&items.key, VALUE_BYTES_MAX + sizeof(uint64_t));
     buf_init(&items.content, VALUE_BYTES_MAX);
     buf_init(&items.array, PACKED_BYTES_MAX);
     encoding->read(&items, rdb_type);

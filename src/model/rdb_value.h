@@ -9,28 +9,29 @@
 #include "model/rdb.h"
 #include "model/value_type.h"
 
-// Receives each item, which is valid only during the call. A string is the value of a single item.
-// An error becomes the reader's error.
+// Receives each element of a value. `item` is valid only during the call. A string is delivered as
+// the value of a single item. Returning an error fails the reader with that error.
 typedef enum err rdb_visit(void *context, const struct chunk_item *item);
 
 struct rdb_value {
-    rdb_visit *visit; // may be NULL
+    rdb_visit *visit; // called for each element; may be NULL
     void *context;
 
     // Set by rdb_value_read:
-    enum value_type type; // is set before the first visit
+    enum value_type type; // the value's type; set before `visit` is first called
     uint64_t item_count;
-    bool is_module;      // the value belongs to a module, and has no items
-    bool is_array;       // the value is an array of Redis 8.8, and has no items
-    bool is_too_large;   // an element exceeds a limit, so it and all later ones were not visited
-    bool has_field_ttls; // hash fields with a TTL were visited without it
+    bool is_module;      // the value belongs to a Redis module and was skipped
+    bool is_array;       // the value is a Redis 8.8 array and was skipped
+    bool is_too_large;   // an element was too large, so it and all later ones were skipped
+    bool has_field_ttls; // some hash fields had a TTL, which was dropped
     bool has_producers;  // the stream's record of idempotent producers (IDMP) was skipped
 };
 
-// Reads a value whose encoding is `rdb_type`. Fails the reader with ERR_VERSION if that is unknown.
+// Reads one value with the encoding `rdb_type`, and passes its elements to `value->visit`. Fails
+// the reader with ERR_VERSION if the encoding is unknown.
 void rdb_value_read(struct rdb_reader *reader, uint64_t rdb_type, struct rdb_value *value);
 
-// Skips a module's id and data.
+// Skips a Redis module's ID and data.
 void rdb_skip_module(struct rdb_reader *reader);
 
 #endif

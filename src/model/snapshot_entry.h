@@ -10,7 +10,7 @@
 #include "model/chunk.h"
 #include "model/store_key.h"
 
-// The most bytes by which an encoded entry exceeds the largest value or element in it.
+// The maximum size of an encoded backup entry, not counting the largest value or element in it.
 #define SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX                                                          \
     (LONG_KEY_BYTES_MAX + CHUNK_BYTES_MAX - VALUE_BYTES_MAX + 32u)
 
@@ -28,14 +28,16 @@ void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry);
 // bytes. The entry's slices point into the input.
 bool snapshot_entry_next(struct cursor *in, struct snapshot_entry *out);
 
-// Returns the header of the entry's chunk. Any other entry counts as a first and last chunk.
+// Returns the chunk header of a backup entry that holds part of a collection. For any other entry,
+// it returns the header of a single, complete chunk.
 struct chunk_header snapshot_entry_chunk(const struct snapshot_entry *entry);
 
 // Hashes every field except the keyspace id.
 struct hash128 snapshot_entry_hash(const struct snapshot_entry *entry);
 
-// Returns the entry's summand in the digest of a keyspace's contents. The sum for a collection
-// depends neither on its division into chunks nor on the order of a hash or a set.
+// Returns the entry's contribution to a keyspace's checksum, which is the sum over all entries. A
+// collection's total does not depend on how it is divided into chunks, or on the order of the
+// members of a hash or set.
 struct hash128 snapshot_entry_summand(const struct snapshot_entry *entry);
 
 #endif

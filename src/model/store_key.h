@@ -9,50 +9,53 @@
 #include "model/slot.h"
 
 #define STORE_KEY_PREFIX_BYTES 6
-// The longest key of a strong keyspace. A key that is empty or longer than KEY_BYTES_MAX is called
-// a long key. Its record has a name of exactly LONG_NAME_BYTES, and holds the key before the value.
+// LONG_KEY_BYTES_MAX limits the keys of strong keyspaces. A key that is empty or longer than
+// KEY_BYTES_MAX is called a long key. It is stored under a derived name of exactly LONG_NAME_BYTES,
+// and its record holds the full key in front of the value.
 #define LONG_KEY_BYTES_MAX (64u << 10)
 #define LONG_NAME_BYTES 486
 
 enum store_kind {
     RECORD_KEY,    // a user's key: a string, or the root of a collection
-    RECORD_PAGE,   // a part of a collection
+    RECORD_PAGE,   // a B+tree page or a large element of a collection
     RECORD_SYSTEM, // replicated bookkeeping; the name starts with an enum system_tag
     RECORD_KIND_COUNT
 };
 
-// A system record that has an expiry time is a background task, which the primary runs at that
-// time. A record whose tag has the bit SYSTEM_SPANS is in slot 0 and concerns several slots. The
-// keyspace keeps a single primary until all such records are gone (rule 43).
+// The first byte of a system record's name, which says what the record is for. A system record that
+// has an expiry time is a background task, which the primary runs at that time.
+//
+// A record whose tag has the bit SYSTEM_SPANS concerns several slots and is stored in slot 0. A
+// keyspace cannot switch to one primary per slot until all such records are gone (rule 43).
 enum system_tag {
     SYSTEM_DONE = 1,    // the result of a write that had an idempotency key
     SYSTEM_GARBAGE = 2, // pages of a collection that are to be deleted
     SYSTEM_STAGING = 3, // a collection that is being restored
     SYSTEM_SCRIPT = 4,  // the body of a Lua script
     SYSTEM_SPANS = 0x80,
-    SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a collection whose pages are not in its key's slot
+    SYSTEM_RELOCATION = SYSTEM_SPANS | 2, // a renamed collection whose pages must move
     SYSTEM_FLUSH = SYSTEM_SPANS | 1       // the last FLUSHDB, until its keys have been removed
 };
 
 struct store_key {
-    // The extra byte makes room for the position just after a name.
+    // One extra byte lets store_key_after append a byte to the longest name.
     uint8_t bytes[STORE_KEY_PREFIX_BYTES + LONG_NAME_BYTES + 1];
     size_t length;
 };
 
-// Builds the store key of a record. An empty `name` gives the start of the slot, and the slot SLOTS
-// gives the end of the kind.
+// Builds the store key of a record. For use as scan bounds, an empty `name` gives the start of the
+// slot, and a `slot` of SLOTS gives the end of all records of this kind.
 void store_key_of(struct store_key *out, uint32_t keyspace, enum store_kind kind, unsigned slot,
                   struct slice name);
 
-// Like store_key_of, for the kind RECORD_KEY.
+// Builds the store key of a user's key (the kind RECORD_KEY) in the given slot. See store_key_of.
 void store_key_make(struct store_key *out, uint32_t keyspace, unsigned slot, struct slice key);
 
 // Builds the store key of a user's key of up to LONG_KEY_BYTES_MAX bytes.
 void store_key_of_key(struct store_key *out, uint32_t keyspace, struct slice key);
 
 void store_key_copy(struct store_key *out, struct slice bytes);
-// Sets `out` to the first position after the store key `bytes`.
+// Sets `out` to the smallest key that sorts after the store key `bytes`.
 void store_key_after(struct store_key *out, struct slice bytes);
 
 static inline struct slice store_key_slice(const struct store_key *key)
@@ -66,7 +69,8 @@ bool store_key_parse(struct slice bytes, uint32_t *keyspace, uint16_t *slot, str
 // Returns whether the bytes are the store key of a record of any kind.
 bool store_key_is_valid(struct slice bytes);
 
-// These accessors require at least STORE_KEY_PREFIX_BYTES bytes.
+// The following functions return the parts of a store key. `key` must have at least
+// STORE_KEY_PREFIX_BYTES bytes.
 static inline uint32_t store_key_keyspace(struct slice key)
 {
     return (uint32_t)key.bytes[0] << 24 | (uint32_t)key.bytes[1] << 16 |

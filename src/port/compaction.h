@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 enum compaction_state {
-    COMPACTION_IDLE, // none has been started since the store was opened
+    COMPACTION_IDLE, // no compaction has been started since the store was opened
     COMPACTION_RUNNING,
     COMPACTION_DONE,
     COMPACTION_FAILED
@@ -16,13 +16,13 @@ enum compaction_state {
 
 struct compaction_status {
     enum compaction_state state;
-    enum err error;        // if it has failed: ERR_FULL, ERR_CORRUPT or ERR_IO
+    enum err error;        // why the compaction failed: ERR_FULL, ERR_CORRUPT or ERR_IO
     uint64_t entries_left; // an estimate of the entries that remain to be copied
     uint64_t disk_bytes;   // the disk space that the store's files occupy now
     uint64_t used_bytes;   // the size of the pages that hold data
 };
 
-// Both functions are called on the event loop's thread.
+// Starts a compaction and reports its progress. Both functions run on the event loop's thread.
 struct compactor {
     void (*start)(void *self); // does nothing while a compaction is running
     struct compaction_status (*status)(void *self);

@@ -1,4 +1,5 @@
-// Connections of the guest port, between a guest and a member or between two guests.
+// The network interface for guests, which are peers without the cluster key. A connection joins a
+// guest to a cluster member or to another guest.
 //
 // Guarantees
 //  1. The messages of a connection arrive whole and in order, until the connection closes.
@@ -25,13 +26,13 @@ enum guest_role {
 
 struct guest_identity {
     enum guest_role role;
-    uint64_t device;                    // derived from the certificate's public key
-    uint8_t author[GUEST_AUTHOR_BYTES]; // the author ID of a guest's person
+    uint64_t device; // the device's ID, derived from the certificate's public key
+    uint8_t author[GUEST_AUTHOR_BYTES]; // the author ID of the person who uses the device
 };
 
 struct guest_net_ops {
-    // Starts connecting to "host:port". The caller chooses an unused ID that includes
-    // GUEST_CONNECTION_OUTGOING. Either `opened` or `closed` follows.
+    // Starts connecting to "host:port". The caller chooses `connection`, an unused ID that has the
+    // bit GUEST_CONNECTION_OUTGOING. The result is reported by an `opened` or a `closed` event.
     void (*connect)(void *net, uint64_t connection, const char *address);
     // Queues a copy of the message. Does nothing if the connection has closed.
     void (*send)(void *net, uint64_t connection, struct slice message);
@@ -44,9 +45,9 @@ struct guest_net {
     void *self;
 };
 
-// All pointers are borrowed for the call.
+// Callbacks for events on guest connections. Pointer arguments are valid only during the call.
 struct guest_net_events {
-    // `host` is the other end's IP address, in brackets if it is an IPv6 address.
+    // Reports a new connection. `host` is the other end's IP address, in brackets if it is IPv6.
     void (*opened)(void *context, uint64_t connection, const struct guest_identity *identity,
                    const char *host);
     void (*message)(void *context, uint64_t connection, const struct guest_identity *identity,

@@ -28,7 +28,7 @@ struct script_budget {
 };
 
 struct script_id {
-    uint64_t owner; // scripts of different owners never share an interpreter
+    uint64_t owner; // the script's owner; different owners never share an interpreter
     struct sha1_hex digest;
 };
 
@@ -41,32 +41,34 @@ enum script_outcome {
     SCRIPT_CANCELED // a callback returned false
 };
 
-// A command that a script issues. The words are valid during the callback.
+// A Redis command that a script issues. `words` holds its name and arguments, and is valid only
+// during the callback.
 struct script_command {
     const struct slice *words;
-    size_t count; // at least 1
+    size_t count; // the number of words; at least 1
     bool is_resp3;
-    bool is_dry_run; // the reply is only 1 or 0, for whether the caller may run the command
+    bool is_dry_run; // only check permissions: reply 1 if the command is allowed, and 0 if not
 };
 
-// All pointers are borrowed for the duration of `run`.
+// The inputs of one script execution. All pointers must stay valid until `run` returns.
 struct script_call {
     const struct slice *keys;
     size_t key_count;
     const struct slice *arguments;
     size_t argument_count;
-    bool is_resp3; // the protocol of the script's own reply
-    uint64_t seed; // for math.random
-    // Executes a command. `reply` must stay valid until the next callback. Returns false to stop
-    // the script.
+    bool is_resp3; // encode the script's own reply in RESP3 instead of RESP2
+    uint64_t seed; // the seed for math.random
+    // Executes a Redis command for the script. `reply` must stay valid until the next callback.
+    // Returns false to stop the script.
     bool (*execute)(void *context, const struct script_command *command, struct slice *reply);
     void *context;
 };
 
 struct script_engine_ops {
-    // Returns whether the script is in the cache, and the flags that it was loaded with.
+    // Returns whether the script is in the cache. If so, sets `flags` to those that it was loaded
+    // with.
     bool (*find)(void *engine, const struct script_id *id, unsigned *flags);
-    // Compiles a script that is not in the cache. The script is in the cache after SCRIPT_DONE.
+    // Compiles a script that is not in the cache yet, and caches it if the result is SCRIPT_DONE.
     enum script_outcome (*load)(void *engine, const struct script_id *id, struct slice source,
                                 unsigned flags, struct script_budget *budget, struct buf *reply);
     // Runs a script that is in the cache, and appends its reply.

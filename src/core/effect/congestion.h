@@ -18,7 +18,7 @@
 #define CONGESTION_QUEUE_US (20 * 1000)
 
 struct congestion {
-    uint64_t window;         // bytes
+    uint64_t window;         // the limit on unacknowledged bytes
     uint64_t delay_us;       // the last round-trip time
     uint64_t least_us;       // the recent minimum round-trip time; 0 if none was measured
     uint64_t least_since_us; // when `least_us` was measured

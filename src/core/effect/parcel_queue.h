@@ -20,7 +20,8 @@
 #include "core/effect/congestion.h"
 #include "wire/message.h"
 
-// The largest message between members. A takeover sends a replica's whole tail as one message.
+// The size limit of a message between members. It is this large because, in a failover, a replica
+// sends all of its uncommitted records in one message.
 #define MEMBER_MESSAGE_BYTES_MAX (768u << 20)
 #define PIECE_BYTES_MAX (32u << 10)
 #define PARCEL_QUEUE_BYTES_MAX (64u << 20)

@@ -12,7 +12,8 @@ struct dry_run {
     uint64_t moves;         // slot replicas to create, besides those already in progress
 };
 
-// `change` must pass next_map_check_change, or be NULL to add one node. `out` must be empty.
+// Predicts the cluster map after `change`, or after adding one node if `change` is NULL. `change`
+// must pass next_map_check_change, and `out` must be empty.
 void dry_run_compute(const struct cluster_map *map, const struct change *change,
                      struct dry_run *out);
 

@@ -6,7 +6,7 @@ enum {
     // The reports about a crashed node arrive within one heartbeat interval of each other. Until
     // all have arrived, the crash looks like a broken link. This time scales with the lease length.
     LINKS_STABLE_US = 400 * 1000,
-    COPIES_MIN = 2,      // a slow disk is never a reason to run with fewer in-sync replicas
+    COPIES_MIN = 2,      // a node with a slow disk is excluded only if this many replicas remain
     SLOWER_TIMES_MIN = 4 // how much slower than other disks a disk must be to be excluded
 };
 
@@ -43,8 +43,8 @@ static bool reaches_quorum(const struct health *health, const struct cluster_map
     return 2 * node_set_count(reached) > node_set_count(map->voters);
 }
 
-// Returns the live members that `id` cannot reach. Members without a quorum are left out: they
-// cannot serve, so no other member is excluded for their sake.
+// Returns the live members that `id` cannot reach. Members that cannot reach a quorum are left out:
+// they cannot serve anyway, so they are no reason to mark `id` as down.
 static node_set conflicts_of(const struct health *health, const struct cluster_map *map, node_id id)
 {
     node_set nodes = health_broken_links(health, map, id) & cluster_map_live(map);
@@ -65,13 +65,13 @@ static bool is_every_member_heard(const struct health *health)
     return true;
 }
 
-// Chooses a member without a quorum, or else the member with the most broken links. Among equals,
-// it prefers one that is not a primary, and then the highest id, so that all voters choose the same
-// member.
+// Chooses the member to mark as down because of broken network links: one that cannot reach a
+// quorum, or else the one with the most broken links. Ties go to a member that is not a primary,
+// and then to the highest ID, so that all voters choose the same member.
 static node_id choose_for_links(const struct health *health, const struct cluster_map *map)
 {
     if (is_every_member_heard(health))
-        return NODE_NONE; // the usual case, which is checked for every heartbeat
+        return NODE_NONE; // fast path for the usual case; this runs on every heartbeat
     node_set live = cluster_map_live(map) & health_running(health, map);
     node_id chosen = NODE_NONE;
     unsigned chosen_rank = 0;
@@ -155,7 +155,7 @@ static bool is_held_for_disk(const struct health *health, const struct cluster_m
     return is_held && has_enough_copies_without(map, node->id);
 }
 
-// --- both
+// --- combining the link and disk checks
 
 struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
                                 node_id self, uint64_t now_us)

@@ -14,13 +14,15 @@ struct exclusion {
     enum down_reason reason;
 };
 
-// Returns the next live member to mark as down. Members are excluded one at a time, because each
-// exclusion changes the need for the next. `self` is the voter that asks. If it does not reach a
-// quorum, it cannot have a map decided and excludes no member.
+// Returns the next live member to mark as down because of a broken link or a slow disk. Members are
+// excluded one at a time, because one exclusion can make the next unnecessary. `self` is the
+// calling voter. If it cannot reach a quorum, it cannot change the cluster map and excludes no
+// member.
 struct exclusion exclusion_next(const struct health *health, const struct cluster_map *map,
                                 node_id self, uint64_t now_us);
 
-// Returns whether `node`, which is down, must stay down although it requests leases.
+// Returns whether `node`, which is marked as down, must stay down because of a broken link or a
+// slow disk, although it is running.
 bool exclusion_holds(const struct health *health, const struct cluster_map *map,
                      const struct map_node *node);
 

@@ -1,6 +1,7 @@
 #include "core/map/health.h"
 
-// Earlier reports about this node id describe another process.
+// Discards all health information about a node ID after its node has restarted or left, because the
+// information describes the previous process.
 static void forget(struct health *health, node_id id)
 {
     health->members[id] = (struct member_health){0};
@@ -21,8 +22,9 @@ void health_on_map(struct health *health, const struct cluster_map *map, uint64_
             forget(health, id);
             member->store_id = node->store_id;
             member->incarnation = node->incarnation;
-            // A live member gets one lease period to be heard. Assuming the same of a member that
-            // is down would make a dead node look like a running one with broken links.
+            // Treat a live member as just heard from, so that it has one lease period to send a
+            // message. Do not do that for a member that is down, or a dead node would look like a
+            // running one with broken links.
             member->heard_us = node->state != NODE_DOWN ? now_us : 0;
         }
     }

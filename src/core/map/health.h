@@ -1,9 +1,11 @@
-// The latest health report of each member: which members it cannot hear, and how fast its disk is.
+// The latest health report of each member: the members from which it receives no messages, and how
+// fast its disk is.
 //
 // Invariants
-//  1. An entry describes the member's process that the cluster map names. It is reset when the map
-//     names another process.
-//  2. A report is used only while its sender is heard, because a later report may have been lost.
+//  1. An entry describes the member's current process, as listed in the cluster map. It is reset
+//     when the map lists another process.
+//  2. A report is used only while messages from its sender keep arriving, because otherwise a later
+//     report may have been lost.
 //
 // health_reporter.h in core/node sends the reports, and exclusion.h acts on them.
 #ifndef BRUSIO_CORE_MAP_HEALTH_H
@@ -17,20 +19,20 @@ struct health_report {
     node_set unheard;         // the members from which no message has arrived for one lease period
     uint64_t disk_latency_us; // the time that a write needs to become durable; 0 if not measured
     bool has_slow_disk;
-    char version[PROGRAM_VERSION_BYTES_MAX + 1]; // of the program; empty if unknown
+    char version[PROGRAM_VERSION_BYTES_MAX + 1]; // the node's program version; empty if unknown
 };
 
 struct member_health {
     uint64_t store_id;
     uint64_t incarnation;
-    uint64_t heard_us; // the time of its last message, or of its admission
+    uint64_t heard_us; // when the member's last message arrived, or when it was admitted
     struct health_report report;
 };
 
 struct health {
     struct member_health members[NODES_MAX + 1]; // by node id
-    node_set reporting;        // the members that have reported and are heard, including this node
-    uint64_t links_changed_us; // when the `unheard` set of any report last changed
+    node_set reporting;        // the reachable members that have sent a report, including this node
+    uint64_t links_changed_us; // when any member last reported a change in which nodes it can reach
 };
 
 void health_on_map(struct health *health, const struct cluster_map *map, uint64_t now_us);
@@ -42,25 +44,28 @@ void health_on_heard(struct health *health, node_id member, uint64_t now_us);
 node_set health_unheard(const struct health *health, const struct cluster_map *map, node_id self,
                         uint64_t now_us);
 
-// Copies the report of another member.
+// Stores a copy of the health report that another member has sent.
 void health_on_report(struct health *health, node_id member, const struct health_report *report,
                       uint64_t now_us);
 
-// Copies this node's own report, and stops using the reports of the members that it does not hear.
+// Stores a copy of this node's own health report. Stops using the reports of members from which
+// this node no longer receives messages.
 void health_on_own_report(struct health *health, node_id self, const struct health_report *report,
                           uint64_t now_us);
 
-// Returns the members that are known to run: those that report, and those that they hear.
+// Returns the members that are known to be running: those that send health reports, and those from
+// which a reporting member receives messages.
 node_set health_running(const struct health *health, const struct cluster_map *map);
 
-// Returns the members that `id` does not hear or that do not hear `id`.
+// Returns the members whose link with `id` has failed in either direction, according to the health
+// reports.
 node_set health_unreachable(const struct health *health, node_id id);
 
 // Returns the running members that `id` cannot reach, or none if `id` is not known to run.
 node_set health_broken_links(const struct health *health, const struct cluster_map *map,
                              node_id id);
 
-// Returns the reporting members whose disks are slow.
+// Returns the members whose current health reports say that their disks are slow.
 node_set health_slow_disks(const struct health *health);
 
 // Returns whether any member has a slow disk or a broken link.

@@ -53,7 +53,8 @@ static bool is_at(const struct map_node *node, const char *peer_address)
     return peer_address[0] != '\0' && strcmp(node->peer_address, peer_address) == 0;
 }
 
-// Rule 31: a new node must wait while a live member has its address.
+// Returns whether a live member has this address. A new node at that address must wait until the
+// member is marked as down (rule 31).
 static bool is_taken(const struct cluster_map *map, const char *peer_address)
 {
     for (unsigned i = 0; i < map->node_count; i++)
@@ -62,9 +63,10 @@ static bool is_taken(const struct cluster_map *map, const char *peer_address)
     return false;
 }
 
-// A request to join does not carry the node's zone. Slots that were placed on the node before it
-// announces its zone would have to move again. A node that replaces a member at the same address is
-// expected in that member's zone, so that it takes over exactly that member's slots.
+// Sets the zone of a new member, or marks the zone as awaited. A request to join does not carry the
+// zone, and slots that were placed on the node before it announces one would have to move again. A
+// node that replaces a member at the same address is assumed to be in that member's zone, so that
+// it takes over exactly that member's slots.
 static void expect_zone(struct cluster_map *map, struct map_node *node)
 {
     node->awaits_zone = zones_are_used(map);
@@ -228,7 +230,8 @@ void next_members_choose_voters(struct cluster_map *map, const struct cluster_ma
     node_set able = cluster_map_settlers(map) & ~cluster_map_in_state(map, NODE_DOWN) &
                     ~wants->spared & (eligible | map->voters);
     node_set voters = voters_choose(map, able);
-    // Rule 52: the only voter hands its vote over when it stops.
+    // If the only voter is shutting down, make another member the voter. Otherwise the cluster
+    // would have no quorum (rule 52).
     if (node_set_count(voters) == 1 && (voters & wants->stopping) != 0) {
         node_set successors = able_to_serve_alone(map) & unchanged(map, base) & ~wants->spared;
         voters = successors != 0 ? node_bit(node_set_first(successors)) : voters;

@@ -18,6 +18,7 @@ struct tolerance {
     node_set awaited;
 };
 
+// Computes the replica and voter counts that determine how many failures `keyspace` tolerates.
 // `keyspace` must belong to `map`.
 void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keyspace,
                   struct tolerance *out);

@@ -15,30 +15,31 @@
 
 #include <stdlib.h>
 
-// Step 2 gives a node this many consecutive slots at a time. Runs of equal slots keep the encoded
-// cluster map small.
+// When slots are first assigned, a node gets up to this many consecutive slots at a time. Runs of
+// slots with the same nodes keep the encoded cluster map small.
 enum { RUN_SLOTS = 256 };
 
-// The cost of a move, in ascending order.
+// The cost of replacing one node with another in a slot, in ascending order.
 enum move_cost {
-    COST_NO_COPY,  // it moves a choice that is new anyway, or returns a slot to a former holder
-    COST_COPY,     // it takes the slot from a node that held it
-    COST_FAILOVER, // it takes the slot from its primary
+    COST_NO_COPY,  // the old node did not hold the slot before, or the new node did
+    COST_COPY,     // a node that held the slot loses it, so data must be copied
+    COST_FAILOVER, // the slot's primary loses the slot
     COST_COUNT
 };
 
 struct slot_choice {
     node_set allowed;
-    node_set held;    // the allowed nodes that were chosen before
+    node_set held;    // the allowed nodes that held the slot in the previous placement
     node_set primary; // the previous primary, if it is in `held`
     node_set chosen;
 };
 
 struct assignment {
     const struct zones *zones;
-    unsigned wanted;             // nodes per slot
-    unsigned per_zone_max;       // nodes per slot and zone
-    int32_t room[NODES_MAX + 1]; // by node id: its quota minus the slots for which it is chosen
+    unsigned wanted;       // the number of nodes to choose for each slot
+    unsigned per_zone_max; // the most nodes that a slot may have in one zone
+    // By node ID: slots that the node can still take; negative if over quota.
+    int32_t room[NODES_MAX + 1];
     struct slot_choice slots[SLOTS];
 };
 
@@ -77,15 +78,16 @@ static node_id greatest(const int32_t *counts, node_set nodes)
     return best;
 }
 
-// --- step 1
+// --- step 1: computing each node's quota of slots
 
-// Deals out the slots in rounds. Nodes that held more slots come first in each round, so that the
-// remainders stay where they are.
+// Computes each node's quota of slots by dealing out the slots in rounds. Nodes that held more
+// slots come first in each round, so that an uneven remainder stays with the nodes that have it.
 static void set_quotas(struct assignment *assignment)
 {
     const struct zones *zones = assignment->zones;
     int32_t held[NODES_MAX + 1] = {0};
-    unsigned zone_total[NODES_MAX + 1] = {0}; // by the lowest id of the zone
+    // Slots dealt to each zone, indexed by its lowest node ID.
+    unsigned zone_total[NODES_MAX + 1] = {0};
     node_id order[NODES_MAX];
     unsigned count = 0;
     for (unsigned slot = 0; slot < SLOTS; slot++)
@@ -106,10 +108,10 @@ static void set_quotas(struct assignment *assignment)
     CHECK(left == 0);
 }
 
-// --- step 2
+// --- step 2: choosing initial nodes for each slot
 
-// Adds nodes of `offered` to the slot until it is full. Nodes of `run` are preferred while they are
-// below their quota.
+// Adds nodes from `offered` to the slot until it has enough. Prefers the nodes in `run`, which hold
+// the preceding slot, while they are below their quota.
 static void take(struct assignment *assignment, struct slot_choice *slot, node_set offered,
                  node_set run)
 {
@@ -144,7 +146,7 @@ static void fill(struct assignment *assignment)
     }
 }
 
-// --- step 3
+// --- step 3: moving slots from nodes above their quota to nodes below it
 
 static enum move_cost cost_of(const struct slot_choice *slot, node_id from, node_id to)
 {
@@ -215,11 +217,12 @@ static node_id find_path(const struct assignment *assignment, node_id previous[N
     return NODE_NONE;
 }
 
-// Moves slots along one path, from its start to its end. Returns false if there is no path.
+// Finds a chain of nodes from one above its quota to one below it, and moves slots along that chain
+// (an augmenting path). Returns false if there is no such path.
 static bool augment(struct assignment *assignment)
 {
     node_id previous[NODES_MAX + 1] = {0};
-    node_id path[NODES_MAX]; // from the end to the start
+    node_id path[NODES_MAX]; // node IDs, from the one below its quota back to the one above it
     unsigned count = 0;
     for (node_id id = find_path(assignment, previous); id != NODE_NONE; id = previous[id])
         path[count++] = id;
@@ -227,8 +230,9 @@ static bool augment(struct assignment *assignment)
         return false;
     int32_t excess = -assignment->room[path[count - 1]];
     int32_t amount = excess < assignment->room[path[0]] ? excess : assignment->room[path[0]];
-    // If a later edge carries fewer slots, the node before it keeps the rest until another path
-    // takes them. That node is nearer to a node below its quota than the start was.
+    // A later hop may move fewer slots than an earlier one. The node in between then keeps the
+    // surplus until another path moves it on. This is still progress, because the surplus is now
+    // closer to a node below its quota.
     for (unsigned i = count - 1; i > 0; i--)
         amount = move(assignment, path[i], path[i - 1], amount);
     return true;
@@ -236,7 +240,8 @@ static bool augment(struct assignment *assignment)
 
 static void solve(struct assignment *assignment)
 {
-    // The limit only bounds the time. Every intermediate assignment is legal.
+    // Limits the time spent on balancing. Stopping early is safe, because every intermediate
+    // assignment is valid.
     enum { PATHS_MAX = NODES_MAX * NODES_MAX };
     memset(assignment->room, 0, sizeof assignment->room);
     set_quotas(assignment);

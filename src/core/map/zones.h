@@ -6,10 +6,11 @@
 
 struct zones {
     node_set nodes;
-    node_set of[NODES_MAX + 1]; // by node id: those of `nodes` that are in the node's zone
+    // For each node ID, the members of `nodes` that are in the same zone.
+    node_set of[NODES_MAX + 1];
 };
 
-// Groups `nodes`, which are members of `map`.
+// Groups `nodes`, which must be members of `map`, by their zones.
 void zones_init(struct zones *zones, const struct cluster_map *map, node_set nodes);
 
 // Returns whether any member of `map` has a zone.

@@ -58,7 +58,8 @@ void disk_monitor_tick(struct disk_monitor *monitor, struct effects *effects)
     judge(monitor, now_us);
     if (!monitor->is_slow && !monitor->was_last_slow)
         return;
-    // A new token makes the host submit a batch.
+    // Probe the disk: requesting a write sequence number (token) makes the host submit a write
+    // batch.
     if (monitor->token == 0 && now_us >= monitor->started_us + PROBE_INTERVAL_US)
         effects_token(effects, EFFECT_DATA);
     effects_wake(effects, now_us + PROBE_INTERVAL_US);

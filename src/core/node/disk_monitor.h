@@ -1,8 +1,8 @@
 // Measures how long the data store takes to make a write durable, and decides whether the disk is
 // slow (rule 51).
 //
-// It times one write batch at a time. While the disk is slow or suspected, it also starts batches
-// of its own, so that it notices a recovery on a node that receives no writes.
+// It times one write batch at a time. While the disk is slow, or the last batch was, it also
+// submits batches of its own. It thus notices a recovery even on a node that receives no writes.
 #ifndef BRUSIO_CORE_NODE_DISK_MONITOR_H
 #define BRUSIO_CORE_NODE_DISK_MONITOR_H
 
@@ -11,14 +11,15 @@
 // A disk is slow once every batch has taken DISK_SLOW_LATENCY_US or more for DISK_SLOW_AFTER_US.
 #define DISK_SLOW_LATENCY_US (200 * UINT64_C(1000))
 #define DISK_SLOW_AFTER_US (2000 * UINT64_C(1000))
-// It then counts as slow until it has been fast for this long. The time doubles with each relapse.
+// A slow disk counts as slow until it has been fast for this long. The time doubles whenever the
+// disk becomes slow again.
 #define DISK_RECOVERY_US (10000 * UINT64_C(1000))
 
 struct disk_monitor {
     bool is_slow;
     // The latency of the last timed batch. While `is_slow` is set, that of the last slow batch.
     uint64_t latency_us;
-    uint64_t token;        // of the batch that is being timed; 0 if there is none
+    uint64_t token;        // sequence number of the write batch being timed; 0 if there is none
     uint64_t started_us;   // when the last timed batch was submitted
     bool was_last_slow;    // the last timed batch was slow
     uint64_t slow_for_us;  // for how long all batches have been slow

@@ -1,9 +1,11 @@
 #include "core/node/health_reporter.h"
 
-// Both times scale with the lease length.
+// Intervals between health reports: normally, and just after a change. Both scale with the lease
+// length.
 enum { REPORT_INTERVAL_US = 1000 * 1000, REPEAT_INTERVAL_US = 200 * 1000 };
 
-// The version is shown in terminals and pages, so one that is not short printable ASCII is dropped.
+// Copies the program version into a health report. Versions are displayed in terminals and web
+// pages, so a version that is too long or not printable ASCII is dropped.
 static void copy_version(struct health_report *report, struct slice version)
 {
     if (version.length == 0 || version.length > PROGRAM_VERSION_BYTES_MAX)

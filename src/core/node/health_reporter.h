@@ -14,24 +14,26 @@ struct health_reporter {
     struct health *health;             // borrowed
     struct disk_monitor disk;
     struct health_report own;
-    uint64_t changed_us; // when `own` last changed in a way that affects exclusions; 0: never
+    // When `own` last reported a change in reachability or disk state; 0: never.
+    uint64_t changed_us;
     uint64_t sent_us;
 };
 
-// Copies `version`, the program's version, which may be NULL.
+// Initializes the reporter. `version` is the program's version; it is copied and may be NULL.
 void health_reporter_init(struct health_reporter *reporter, const struct agreement *agreement,
                           struct health *health, const char *version);
 
-// Records a HEALTH message from the process that the cluster map names as member `from`.
+// Records the health report in a HEALTH message. The sender must be the current process of member
+// `from`, as listed in the cluster map.
 void health_reporter_on_message(struct health_reporter *reporter, node_id from,
                                 const struct message_health *message, uint64_t now_us);
 
-// Call this at least at the rate of heartbeats.
+// Updates this node's health report and sends it when due. Call this at least once per heartbeat.
 void health_reporter_tick(struct health_reporter *reporter, struct effects *effects);
 
-// Returns the members to which this node must not forward requests: if it is marked as down, those
-// that it cannot reach. A node that is up waits instead, because the next cluster map will exclude
-// one end of the broken link.
+// Returns the members to which this node must not forward requests. If this node is marked as down,
+// those are the members that it cannot reach. Otherwise there are none: requests wait, because the
+// next cluster map will mark one end of the broken link as down.
 node_set health_reporter_unreachable(const struct health_reporter *reporter);
 
 #endif

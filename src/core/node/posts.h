@@ -1,5 +1,6 @@
-// A ring buffer (base/recent.h) of the pub/sub messages, queries and answers that have reached this
-// node. Each is sent once and is not retransmitted if it is lost.
+// A ring buffer (base/recent.h) of the pub/sub messages that have reached this node, and of the
+// queries and answers about subscriptions that nodes exchange. Each is sent once and is not
+// retransmitted if it is lost.
 #ifndef BRUSIO_CORE_NODE_POSTS_H
 #define BRUSIO_CORE_NODE_POSTS_H
 
@@ -13,7 +14,8 @@ enum post_kind { POST_MESSAGE, POST_QUERY, POST_ANSWER };
 
 struct post {
     enum post_kind kind;
-    // A query or an answer has a sender and an id. Its body is `text`, and it has no channel.
+    // `from` and `id` identify a query about subscriptions or its answer. Both kinds have their
+    // body in `text` and an empty `channel`.
     node_id from;
     uint64_t id;
     struct slice channel; // valid until the next message is added
@@ -26,8 +28,9 @@ void posts_follow(struct recent *posts);
 // Appends a pub/sub message. Does nothing until posts_follow has been called.
 void posts_add(struct recent *posts, const struct post *post);
 
-// Appends a MESSAGE_PUBSUB_QUERY or a MESSAGE_PUBSUB_ANSWER. Before posts_follow, the node has no
-// subscribers, so this function answers a query itself.
+// Buffers another node's query about subscriptions (MESSAGE_PUBSUB_QUERY), or its answer to one. If
+// posts_follow has not been called, this node has no subscribers, so the function answers a query
+// itself.
 void posts_receive(struct recent *posts, const struct agreement *agreement, struct effects *effects,
                    node_id from, const struct message *message);
 

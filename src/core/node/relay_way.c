@@ -18,7 +18,8 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
     uint64_t moved_us = relay->heard_us;
     if (effects->parcels == NULL)
         return moved_us;
-    // Batches commit in order, so a small request can wait behind the transfer of a large one.
+    // Replication batches commit in order, so even a small request can wait behind a large one. Any
+    // progress of a large transfer therefore counts as progress for this request.
     if (relay->state == RELAY_HERE && (relay_is_large(relay) || router->strong->is_sharded))
         moved_us = effects->parcels->moved_us;
     else if (relay->state == RELAY_SENT && relay_is_large(relay) &&
@@ -43,7 +44,8 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;
-    // A small write has overtaken any large message that is still in transit.
+    // Ask the primary whether the write has arrived, unless it is still being transferred. A small
+    // write never is, because it does not queue behind large messages.
     if (!relay_is_large(relay) ||
         !parcels_has(effects->parcels, relay_store(router, relay->sent_to), relay->sent_sequence)) {
         struct message message = {.kind = MESSAGE_FORWARD_ASK, .forward_ask = {.id = relay->id}};

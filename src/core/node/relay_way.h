@@ -1,5 +1,6 @@
 // Tracks the transfer of a forwarded request and its reply. The forwarding node keeps waiting while
-// data is moving, and polls the primary about a large or numbered write instead of resending it.
+// data is moving. Instead of resending a write that is large or has a request number (for
+// deduplication), it asks the primary whether the write has arrived.
 #ifndef BRUSIO_CORE_NODE_RELAY_WAY_H
 #define BRUSIO_CORE_NODE_RELAY_WAY_H
 
@@ -19,8 +20,9 @@ bool relay_is_large(const struct relay *relay);
 uint64_t relay_moved_us(const struct router *router, const struct effects *effects,
                         const struct relay *relay);
 
-// Returns true if the request must not be resent yet because it or its reply may still be in
-// transit. For a large or numbered write, this also polls the primary.
+// Returns true if a forwarded request must not be resent yet, because it or its reply may still be
+// in transit. For a write that is large or has a request number, this also asks the primary whether
+// the write has arrived.
 bool relay_is_patient(const struct router *router, struct effects *effects, struct relay *relay);
 
 #endif

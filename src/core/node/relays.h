@@ -17,7 +17,7 @@ enum relay_state {
 
 struct relay {
     struct table_node node;
-    struct list link; // oldest first
+    struct list link; // links the request into `relays->all`, oldest first
     uint64_t id;
     uint64_t origin_peer; // store id of the forwarding node; 0 for a local client
     uint64_t origin_id;   // the local client's handle, or the forwarding node's request id
@@ -41,7 +41,7 @@ struct relay {
 
 struct relays {
     struct table by_id;
-    struct list all; // oldest first
+    struct list all; // all requests (struct relay), oldest first
     uint64_t next_id;
 };
 

@@ -1,9 +1,9 @@
 // Removes the data of deleted keyspaces in small batches.
 //
-// Before a node stores anything of a keyspace, it writes a note of the slots that it holds
-// (prefix.c). A note whose keyspace is no longer in the cluster map therefore identifies data to
-// remove, even on a node that was down during the deletion. The note is removed last, so the work
-// resumes after a restart.
+// Before a node stores any data of a keyspace, it stores a metadata entry that lists its slots of
+// that keyspace (prefix.c). If the keyspace of such an entry is no longer in the cluster map, its
+// data must be removed. This also works on a node that was down during the deletion. The metadata
+// entry is removed last, so the work resumes after a restart.
 //
 // A scan does not see queued writes, so each batch waits until the previous one is durable.
 

@@ -5,7 +5,8 @@
 #include "core/strong/shard_view.h"
 #include "core/strong/strong_parts.h"
 
-// Writes wait while a shard's tail, or the whole tail, is this large.
+// Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
+// the whole node. New writes wait while either limit is reached.
 #define SHARD_BYTES_MAX (16u << 20)
 #define TAIL_BYTES_MAX (128u << 20)
 // A node refuses requests while its waiting requests and held replies take this much memory.
@@ -53,7 +54,8 @@ static void add_receipt(const struct call *call, const struct reply *reply, uint
     strong_add_receipt(call->strong, call->shard, &data, batch);
 }
 
-// Runs the request, and returns the uncommitted batch on which the reply depends, or 0.
+// Runs the request. Returns the number of the newest uncommitted replication batch that the request
+// has read or written, or 0 if there is none. The reply must wait until that batch is committed.
 static uint64_t run(const struct call *call, bool may_write, struct reply *reply)
 {
     struct strong *strong = call->strong;
@@ -91,8 +93,9 @@ static enum err check_capacity(const struct call *call)
                : ERR_OK;
 }
 
-// Returns whether the gateway still waits for the request. If it does not, the receipt of another
-// attempt may be gone already, so the request must not run.
+// Returns whether the node that received the write from the client (the gateway) still waits for
+// the reply. If it does not, the write must not run: an earlier attempt may have been applied, and
+// the stored reply that would show this may already have been removed.
 static bool is_awaited(const struct strong *strong, const struct request *request)
 {
     const struct map_node *gateway =
@@ -104,7 +107,8 @@ static bool is_awaited(const struct strong *strong, const struct request *reques
 static enum outcome repeat_reply(const struct call *call, const struct receipt *receipt)
 {
     struct reply reply;
-    // A successful reply promises `min_in_sync` copies (rule 27).
+    // A successful reply promises `min_in_sync` copies of the write. With fewer live replicas,
+    // report the outcome as unknown (rule 27).
     if (!call->shard->has_min_in_sync || reply_decode(receipt->data.reply, &reply) != ERR_OK)
         reply = (struct reply){.error = ERR_UNKNOWN};
     return hold(call, &reply, receipt->batch);
@@ -145,14 +149,16 @@ static enum outcome try_read(const struct call *call)
     if (is_local)
         return reply.error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, &reply);
     if (reply.error == ERR_RETRY) {
-        // The request has met an expired key, which only the primary may delete (rule 40).
+        // The read has found an expired key and must delete it. Only the primary may do that, so
+        // the request runs again as a write (rule 40).
         enum err error = shard_view_check_primary(call->strong, call->shard);
         if (error == ERR_OK)
             error = check_capacity(call);
         return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
     }
-    // Until batch 1 is committed, this node's part of it may lack some of the writes of an older
-    // release, which replicated each key independently. The request then runs again afterwards.
+    // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
+    // that, this node may have only part of the writes that an older release was replicating,
+    // because that release replicated each key independently.
     if (reply.error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
         return PARKED;
     return hold(call, &reply, batch);
@@ -195,7 +201,8 @@ static bool was_deleted(const struct strong *strong, const struct wait_queue *qu
     return entry != NULL && entry->write.record.dead;
 }
 
-// Runs the blocked requests of each written key in order, for as long as the key exists.
+// For each key that was written, runs the blocking commands that wait for it, in arrival order.
+// Stops for a key as soon as a command has deleted it.
 static void serve_blocked(struct strong *strong, struct effects *effects)
 {
     struct wait_queue *queue;
@@ -220,7 +227,8 @@ void execute_request(struct strong *strong, struct effects *effects, uint64_t ha
         (void)answer(&call, &(struct reply){.error = ERR_BUSY});
         return;
     }
-    bool is_listing = request->kind == REQUEST_LIST; // an answer frees the request
+    // Read now, because sending the reply frees `request`.
+    bool is_listing = request->kind == REQUEST_LIST;
     enum outcome outcome = try_call(&call);
     if (outcome != ANSWERED) {
         struct queued_request *waiter =
@@ -228,8 +236,8 @@ void execute_request(struct strong *strong, struct effects *effects, uint64_t ha
         if (outcome == BLOCKED)
             waiting_block(&strong->waiting, waiter, buf_slice(&strong->txn.waits));
     }
-    // The next page of a listing can be requested while a blocked or parked request is being
-    // served. It writes nothing, so it must not start serving the others.
+    // Do not run the waiting requests after a key listing. The listing may have been requested from
+    // inside execute_waiting, and it writes nothing that could unblock another request.
     if (!is_listing)
         execute_waiting(strong, effects);
 }

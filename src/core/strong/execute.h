@@ -1,5 +1,5 @@
-// Admits client requests to a shard, runs them through the executor, and holds their replies until
-// the commit.
+// Executes client requests on a replica of a strong keyspace. A request waits until it can run, and
+// its reply waits until the data that it has read or written is committed.
 #ifndef BRUSIO_CORE_STRONG_EXECUTE_H
 #define BRUSIO_CORE_STRONG_EXECUTE_H
 
@@ -8,16 +8,19 @@
 void execute_request(struct strong *strong, struct effects *effects, uint64_t handle,
                      const struct request *request);
 
-// Runs the parked requests that may proceed, and the blocked ones whose keys were written.
+// Runs the waiting requests that can make progress: requests that were postponed ("parked"), and
+// blocking commands whose keys have been written.
 void execute_waiting(struct strong *strong, struct effects *effects);
 
-// Ends the wait of the blocked requests whose deadline has passed.
+// Wakes the blocking commands whose deadline has passed, so that they can reply.
 void execute_tick(struct strong *strong, struct effects *effects);
 
-// Answers every parked and blocked request with ERR_RETRY.
+// Answers all postponed ("parked") requests and all waiting blocking commands with ERR_RETRY, so
+// that they are sent again. None of them has had any effect.
 void execute_give_back(struct strong *strong, struct effects *effects);
 
-// Makes all blocked requests run again, as they must in a new epoch.
+// Schedules all waiting blocking commands to run again. This is necessary after each change of the
+// cluster map.
 void execute_unblock_all(struct strong *strong);
 
 #endif

@@ -5,7 +5,8 @@
 // key. If a record is replaced while its own write is still queued, its entry can remain until the
 // old expiry time.
 //
-// The slot includes the record's kind, as in a store key. housekeeping.c reads the index.
+// The slot field also encodes the record's kind (user key, page or system record), as it does in a
+// store key. housekeeping.c reads the index.
 #ifndef BRUSIO_CORE_STRONG_EXPIRY_H
 #define BRUSIO_CORE_STRONG_EXPIRY_H
 
@@ -15,7 +16,8 @@
 #define EXPIRY_PREFIX_BYTES 14
 
 struct expiries {
-    uint32_t keyspaces[KEYSPACES_MAX]; // the keyspaces that may have TTLs; a full list means all
+    // IDs of the keyspaces that may have keys with a TTL. A full array stands for all keyspaces.
+    uint32_t keyspaces[KEYSPACES_MAX];
     unsigned count;
     uint64_t next_ms; // time of the next scan for expired keys
 };

@@ -1,8 +1,10 @@
-// The takeover with which a primary starts each epoch (rule 18), and the drain with which it ends
-// one before a planned stop (rule 34).
+// Primary failover. After each change of the cluster map, a primary first completes the uncommitted
+// writes (the "takeover", rule 18). Before a planned stop, it waits until all replicas know that
+// its writes are committed (the "drain", rule 34).
 //
-// A primary asks every live follower for its tail and its receipts. Each answer is merged in one
-// step, and the greater version of each name wins. The resulting tail of each shard is its batch 1.
+// In a takeover, the primary asks every other live replica for its uncommitted records and its
+// stored replies. It merges each answer atomically, and keeps the greater version of each key. It
+// then replicates the merged records as batch 1 of the new epoch.
 #ifndef BRUSIO_CORE_STRONG_FAILOVER_H
 #define BRUSIO_CORE_STRONG_FAILOVER_H
 
@@ -14,8 +16,9 @@ void failover_on_tail_want(struct strong *strong, struct effects *effects, node_
 void failover_on_tail(struct strong *strong, struct effects *effects, node_id from,
                       const struct message_tail *tail);
 
-// Returns whether this node's tail is empty, and all followers know that its batches are committed.
-// Otherwise it asks the nodes concerned, if `may_ask` is true.
+// Returns whether this node can stop cleanly: it has no uncommitted records, and the replicas of
+// its slots know that all of its batches are committed. If not, and `may_ask` is true, it asks the
+// nodes that it is waiting for about their progress.
 bool failover_is_drained(struct strong *strong, struct effects *effects, bool may_ask);
 
 #endif

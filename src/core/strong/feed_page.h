@@ -2,7 +2,8 @@
 //
 // Under consistent hashing no node sees every commit, so a watch polls each primary with a
 // REQUEST_FEED. The request's value is a query, and the reply's value is a page. A page contains
-// only keys of the primary's own slots, so pages with the same *layout* report each key in order.
+// only keys of the primary's own slots. Each key's commits are therefore reported in order as long
+// as the primaries do not change (see feed_layout).
 #ifndef BRUSIO_CORE_STRONG_FEED_PAGE_H
 #define BRUSIO_CORE_STRONG_FEED_PAGE_H
 
@@ -12,7 +13,7 @@
 
 struct strong;
 
-// A query for the commits after this position returns only the feed's current position.
+// A special feed position. A query for it returns no commits, only the feed's current position.
 #define FEED_NEWEST UINT64_MAX
 // A page ends after the entry that reaches one of these limits.
 #define FEED_PAGE_ENTRIES_MAX 1000u
@@ -25,10 +26,10 @@ enum feed_state {
 };
 
 struct feed_page {
-    uint64_t layout;   // according to the primary's cluster map
+    uint64_t layout;   // the result of feed_layout for the primary's cluster map
     uint64_t position; // the next query continues after this position
     enum feed_state state;
-    struct cursor entries; // read by feed_page_next
+    struct cursor entries; // the encoded commits; feed_page_next decodes them
 };
 
 // Returns the keyspace's layout: a hash of which process is the primary of each slot. Positions in
@@ -38,8 +39,9 @@ uint64_t feed_layout(const struct cluster_map *map, const struct map_keyspace *k
 // Encodes a query for the commits after position `after` whose keys start with `prefix`.
 void feed_query_encode(struct buf *out, uint64_t after, struct slice prefix);
 
-// Answers a REQUEST_FEED, and starts the change feed if necessary. The reply borrows `out`. Fails
-// with ERR_RETRY if this node is not the primary of the request's slot.
+// Answers a REQUEST_FEED with one page of the change feed, and starts recording the feed if
+// necessary. The reply points into `out`. Fails with ERR_RETRY if this node is not the primary of
+// the request's slot.
 struct reply feed_page_read(struct strong *strong, const struct request *request, struct buf *out);
 
 // Returns false if the page is malformed. `out` borrows from `bytes`.

@@ -4,7 +4,8 @@
 #include "core/txn/flush.h"
 #include "core/txn/keys.h"
 
-// Returns false if clients must not see the write.
+// Sets the kind and the key of the change feed entry `commit` from the write. Returns false if
+// watchers must not see the write, such as the removal of a key that FLUSHDB has already hidden.
 static bool describe_key(const struct txn_write *write, struct commit *commit)
 {
     struct slice value;
@@ -27,7 +28,8 @@ void follow_append(struct buf *commits, const struct txn_write *write)
                             .events = write->events};
     bool is_new_flush = flush_is_name(write->name) &&
                         stamp_compare(flush_decode(&write->record), write->former.stamp) > 0;
-    // A record that replaces its own version was committed before, and a new primary resent it.
+    // Skip writes that affect no user key. Also skip a record that has the same version as the one
+    // it replaces: it was committed before, and a new primary has only resent it.
     if (stamp_compare(commit.stamp, commit.former) == 0 ||
         !(is_new_flush ||
           (store_key_kind(write->name) == RECORD_KEY && describe_key(write, &commit))))

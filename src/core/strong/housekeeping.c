@@ -9,28 +9,31 @@
 
 enum {
     VISITS_PER_STEP = 1024,
-    STEP_BYTES_MAX = 1 << 20, // housekeeping waits while a shard's tail is this large
+    // Housekeeping pauses while a shard has this many bytes of uncommitted records.
+    STEP_BYTES_MAX = 1 << 20,
     BUSY_AGAIN_MS = 2,
     IDLE_AGAIN_MS = 20,
-    // A pass over the expiry index starts this long before the previous one ended, to find entries
-    // that the store did not show yet. Once per FULL_PASS_MS it starts at the beginning.
+    // Each pass over the expiry index starts OVERLAP_MS before the time at which the previous pass
+    // ended, to find entries whose write was still queued then. Once per FULL_PASS_MS, a pass
+    // starts at the beginning of the index.
     OVERLAP_MS = 50,
     FULL_PASS_MS = 1000,
-    // A node that is not the primary checks whether an index entry is stale only after this time.
+    // A node that is not the primary waits this long after a key's expiry time before it checks
+    // whether the entry in the expiry index is obsolete.
     STALE_MS = 5000
 };
 
-// The position in one keyspace's expiry index.
+// The progress of the scan through one keyspace's expiry index.
 struct pass {
     uint8_t next[STORE_KEY_BYTES_MAX];
-    size_t next_length; // 0 between passes
+    size_t next_length; // length of `next`, the index key to continue at; 0 between scans
     uint64_t from_ms;
-    uint64_t full_ms; // when the last full pass started
+    uint64_t full_ms; // when the last scan from the beginning of the index started
 };
 
 struct housekeeping {
-    struct pass passes[KEYSPACES_MAX]; // by the keyspace's index in the cluster map
-    uint64_t earliest_ms;              // no step runs before this time
+    struct pass passes[KEYSPACES_MAX]; // indexed like the keyspaces in the cluster map
+    uint64_t earliest_ms;              // expired keys are not scanned for before this time
 };
 
 struct housekeeping *housekeeping_new(void)
@@ -86,7 +89,8 @@ static enum progress take_entry(struct strong *strong, struct effects *effects,
     const struct tail_entry *entry = tail_find(&strong->tail, name);
     if (tail_former(&strong->tail, entry, name).expiry_ms == expiry->at_ms)
         return run_job(strong, shard, name);
-    // A write in the tail has already replaced the index entry. Otherwise the entry is stale.
+    // The record no longer has this expiry time. If a write to the record is pending, that write
+    // has already updated the expiry index. Otherwise the index entry is obsolete, so remove it.
     if (entry == NULL)
         expiries_move_record(&strong->expiries, effects, name, expiry->at_ms, 0);
     return SKIPPED;
@@ -96,7 +100,7 @@ struct step {
     const struct strong *strong;
     struct buf due; // length-prefixed keys of the expiry index
     unsigned visits;
-    uint64_t next_ms; // the time of the first entry that is not due, if the scan has reached it
+    uint64_t next_ms; // the earliest expiry time in the future, if the scan has reached one
 };
 
 static bool visit(void *context, struct slice name, struct slice value)
@@ -126,8 +130,8 @@ static void scan_due(const struct strong *strong, uint32_t keyspace, struct pass
         buf_clear(&step->due);
 }
 
-// Handles the next due entries of a keyspace. Returns when its next step is due, and sets
-// `has_worked` if it has written anything.
+// Deletes the next expired keys of a keyspace and runs its due background tasks. Returns the time
+// at which to call it again, and sets `has_worked` if it has written anything.
 static uint64_t step_keyspace(struct strong *strong, struct effects *effects, uint32_t keyspace,
                               struct pass *pass, bool *has_worked)
 {
@@ -168,7 +172,8 @@ static bool take_first(void *context, struct slice name, const struct record *re
     return false;
 }
 
-// Runs the tasks that must finish before the slots may part, and then lets them part.
+// Prepares a keyspace's switch from one primary to one per slot. Finishes the background tasks that
+// span several slots, and sets `may_part` once all multi-slot transactions are committed.
 static void prepare_parting(struct strong *strong, struct effects *effects, struct shard *shard)
 {
     static const uint8_t tag = SYSTEM_SPANS;
@@ -200,7 +205,8 @@ void housekeeping_wants(const struct strong *strong, struct wants *out)
         struct slot_set slots;
         if (!is_parting(keyspace) || shard == NULL || !shard->is_primary)
             continue;
-        // A replica that is down may hold a transaction across slots that no other node has.
+        // A replica that is down may hold a multi-slot transaction that no other node has. Request
+        // its removal from the in-sync set before the slots get separate primaries.
         if (shard->has_down_member) {
             slot_set_clear(&slots);
             slot_set_add(&slots, 0);
@@ -229,7 +235,8 @@ static void step_all(struct strong *strong, struct effects *effects)
     housekeeping->earliest_ms = strong->utc_ms + (has_worked ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
 }
 
-// Returns when the next step is due. A clock that was set back delays it by at most a second.
+// Returns the time of the next scan for expired keys. If the clock was set back, the scan is
+// delayed by at most a second.
 static uint64_t next_step_ms(const struct strong *strong)
 {
     uint64_t due_ms = latest_us(strong->expiries.next_ms, strong->housekeeping->earliest_ms, 0);

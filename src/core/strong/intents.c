@@ -80,7 +80,8 @@ void intents_append(struct buf *intent, const struct txn_write *write)
 
 // --- startup
 
-// Adds a name of a write intent to the tail. `tombstone` is zero unless the batch deleted the name.
+// Loads one key that a write intent lists into `tail`, the table of uncommitted records.
+// `tombstone` is the version of the delete if the batch deleted the key, and otherwise zero.
 static enum err load_name(struct tail *tail, struct slice name, struct stamp tombstone)
 {
     struct txn_write write = {.name = name, .record = {.dead = true, .stamp = tombstone}};
@@ -116,7 +117,8 @@ struct loader {
     struct tail *tail;
     intents_visit *visit;
     void *context;
-    struct stored_note note; // the note whose chunks are being collected
+    // The write intent or set of replies whose chunks are being joined in `bytes`.
+    struct stored_note note;
     struct buf bytes;
 };
 
@@ -164,7 +166,8 @@ enum err intents_load(struct intents *intents, struct tail *tail, bool reads_old
     struct loader loader = {.intents = intents, .tail = tail, .visit = visit, .context = context};
     struct slice prefix = slice_of(note_prefix, sizeof note_prefix);
     struct slice none = slice_of(NULL, 0);
-    struct buf pairs; // the store may not be read during a scan
+    // A copy of the scan's results, because the store must not be read during a scan.
+    struct buf pairs;
     buf_init(&pairs, LOADED_BYTES_MAX);
     buf_init(&loader.bytes, LOADED_BYTES_MAX);
     enum err error = tail->store->ops->scan(tail->store->self, STORE_MARKS,

@@ -1,8 +1,9 @@
-// Node-local notes that are written in the same store batch as the records of a replication batch.
+// Node-local metadata ("notes") that is stored atomically with the records of a replication batch.
 //
-// A *write intent* lists the names that a batch wrote, and the tombstones of the names that it
-// deleted. It is removed when the batch commits. After a restart, the names in all remaining write
-// intents form the tail (rule 20). A second kind of note holds a batch's receipts (receipts.h).
+// A *write intent* is a note that lists the keys that a batch wrote, with the versions of its
+// deletes. It is removed when the batch commits. After a restart, the remaining write intents thus
+// identify the uncommitted records (rule 20). A second kind of note holds the replies to a batch's
+// writes (receipts.h).
 //
 // Notes are stored in STORE_MARKS, in chunks, under a prefix that is no keyspace's id. Releases
 // before LEVEL_SHARDS wrote one write intent per record, under the record's store key.
@@ -14,16 +15,16 @@
 
 enum note_kind { NOTE_INTENT, NOTE_RECEIPTS };
 
-// Identifies a stored note.
+// Locates a piece of node-local metadata in the store: a write intent or a set of saved replies.
 struct stored_note {
     enum note_kind kind;
     uint64_t sequence;
-    uint32_t chunks; // 0 if nothing was stored
+    uint32_t chunks; // the number of store entries that hold the note; 0 if nothing was stored
 };
 
 struct intents {
-    uint64_t sequence; // of the last note
-    struct buf stale;  // the length-prefixed keys of notes that intents_remove_stale will remove
+    uint64_t sequence; // the sequence number of the last note that was written
+    struct buf stale;  // length-prefixed store keys that the next intents_remove_stale will remove
 };
 
 void intents_init(struct intents *intents);
@@ -33,20 +34,22 @@ struct stored_note intents_write(struct intents *intents, struct effects *effect
                                  enum note_kind kind, struct slice bytes);
 void intents_remove(struct effects *effects, struct stored_note note);
 
-// Keeps a note in the store until the next intents_remove_stale.
+// Schedules a stored write intent for removal by the next intents_remove_stale.
 void intents_add_stale(struct intents *intents, struct stored_note note);
-// Removes the stale notes and the write intents that were found at startup. The caller must write
-// new write intents for the tail in the same step.
+// Removes the write intents that were passed to intents_add_stale or found at startup. The caller
+// must write new write intents for all uncommitted records in the same store batch.
 void intents_remove_stale(struct intents *intents, struct effects *effects);
 
-// Appends a write to the contents of a write intent.
+// Appends a write to a write intent, the on-disk list of the keys that an uncommitted batch wrote.
 void intents_append(struct buf *intent, const struct txn_write *write);
 
-// Receives a stored note of receipts. Returns false if it is malformed.
+// Callback of intents_load that receives one stored set of write replies (receipts.h). Returns
+// false if `bytes` is malformed.
 typedef bool intents_visit(void *context, struct stored_note note, struct slice bytes);
 
-// Rebuilds the tail from the store's write intents, and passes each note of receipts to `visit`.
-// The write intents of older releases are skipped unless `reads_old` is true.
+// At startup, loads the uncommitted records that the stored write intents list into `tail`, and
+// passes each stored set of write replies to `visit`. Write intents in the format of older releases
+// are skipped unless `reads_old` is true.
 WARN_UNUSED enum err intents_load(struct intents *intents, struct tail *tail, bool reads_old,
                                   intents_visit *visit, void *context);
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 enum {
-    NOTES_MAX = 256, // per keyspace; note 0 has all slots
+    NOTES_MAX = 256, // limit of stored counter updates per keyspace; the first has all slots
     NOTE_PREFIX_BYTES = sizeof NOTE_COUNTS - 1,
     STEP_RECORDS = 8192,
     STEP_BYTES = 16 << 20,
@@ -22,12 +22,13 @@ struct slot_count {
 struct keyspace_counts {
     struct list link;
     uint32_t keyspace;
-    struct stamp flushed;  // keys below this version are not counted
-    struct store_key next; // where the scan continues; empty when it is finished
-    uint64_t scan_token;   // the scan waits until the store shows everything before this token
-    // A learner gets records and flushes in any order, so it counts again after its catch-up.
+    struct stamp flushed;  // version of the last FLUSHDB; older keys are not counted
+    struct store_key next; // where the counting scan continues; empty when it is finished
+    uint64_t scan_token;   // the scan starts once the write with this sequence number is durable
+    // A replica that is catching up receives records and FLUSHDB markers in any order, so it must
+    // count its keys again afterwards.
     bool needs_recount;
-    unsigned note_count; // of stored notes
+    unsigned note_count; // the number of counter updates in the store
     bool is_changed;
     bool needs_full_note;
     struct slot_set changed;
@@ -60,7 +61,7 @@ void key_counts_release(struct strong *strong)
 
 // --- counting
 
-// `step` is 1 or -1.
+// Adds `step`, which is 1 or -1, to the counters of the key's slot. Ignores flushed keys.
 static void count(struct keyspace_counts *counts, struct slice name, struct stamp stamp,
                   uint64_t expiry_ms, int step)
 {
@@ -86,7 +87,8 @@ static void reset(struct keyspace_counts *counts, struct stamp flushed)
     counts->is_changed = counts->needs_full_note = true;
 }
 
-// The keys that were written after the flush, but stored before it, are in the same batch.
+// Resets the counters after a FLUSHDB, and counts the keys that were written after the flush but
+// stored before its marker. Such keys are in the flush's batch, so they are still in `tail`.
 static void apply_flush(const struct tail *tail, struct keyspace_counts *counts,
                         struct stamp flushed)
 {
@@ -100,7 +102,8 @@ static void apply_flush(const struct tail *tail, struct keyspace_counts *counts,
     }
 }
 
-// Returns whether this node is not in sync in a keyspace that can be flushed.
+// Returns whether the keyspace has a single primary, which FLUSHDB requires, and this node is not
+// one of its in-sync replicas.
 static bool is_learner(const struct strong *strong, uint32_t keyspace)
 {
     const struct map_keyspace *placement = cluster_map_keyspace(&strong->agreement->map, keyspace);
@@ -238,7 +241,7 @@ void key_counts_scan(struct strong *strong, struct effects *effects, uint32_t ke
     (void)effects_token(effects, EFFECT_DATA);
 }
 
-// --- notes
+// --- storing and loading the counters
 
 struct note_name {
     uint8_t bytes[NOTE_PREFIX_BYTES + 5];

@@ -1,11 +1,12 @@
 // The number of keys in each slot, kept by every replica for itself.
 //
-// The counters change with the records. Each store batch carries a note with the slots that it has
-// changed, and every few hundred batches one note with all slots replaces those notes. A keyspace
-// without notes, such as one of an older release, is counted by a scan in the background.
+// The counters are stored atomically with the records. Each store batch includes a metadata entry
+// (a "note") with the counters that it has changed. Every few hundred batches, one note with all
+// counters replaces those notes. A keyspace without notes, such as one written by an older release,
+// is counted by a background scan.
 //
-// Invariant: the counters cover exactly the stored keys before the scan's position that no flush
-// hides. A key that has expired counts until its delete is written.
+// Invariant: the counters cover exactly the stored keys that the scan has passed and that no
+// FLUSHDB has hidden. An expired key is counted until its delete is written.
 #ifndef BRUSIO_CORE_STRONG_KEY_COUNTS_H
 #define BRUSIO_CORE_STRONG_KEY_COUNTS_H
 
@@ -20,13 +21,16 @@ WARN_UNUSED enum err key_counts_load(struct strong *strong);
 void key_counts_release(struct strong *strong);
 void key_counts_on_map(struct strong *strong, struct effects *effects);
 
-// Returns true, with the keyspace, if a background scan is unfinished.
+// Returns whether the background scan that counts a keyspace's keys is unfinished, and if so sets
+// `keyspace`.
 bool key_counts_find_scan(const struct strong *strong, uint32_t *keyspace);
-// Continues that scan. It would also see the keyspace's open batches, which are counted only when
-// they are sealed, so the caller must seal them first.
+// Performs one step of the background scan that counts the keyspace's keys. The caller must first
+// write the keyspace's open replication batches to the store (primary_seal). Otherwise their keys
+// would be counted twice: by the scan, and again when the batches are written.
 void key_counts_scan(struct strong *strong, struct effects *effects, uint32_t keyspace);
 
-// Must be called for every record that is queued for the store, before its entry gets a token.
+// Updates the key counters for a write. Must be called for every record that is queued for the
+// store, before the `token` of its tail entry is set.
 void key_counts_on_write(struct strong *strong, const struct txn_write *write);
 // Writes the changed counters. Must be called before each store batch ends.
 void key_counts_save(struct strong *strong, struct effects *effects);

@@ -13,13 +13,14 @@ enum {
     STARTING_STEPS = 8
 };
 
-// The progress of a keyspace's background scan. The keyspace's note in the store holds `next`.
+// The progress of the background scan that builds a keyspace's sorted key index. `next` is also
+// saved in the store, so that the scan resumes after a restart.
 struct index_scan {
     struct list link;
     uint32_t keyspace;
     struct store_key next; // where the scan continues; empty when it is finished
-    uint64_t token;        // the store shows all earlier writes once this token is durable
-    unsigned steps;        // since this process started
+    uint64_t token;        // the next step waits until this write sequence number is durable
+    unsigned steps;        // scan steps performed since this process started
 };
 
 // --- entries
@@ -91,7 +92,8 @@ static struct index_scan *find(const struct strong *strong, uint32_t keyspace)
     return NULL;
 }
 
-// Resumes the scan at the position in the keyspace's note, or starts it if there is no note.
+// Sets up the scan that builds a keyspace's key index. It resumes at the position saved in the
+// store, or starts at the beginning if none is saved.
 static void add_scan(struct strong *strong, struct effects *effects, uint32_t keyspace)
 {
     struct index_scan *scan = memory_zeroed(1, sizeof *scan);
@@ -149,7 +151,7 @@ enum key_index_state key_index_state(const struct strong *strong, uint32_t keysp
     return scan != NULL ? state_of(strong, scan) : KEY_INDEX_BUILDING;
 }
 
-// The scan pauses while the store is low on space, because it must not use up the reserve.
+// Indexing pauses while the store is low on space, so that it does not use up the reserved space.
 bool key_index_find_scan(const struct strong *strong, uint32_t *keyspace)
 {
     const struct list *all = &strong->index_scans;

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 
 // Records cannot be read during a scan of the store, so index entries are fetched in chunks. The
-// chunks are small because a listing with a delimiter uses only the first entry of most of them.
+// chunks are small because a listing with a delimiter skips all keys that share a prefix, and thus
+// often uses only the first entry of a chunk.
 enum { CHUNK_ENTRIES = 16, CHUNK_BYTES_MAX = CHUNK_ENTRIES * (KEY_POSITION_BYTES_MAX + 4) };
 
 static int compare_positions(const void *left, const void *right)
@@ -99,7 +100,8 @@ static bool seek_stored(struct key_iterator *iterator, struct slice from, struct
     return seek_in_chunk(iterator, from, out);
 }
 
-// Returns NULL if the tail has no key at or after `from`.
+// Returns the first key at or after `from` among the writes that the store may not have applied
+// yet, or NULL if there is none.
 static const struct indexed_key *seek_pending(struct key_iterator *iterator, struct slice from)
 {
     for (; iterator->next_pending < iterator->pending_count; iterator->next_pending++)

@@ -1,8 +1,9 @@
 // Iterates over a node's keys of one keyspace in sorted order.
 //
-// The iterator merges the key index (key_index.h) with the keys in the tail, which the store may
-// not show yet. It returns every key that exists, and can also return keys that were just deleted,
-// so the caller must read each key's record. The tail must not change while an iterator exists.
+// The iterator merges the key index (key_index.h) with the tail, the in-memory table of writes that
+// the store may not have applied yet. It returns every key that exists, and can also return keys
+// that were just deleted, so the caller must read each key's record. The tail must not change while
+// an iterator exists.
 #ifndef BRUSIO_CORE_STRONG_KEY_ITERATOR_H
 #define BRUSIO_CORE_STRONG_KEY_ITERATOR_H
 
@@ -12,9 +13,9 @@ struct key_iterator {
     const struct store *store;
     uint32_t keyspace;
     struct slice end;
-    enum err error; // of the store; the iteration is incomplete unless this is ERR_OK
+    enum err error; // a store error; the iteration is incomplete unless this is ERR_OK
 
-    struct indexed_key *pending; // the keys from the tail, sorted
+    struct indexed_key *pending; // sorted keys of writes that may not be in the store yet
     size_t pending_count;
     size_t next_pending;
 
@@ -24,7 +25,8 @@ struct key_iterator {
     bool is_last_chunk;
 };
 
-// Prepares an iteration over the positions with first <= position < end. Borrows `end`.
+// Prepares an iteration over the keys whose sort positions (key_position.h) satisfy first <=
+// position < end. Borrows `end`.
 void key_iterator_init(struct key_iterator *iterator, const struct tail *tail, uint32_t keyspace,
                        struct slice first, struct slice end);
 void key_iterator_release(struct key_iterator *iterator);

@@ -59,8 +59,9 @@ static unsigned first_slot_not_served(const struct strong *strong, const struct 
     return slot;
 }
 
-// Collects the newest batch of each shard that the listing may read. Returns NULL if the batch 1 of
-// such a shard is not committed yet.
+// Returns the uncommitted batches for which a listing's reply must wait: the newest one of each
+// replication group (shard) that the listing may read. Returns NULL if such a shard has not yet
+// committed its first batch of this epoch.
 static struct dependency *find_dependencies(struct strong *strong, uint32_t keyspace, size_t *count)
 {
     const struct list *active = &strong->shards.active;
@@ -82,7 +83,7 @@ static struct dependency *find_dependencies(struct strong *strong, uint32_t keys
     return found;
 }
 
-// The reply's entries are built in `page->entries`.
+// Reads one page of a key listing. The reply's entries are built in `page->entries`.
 static struct reply read_page(const struct strong *strong, struct page *page)
 {
     const struct request *request = page->request;
@@ -104,7 +105,8 @@ static struct reply read_page(const struct strong *strong, struct page *page)
     return reply;
 }
 
-// Counts the requested slots that this node serves. The reply's value is built in `out`.
+// Counts the keys in those requested slots that this node serves. The reply's value, which is built
+// in `out`, also lists the slots that were not counted.
 static struct reply count_keys(struct strong *strong, struct effects *effects,
                                const struct request *request, struct buf *out)
 {

@@ -2,7 +2,8 @@
 
 #include "base/check.h"
 
-// The empty key is stored like a long key, under a name that starts with zeros.
+// Returns whether `name` is the store key of the empty user key. That key is stored like a long
+// key, under a name that starts with zeros.
 static bool is_empty_key(struct slice name)
 {
     struct store_key empty;

@@ -11,7 +11,7 @@
 #include "model/store_key.h"
 
 #define KEY_SORTED_BYTES (LONG_NAME_BYTES - SHA256_BYTES)
-// The extra byte makes room for the position just after a long key.
+// One extra byte lets key_position_after append a byte to the longest position.
 #define KEY_POSITION_BYTES_MAX (LONG_NAME_BYTES + 1)
 
 struct key_position {
@@ -24,9 +24,10 @@ static inline struct slice key_position_slice(const struct key_position *positio
     return slice_of(position->bytes, position->length);
 }
 
-// Returns the position of the record `name`, which has the kind RECORD_KEY. Borrows from `name`.
+// Returns the sort position of the user key whose store key is `name`. The result points into
+// `name`.
 struct slice key_position_of_record(struct slice name);
-// Builds the store key of the record at a position.
+// Builds the store key of the user key that has this sort position.
 void key_position_to_record(struct slice position, uint32_t keyspace, uint16_t slot,
                             struct store_key *out);
 
@@ -36,7 +37,7 @@ void key_position_after(struct key_position *out, struct slice position);
 // Sets `out` to the first position after all positions that start with `prefix`.
 void key_position_after_prefix(struct key_position *out, struct slice prefix);
 
-// The end is the position after all keys.
+// Set and test the end position, which sorts after all keys.
 void key_position_set_end(struct key_position *out);
 bool key_position_is_end(const struct key_position *position);
 

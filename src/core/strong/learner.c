@@ -10,11 +10,12 @@
 #include <stdlib.h>
 
 enum {
-    RESEND_FIRST_US = 20 * 1000, // doubles with each resend
+    RESEND_FIRST_US = 20 * 1000, // the first retry timeout; it doubles with each retry
     RESENDS_MAX = 5,
     FETCH_ITEMS_MAX = 2048,
     SYMBOLS_FEW = 512,
-    UNFLUSHED_BYTES_MAX = 32 << 20 // fetching pauses while the tail is this large
+    // Fetching pauses while this many bytes of records wait for the disk or for a commit.
+    UNFLUSHED_BYTES_MAX = 32 << 20
 };
 
 enum phase { IDLE, SETTLING, OPENING, DECODING, FETCHING, PACING, PERSISTING };
@@ -22,11 +23,11 @@ enum phase { IDLE, SETTLING, OPENING, DECODING, FETCHING, PACING, PERSISTING };
 struct learner {
     enum phase phase;
     uint32_t keyspace;
-    struct slot_set slots; // all in one shard
+    struct slot_set slots; // the slots being copied; they all have the same replica set
     uint64_t join_epoch;
     node_id source;
     uint64_t source_incarnation;
-    struct store_key next; // the start of the current range
+    struct store_key next; // the first store key of the range that is being copied
     struct stamp newest;   // the primary's newest version when it last answered
 
     size_t expected; // an estimate of the number of differences in the range
@@ -35,10 +36,11 @@ struct learner {
     uint64_t salt;
     struct sync_range range;
     struct riblt_decoder decoder;
-    bool wants_all;        // the learner has nothing in the range, so it fetches by position
-    size_t remote_count;   // the number of records that only the primary has
-    size_t fetched;        // how many of those, and then of the learner's own, have been answered
-    size_t asked;          // how many the current fetch asks for
+    bool wants_all;      // this node has no records in the range, so it fetches all of them
+    size_t remote_count; // the number of records that only the primary has
+    // Progress through the differences: first the primary's records, then the local ones.
+    size_t fetched;
+    size_t asked;          // the number of records that the current fetch request asks for
     uint64_t fetch_number; // identifies the current fetch
 
     uint64_t token;
@@ -87,8 +89,8 @@ static uint64_t incarnation_of(const struct strong *strong, node_id id)
     return cluster_map_node(&strong->agreement->map, id)->incarnation;
 }
 
-// Keeps those of the learner's slots that still need catch-up and share the shard of the first such
-// slot. Returns that shard's replica set, or NULL if no slot remains.
+// Reduces the learner's slots to those that still need catch-up and have the same replica set as
+// the first such slot. Returns that replica set, or NULL if no slot remains.
 static const struct replica_set *narrow_slots(struct strong *strong)
 {
     struct learner *learner = strong->learner;
@@ -166,8 +168,9 @@ static void send_more(struct strong *strong, struct effects *effects)
 {
     const struct learner *learner = strong->learner;
     uint32_t received = learner->decoder.received;
-    // Without an estimate, the number of symbols doubles at first. Otherwise it grows more slowly,
-    // because the last symbols are mostly wasted.
+    // Choose how many more coded symbols of the set reconciliation to request. If the estimate of
+    // the differences was missing or far too low, the total doubles at first. Otherwise it grows by
+    // a third, because symbols beyond those needed for decoding are wasted.
     uint32_t count =
         received < SYMBOLS_FEW && received >= 3 * learner->expected ? received : received / 3;
     struct message message = {
@@ -184,8 +187,8 @@ static const struct range_item *own_item(const struct learner *learner, size_t p
                            learner->decoder.local_only.items[position - learner->remote_count]);
 }
 
-// Returns whether the learner still has a record that only it had when it listed the range. If not,
-// a batch or an earlier fetch has replaced the record.
+// Returns whether the local record still has the version that it had when the range was listed. If
+// not, replication or an earlier fetch has replaced it, and the primary need not be asked about it.
 static bool is_unchanged(const struct strong *strong, const struct range_item *item)
 {
     if (item == NULL)
@@ -224,7 +227,8 @@ static void send_fetch(struct strong *strong, struct effects *effects)
     agreement_send(strong->agreement, effects, learner->source, &message);
 }
 
-// The resend timer does not run while a large question or answer is in transit.
+// Returns when to resend the current request to the primary. The timeout restarts while a large
+// message to or from the primary is in transit, up to a limit.
 static uint64_t resend_at_us(const struct strong *strong, const struct effects *effects)
 {
     const struct learner *learner = strong->learner;
@@ -273,15 +277,17 @@ static void open_range(struct strong *strong, struct effects *effects)
         learner->phase = IDLE; // the read error stops the node
         return;
     }
-    // While few slots have dropped this node, each of them did so because it was written (rule 17).
-    // A changed record is two differences: the old version and the new one.
+    // Estimate the number of differences. Up to SHRINK_ONE_BY_ONE slots, a node that is down is
+    // removed only from slots that are written (rule 17), so each slot has a changed record. A
+    // changed record counts as two differences: the old version and the new one.
     if (slot_set_count(&learner->slots) <= SHRINK_ONE_BY_ONE)
         learner->expected = 2 * sync_range_slot_count(&learner->range);
     ask(strong, effects, OPENING);
 }
 
-// The learner has everything up to the primary's newest version, including the deletes before its
-// join. It notes that version for the comparison of replicas after a power loss (rule 28).
+// Stores the primary's newest version for each slot that has caught up. This node now has all
+// writes up to that version, including deletes, which leave no record. After a power loss, the
+// stored version is used to find the most complete replica (rule 28).
 static void note_progress(struct strong *strong, struct effects *effects)
 {
     const struct learner *learner = strong->learner;
@@ -328,7 +334,8 @@ static void fetch_next(struct strong *strong, struct effects *effects)
 
 // --- the primary's answers
 
-// The first answer says where the primary's range ends. Returns false if it is malformed.
+// Handles the primary's first answer for a range of keys: cuts the local range at the primary's end
+// key, and adds the local records to the decoder. Returns false if the answer is malformed.
 static bool begin_decoding(struct learner *learner, const struct message_range_symbols *symbols)
 {
     struct sync_range *range = &learner->range;
@@ -367,7 +374,8 @@ void learner_on_symbols(struct strong *strong, struct effects *effects, node_id 
     if ((!is_first && learner->phase != DECODING) || from != learner->source ||
         symbols->session != learner->session)
         return;
-    // Records that are equal on both sides may be uncommitted, so the learner needs their batches.
+    // Ignore the answer until this node has applied the primary's newest batch. A record that is
+    // equal on both nodes is not fetched, but it may be uncommitted, which only its batch shows.
     if (is_first && shard_of_session(strong)->applied < symbols->batch && RULE(SYNC_IN_STEP))
         return;
     learner->resends = 0;

@@ -1,17 +1,18 @@
-// A learner's side of catch-up. The learner follows the shard's batches from the start of its join,
-// and reconciles the older records with the primary, one range of store keys at a time:
-//
-//   wait until the store shows all earlier writes -> list the range -> decode the difference ->
-//   fetch the records that only the primary has -> ask about the names that only the learner has
+// The catch-up of a learner, a replica that lacks older data. The learner receives all new
+// replication batches from the moment it joins. It compares its older records with the primary's by
+// set reconciliation, one range of store keys at a time:
+//  1. It waits until its own queued writes are durable, and lists its records in the range.
+//  2. It decodes the difference between its records and the primary's.
+//  3. It fetches the records that only the primary has.
+//  4. It asks the primary about the keys of the records that only the learner has.
 //
 // Invariants
-//  1. An answer is applied only if the learner is at exactly the batch that the answer names, and
-//     never to a name in the tail (rule 22).
-//  2. A slot is reported as complete only after everything that catch-up wrote is durable (rule
-//     24).
+//  1. An answer from the primary is applied only if the learner's last batch is exactly the one
+//     that the answer names. It never overwrites an uncommitted record (rule 22).
+//  2. A slot is reported as complete only after all fetched records are durable (rule 24).
 //
-// Every step can be repeated, so a lost message costs only time. A new join epoch or another
-// primary process restarts the slots from the first range (rule 23).
+// Every step can be repeated, so a lost message costs only time. If the learner joins anew or the
+// primary's process changes, the catch-up starts over from the first range (rule 23).
 #ifndef BRUSIO_CORE_STRONG_LEARNER_H
 #define BRUSIO_CORE_STRONG_LEARNER_H
 

@@ -11,9 +11,10 @@ struct step {
     bool removes_all;
     unsigned budget;
     size_t bytes;
-    // length-prefixed store keys, each followed by its record if that is dead
+    // The length-prefixed store keys to remove. Each is followed by the tombstone that is stored
+    // under it, or by an empty value if all records are being removed.
     struct buf found;
-    struct store_key next; // empty unless the budget has run out
+    struct store_key next; // the key to continue at; empty unless this step has reached its limit
 };
 
 static bool visit(void *context, struct slice name, struct slice value)

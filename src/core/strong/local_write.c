@@ -27,7 +27,8 @@ void local_write_replicated(struct strong *strong, struct effects *effects,
     write_entry(strong, effects, entry);
     if (!write->record.dead)
         return;
-    // One transaction can delete thousands of pages of a slot, and one note covers them all.
+    // Store the version of the slot's newest delete. One transaction can delete thousands of
+    // records of a slot, all with the same version, so store it only once.
     uint16_t slot = store_key_slot(write->name);
     if (slot != strong->swept_slot || stamp_compare(write->record.stamp, strong->swept_stamp) != 0)
         prefix_on_swept(strong, effects, store_key_keyspace(write->name), slot,
@@ -66,8 +67,9 @@ void local_write_note_delete(struct strong *strong, const struct txn_write *writ
     slot_pasts_note_delete(&strong->pasts, keyspace, slot, stamp);
     if (store_key_kind(write->name) != RECORD_KEY)
         return;
-    // A flushed key has been absent for clients since the flush. Its removal must not fail the
-    // watches that began after the flush, so it counts with the version of the key's last write.
+    // For clients, a key that FLUSHDB hid has been absent since the flush. Its physical removal
+    // must not fail a WATCH that began after the flush, so record the delete under the older
+    // version of the key's last write.
     if (write->events == KEY_EVENT_FLUSHED && write->former.exists)
         stamp = write->former.stamp;
     slot_pasts_note_key_delete(

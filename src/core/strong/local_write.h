@@ -1,17 +1,19 @@
-// Writes records to this node's store and keeps the node's own indexes in step. From LEVEL_SHARDS
-// on, every change to a strong keyspace's records passes through this file.
+// Writes records to this node's store, and updates the expiry index and the key counters with them.
+// From cluster version LEVEL_SHARDS on, every change to a strong keyspace's records passes through
+// this file.
 #ifndef BRUSIO_CORE_STRONG_LOCAL_WRITE_H
 #define BRUSIO_CORE_STRONG_LOCAL_WRITE_H
 
 #include "core/strong/strong.h"
 
-// Queues an entry of a batch for the store. The caller must take a token in the same step.
+// Queues a record of a replication batch for the store. The caller must call effects_token before
+// it returns to the event loop, because the entry refers to that token (a write sequence number).
 void local_write_replicated(struct strong *strong, struct effects *effects,
                             struct tail_entry *entry);
 
-// Writes a record that is not part of a batch: one that catch-up has fetched, or the removal of one
-// that this node must not have. The name must have no uncommitted entry in the tail, and the caller
-// must take a token in the same step.
+// Writes a record outside of replication: either a record that catch-up has fetched, or the removal
+// of a record that this node must not keep. The key must have no uncommitted write. The caller must
+// call effects_token before it returns to the event loop.
 void local_write_committed(struct strong *strong, struct effects *effects, struct slice name,
                            const struct record *record);
 
@@ -19,7 +21,8 @@ void local_write_committed(struct strong *strong, struct effects *effects, struc
 void local_write_remove_tombstone(struct strong *strong, struct effects *effects, struct slice name,
                                   const struct record *tombstone);
 
-// Records a delete for watches on absent keys (rule 47).
+// Remembers the version of a delete, so that a WATCH on an absent key can detect that the key was
+// created and deleted in the meantime (rule 47).
 void local_write_note_delete(struct strong *strong, const struct txn_write *write);
 
 #endif

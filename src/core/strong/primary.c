@@ -5,13 +5,16 @@
 #include "core/strong/strong_parts.h"
 
 enum {
-    // While this many batches are uncommitted, the open batch keeps gathering transactions.
+    // While this many batches are uncommitted, no further batch is sent. New writes accumulate in
+    // the next batch instead.
     BATCHES_IN_FLIGHT_MAX = 4,
-    // The timeout of a batch restarts when the follower acknowledges an earlier one, for this long.
+    // A replica that is still acknowledging earlier batches is making progress, so each such
+    // acknowledgment restarts a batch's timeout. This applies only until the batch is this old.
     EARLIER_ACKS_MAX_US = 20 * 1000 * 1000
 };
 
-// These return the first list item of the batches after `number`, or the list's head.
+// entries_after and receipts_after return the first record or stored reply that belongs to a batch
+// after `number`. They return the list's head if there is none.
 static struct list *entries_after(struct shard *shard, uint64_t number)
 {
     struct list *link = shard->entries.previous;
@@ -51,8 +54,8 @@ static void send_batch(struct strong *strong, struct effects *effects, struct sh
                    &(struct message){.kind = MESSAGE_BATCH, .batch = batch});
 }
 
-// Sends the batches after `sent` to each follower in `to` that is at this point. Returns the
-// others.
+// Sends all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
+// Returns the remaining members of `to`.
 static node_set send_range(struct strong *strong, struct effects *effects, struct shard *shard,
                            node_set to, uint64_t sent)
 {

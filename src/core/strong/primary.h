@@ -1,19 +1,21 @@
-// The primary's side of replication: seals batches, sends them, and commits them when all followers
-// have acknowledged.
+// The primary's side of replication. The primary groups writes into numbered batches, sends them to
+// the other replicas (the followers), and commits them when all have acknowledged.
 //
-// A message carries a range of batches as one unit: the tail entries and the receipts of all
-// batches after the last one that the follower has. The tail holds only the newest record of each
-// name, so a range must always extend to the newest batch (rule 41).
+// One message carries the records and stored replies of all batches that a follower lacks. Only the
+// newest uncommitted record of each key is kept, so an older batch cannot be resent by itself. A
+// message therefore always extends to the newest batch (rule 41).
 #ifndef BRUSIO_CORE_STRONG_PRIMARY_H
 #define BRUSIO_CORE_STRONG_PRIMARY_H
 
 #include "core/strong/strong.h"
 
-// Writes the open batch, if there is one, to the store.
+// Closes the batch that is collecting new writes, if there is one, and queues it for the store.
 void primary_seal(struct strong *strong, struct effects *effects, struct shard *shard);
-// Seals the open batch, and sends each of the followers `to` the batches that it has not been sent.
+// Closes the batch that is collecting new writes, and sends each replica in `to` all batches that
+// it has not been sent yet.
 void primary_send(struct strong *strong, struct effects *effects, struct shard *shard, node_set to);
-// Seals and sends the open batches of all of a keyspace's shards.
+// Closes, stores and sends all replication batches of the keyspace that are still collecting
+// writes.
 void primary_send_open_batches(struct strong *strong, struct effects *effects, uint32_t keyspace);
 // Asks followers for their progress. A follower that lacks a batch reports the gap.
 void primary_probe(struct strong *strong, struct effects *effects, struct shard *shard,
@@ -21,7 +23,8 @@ void primary_probe(struct strong *strong, struct effects *effects, struct shard 
 void primary_announce(struct strong *strong, struct effects *effects, struct shard *shard,
                       node_set to);
 
-// Seals the open batch unless too many batches are in flight, and announces new commits.
+// Called at the end of each event loop iteration. Sends the new writes as one batch, unless too
+// many batches are uncommitted, and tells the replicas about new commits.
 void primary_end_turn(struct strong *strong, struct effects *effects, struct shard *shard);
 
 void primary_on_batch_ack(struct strong *strong, struct effects *effects, node_id from,
@@ -29,7 +32,8 @@ void primary_on_batch_ack(struct strong *strong, struct effects *effects, node_i
 // Commits the batches that all replicas have made durable.
 void primary_advance(struct strong *strong, struct effects *effects, struct shard *shard);
 
-// Probes the followers that delay the oldest batch, and reports those that are stuck (rule 12).
+// Called when the oldest uncommitted batch is overdue. Asks the replicas that have not acknowledged
+// it for their progress, and reports those that have stalled for too long (rule 12).
 void primary_on_timeout(struct strong *strong, struct effects *effects, struct shard *shard);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-// After an idle period, catch-up may use the bandwidth of this much time at once.
+// After an idle period, catch-up may exceed its rate limit by this much time's worth of bytes.
 enum { BURST_US = 100 * 1000 };
 
 void promotions_release(struct promotions *promotions)
@@ -79,7 +79,9 @@ void promotion_pace(struct strong *strong, uint64_t now_us, size_t bytes)
         (uint64_t)bytes * 1000000 / strong->sync_bytes_per_s;
 }
 
-// Collects the finished slots that have the lowest join epoch above `after_epoch`.
+// Builds the next request to add this node to in-sync sets. One request covers the slots whose
+// completed catch-up began in the same epoch; this function picks the lowest such epoch above
+// `after_epoch`. Returns false if there is none.
 static bool next_promotion(const struct strong *strong, const struct map_keyspace *keyspace,
                            struct want_promote *promote, uint64_t after_epoch)
 {

@@ -7,7 +7,7 @@
 
 struct strong;
 
-// The join epoch of each slot's last finished catch-up.
+// For each slot of a keyspace, the epoch in which its last completed catch-up began.
 struct synced_slots {
     uint32_t keyspace;
     uint64_t join_epochs[SLOTS];
@@ -16,7 +16,7 @@ struct synced_slots {
 struct promotions {
     struct synced_slots *synced[KEYSPACES_MAX];
     unsigned count;
-    bool is_learner;   // the node is live, and a learner of some slot
+    bool is_learner;   // this node is live and is catching up on at least one slot
     uint64_t paced_us; // the rate limit of catch-up allows no fetch before this time
 };
 

@@ -1,6 +1,7 @@
 #include "core/strong/range_merge.h"
 
-// Limits the time that a listing spends on hidden keys. The client continues at the cursor.
+// Limits how often one listing asks the replicas for more pages when most of the keys that they
+// visit are hidden, as after FLUSHDB. The client then continues with the returned cursor.
 enum { ROUNDS_MAX = 32 };
 
 static void begin_round(struct range_merge *merge, struct slice from)
@@ -38,7 +39,8 @@ static bool is_full(const struct range_merge *merge)
     return merge->count == merge->limit || merge->entries.length >= RANGE_PAGE_FULL_BYTES;
 }
 
-// Takes the lower of the first entries of two lists. Replicas share slots, so both can have it.
+// One step of merging two sorted lists: consumes the lower of their first entries. An entry that is
+// first in both lists is consumed from both, because two replicas can report the same key.
 static bool take_lower(struct cursor *left, struct cursor *right, struct range_entry *out)
 {
     struct cursor left_rest = *left;
@@ -77,8 +79,9 @@ static void merge_entries(struct range_merge *merge, struct slice entries)
     buf_release(&earlier);
 }
 
-// One replica may have stopped inside a common prefix that another replica has reported. The
-// listing must continue after that prefix, or it would report the prefix again.
+// In a listing with a delimiter, one entry stands for all keys with a common prefix. One replica
+// may have stopped among those keys while another has already reported the prefix. Continue after
+// the prefix, so that it is not reported twice.
 static void skip_last_prefix(struct range_merge *merge)
 {
     struct cursor in = cursor_of(buf_slice(&merge->entries));

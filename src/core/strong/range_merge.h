@@ -1,4 +1,5 @@
-// Builds one page of a client's sorted listing at the gateway, from the pages of several replicas.
+// Builds one page of a sorted key listing from the pages of several replicas. It runs on the node
+// that received the client's request (the gateway).
 //
 // In a *round*, the gateway asks replicas for a page from the same position until all slots are
 // covered. That takes one request if a node has all slots. Another round follows if the replicas
@@ -13,26 +14,28 @@
 #include "core/strong/range_page.h"
 
 struct range_merge {
-    struct range_query query; // `from` and `limit` are those of the current round
+    struct range_query query; // its `from` and `limit` are updated for each round of requests
     struct key_position from;
     uint32_t limit;
     unsigned rounds;
-    struct slot_set missing; // the slots that the current round has not covered
-    struct buf entries;      // the result, for range_entry_next
+    struct slot_set missing; // the slots for which no replica has answered in this round
+    struct buf entries;      // the merged entries; decode them with range_entry_next
     uint32_t count;
     struct key_position next;
     bool is_finished;
 };
 
-// Borrows the query's slices, except for `from`. The address of `merge` must not change.
+// Starts merging a sorted listing. Borrows the query's slices, except for `from`, which is copied.
+// The address of `merge` must not change afterwards.
 void range_merge_init(struct range_merge *merge, const struct range_query *query);
 void range_merge_release(struct range_merge *merge);
 
-// Returns the next request, whose value is built in `value`. The caller sets its keyspace and
-// prefix.
+// Returns the next request to send to a replica. Its value is built in `value`. The caller must set
+// its keyspace and prefix.
 struct request range_merge_request(const struct range_merge *merge, struct buf *value);
 
-// Adds the value of the reply to that request. Returns ERR_CORRUPT if it is malformed.
+// Merges a replica's page into the listing. `reply` is the value of the reply to the last
+// range_merge_request. Returns ERR_CORRUPT if it is malformed.
 WARN_UNUSED enum err range_merge_add(struct range_merge *merge, struct slice reply);
 
 #endif

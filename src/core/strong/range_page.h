@@ -13,8 +13,8 @@
 #define RANGE_PAGE_BYTES_MAX (2 * RANGE_PAGE_FULL_BYTES + VALUE_BYTES_MAX)
 #define RANGE_QUERY_BYTES_MAX (5 * KEY_POSITION_BYTES_MAX)
 
-// The request's `prefix` restricts the keys too. All slices are borrowed. Except for `from`, they
-// have at most KEY_BYTES_MAX bytes.
+// The parameters of a sorted key listing. The `prefix` of the enclosing request also restricts the
+// keys. All slices are borrowed, and all except `from` have at most KEY_BYTES_MAX bytes.
 struct range_query {
     struct slice start; // the lowest key to list
     struct slice end;   // only lower keys are listed; empty for no bound
@@ -29,8 +29,8 @@ struct range_query {
 };
 
 struct range_entry {
-    struct slice position; // of the key, or the common prefix itself
-    bool is_prefix;        // the other fields are then zero
+    struct slice position; // the key's sort position (key_position.h), or the common prefix
+    bool is_prefix;        // the entry stands for all keys with a prefix; later fields are zero
     struct slice key;
     struct stamp stamp;
     uint8_t type;
@@ -40,21 +40,23 @@ struct range_entry {
 };
 
 struct range_page {
-    struct slice entries; // in the order of their positions
+    struct slice entries; // the encoded entries, in sorted order
     struct key_position next;
     struct slot_set missing; // the slots that the page does not cover
 };
 
 void range_query_encode(struct buf *out, const struct range_query *query);
-// Returns false if the bytes are malformed. `out` borrows from them.
+// Decodes a listing query. Returns false if it is malformed. `out` points into `bytes`.
 bool range_query_decode(struct slice bytes, struct range_query *out);
 
 void range_entry_append(struct buf *out, const struct range_entry *entry);
-// Returns false at the end, and if the bytes are malformed (`in->failed`). `out` borrows from them.
+// Decodes the next entry of a listing. Returns false at the end, or with `in->failed` set if the
+// bytes are malformed. `out` points into the input.
 bool range_entry_next(struct cursor *in, struct range_entry *out);
 
 void range_page_encode(struct buf *out, const struct range_page *page);
-// Returns false if the bytes are malformed. Checks the entries too. `out` borrows from the bytes.
+// Decodes a page of a listing. Returns false if the page or one of its entries is malformed. `out`
+// points into `bytes`.
 bool range_page_decode(struct slice bytes, struct range_page *out);
 
 #endif

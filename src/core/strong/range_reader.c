@@ -14,7 +14,7 @@ struct reader {
     const struct request *request;
     struct range_query query;
     struct stamp flushed;
-    struct key_position from; // advances as the page is read
+    struct key_position from; // the sort position of the next key to read
     struct key_position end;
     size_t visited_bytes;
     enum err error;
@@ -23,7 +23,8 @@ struct reader {
     struct range_page page;
 };
 
-// Returns the part of a key that determines its position in any case (key_position.h).
+// Returns the first KEY_SORTED_BYTES bytes of a key. The index orders all keys by these bytes, but
+// may order longer keys by a hash after them (key_position.h).
 static struct slice sorted_part(struct slice key)
 {
     return slice_of(key.bytes, key.length < KEY_SORTED_BYTES ? key.length : KEY_SORTED_BYTES);
@@ -96,7 +97,8 @@ static bool read_key(struct reader *reader, struct slice name, struct range_entr
     return true;
 }
 
-// Replaces a key's entry with the entry of its common prefix, if the key contains the delimiter.
+// If the key contains the query's delimiter, replaces its entry with one for the key's prefix up to
+// and including the delimiter, like a directory in a file listing.
 static void roll_up(const struct range_query *query, struct range_entry *entry)
 {
     struct slice text = sorted_part(entry->position);
@@ -112,8 +114,9 @@ static void roll_up(const struct range_query *query, struct range_entry *entry)
     }
 }
 
-// Adds an indexed key to the page if the listing shows it. Returns false if the page has no room
-// for it. A full page therefore ends at the next entry, and the last page is known to be the last.
+// Adds a key from the index to the page, unless the listing hides it. Returns false if the page has
+// no room for the key. A page thus counts as cut short only if another entry exists, so the client
+// never has to fetch an empty last page.
 static bool visit(struct reader *reader, const struct indexed_key *key)
 {
     struct range_entry entry = {.position = key->position};

@@ -1,7 +1,8 @@
 // Reads one page of a sorted listing (range_page.h) from the slots that this node serves.
 //
-// The work depends on the size of the page and of the tail, and not on the number of keys. A page
-// ends early if too many of the indexed keys are hidden, for example just after a flush.
+// The work depends on the size of the page and on the number of pending writes, but not on the
+// total number of keys. A page ends early if too many of the indexed keys are hidden, for example
+// just after FLUSHDB.
 #ifndef BRUSIO_CORE_STRONG_RANGE_READER_H
 #define BRUSIO_CORE_STRONG_RANGE_READER_H
 

@@ -6,19 +6,20 @@
 
 enum { ASK_INTERVAL_US = 50 * 1000 };
 
-// A stored note, which is removed with the last of its receipts.
+// A store entry that holds `count` saved replies. It is removed when the last of them is removed.
 struct receipt_note {
     struct stored_note note;
     size_t count;
 };
 
-// The receipts of one gateway process, and its last report.
+// The replies saved for one process that forwards client writes (a gateway), and that process's
+// last report of which requests are still open.
 struct gateway_state {
     struct list link;
     struct gateway gateway;
     struct list receipts;
     uint64_t highest; // requests up to this number are finished, unless they are in `open`
-    uint64_t *open;   // sorted
+    uint64_t *open;   // the numbers of the unfinished requests, sorted
     size_t open_count;
 };
 
@@ -35,7 +36,8 @@ void receipts_init(struct receipts *receipts)
     list_init(&receipts->unplaced);
 }
 
-// `effects` is NULL if the note stays in the store.
+// Releases the reply's reference to the store entry that holds it, and removes that entry after the
+// last reference. If `effects` is NULL, only memory is freed and the store is not changed.
 static void leave_note(struct effects *effects, struct receipt *receipt)
 {
     struct receipt_note *note = receipt->note;

@@ -1,5 +1,5 @@
-// Receipts: the stored replies that let a gateway retry a write without applying it twice (rule
-// 26).
+// Receipts are stored replies to writes. They let the node that received a write from a client (the
+// gateway) retry it without applying it twice (rule 26).
 //
 // A receipt is replicated and persisted with the batch that holds its write. Each replica removes
 // it independently, once the gateway reports that the request is finished. Removing receipts is
@@ -24,11 +24,12 @@ struct receipt_data {
 
 struct receipt {
     struct table_node node;
-    struct list link; // in a shard's `receipts`, ordered by batch, or in `unplaced`
+    // In a shard's `receipts` list, which is ordered by batch, or in the `unplaced` list.
+    struct list link;
     struct list gateway_link;
-    struct receipt_note *note; // NULL if the receipt is not persisted
+    struct receipt_note *note; // the store entry that holds this reply; NULL if not persisted
     uint64_t batch;
-    uint64_t epoch; // in which this process received it; 0 after a restart
+    uint64_t epoch; // the epoch in which this process received the reply; 0 after a restart
     struct receipt_data data;
     uint8_t bytes[];
 };
@@ -37,47 +38,54 @@ struct receipts {
     struct table table;
     struct list gateways;
     struct list unplaced;
-    uint64_t ask_us; // when to ask the gateways next; 0 if no question is scheduled
+    // When to ask the nodes that sent the writes which replies they still need. 0 if not scheduled.
+    uint64_t ask_us;
 };
 
 void receipts_init(struct receipts *receipts);
 void receipts_release(struct receipts *receipts);
 
-// Returns NULL if there is no such receipt.
+// Returns the stored reply to write `number` of the forwarding node `gateway`, or NULL.
 const struct receipt *receipts_find(const struct receipts *receipts, struct gateway gateway,
                                     uint64_t number);
 
-// Returns whether the gateway has reported the request as finished.
+// Returns whether the node that forwarded the request (the gateway) has reported that it no longer
+// waits for the reply.
 bool receipts_is_finished(const struct receipts *receipts, struct gateway gateway, uint64_t number);
 
-// Adds a copy to the end of `list`. Returns NULL if the receipt is known or no longer needed.
+// Saves a copy of a write's reply at the end of `list`. Returns NULL if the reply is already saved
+// or its request is finished.
 struct receipt *receipts_add(struct receipts *receipts, struct list *list,
                              const struct receipt_data *data);
 
-// Writes one note with the receipts of `list` from `first` on. The receipts of this process's own
-// requests are skipped, because a restart ends those requests.
+// Writes the saved replies in `list`, from `first` on, to the store as one entry. Replies to this
+// process's own requests are skipped, because those requests are not retried after a restart.
 void receipts_persist(struct intents *intents, struct effects *effects, struct gateway self,
                       struct list *list, struct list *first);
 
-// Removes the receipts in `dropped`, and rewrites the notes so that a restart does not revive them.
+// Removes the saved replies in `dropped`. Rewrites the remaining ones in the store, so that a
+// restart does not bring the dropped ones back.
 void receipts_drop(struct receipts *receipts, struct intents *intents, struct effects *effects,
                    struct list *dropped);
 
-// The intents_visit function that restores receipts at startup. Its context is the struct receipts.
+// Restores saved replies from the store at startup. This is a callback for intents_load, and
+// `context` is the struct receipts.
 bool receipts_load(void *context, struct stored_note note, struct slice bytes);
 
-// Removes the receipts of processes that the cluster map no longer lists.
+// Removes the saved replies for nodes that have restarted or left the cluster, because those nodes
+// will not retry their requests.
 void receipts_on_map(struct receipts *receipts, struct effects *effects,
                      const struct cluster_map *map);
 
-// Periodically asks the gateways that have receipts here which of their requests are open.
+// Periodically asks each node for which replies are saved here which of its requests are still
+// open. The replies to all other requests can then be removed.
 void receipts_tick(struct receipts *receipts, struct effects *effects,
                    const struct agreement *agreement);
 void receipts_on_report(struct receipts *receipts, struct effects *effects, struct gateway gateway,
                         const struct message_requests_open *report);
 
 void receipt_encode(struct buf *out, const struct receipt_data *data);
-// The result points into the input.
+// Decodes a saved reply. Returns false if it is malformed. `out` points into the input.
 bool receipt_decode(struct cursor *in, struct receipt_data *out);
 
 #endif

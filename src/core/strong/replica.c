@@ -51,8 +51,9 @@ static bool is_well_formed(const struct shard *shard, const struct message_batch
 static void apply(struct strong *strong, struct effects *effects, struct shard *shard,
                   const struct message_batch *batch)
 {
-    // An in-sync replica has exactly the primary's state before a single new batch, so it can take
-    // the replaced records from the message instead of reading them from its store.
+    // Each write in the message describes the record that it replaces. An in-sync replica that
+    // receives exactly one new batch has the same previous state as the primary. It can therefore
+    // use those descriptions instead of reading the old records from its store.
     bool trusts_former = batch->first == batch->last && batch->last > 1 &&
                          node_set_has(shard->set->in_sync, strong->self);
     struct cursor in = cursor_of(batch->writes);
@@ -73,7 +74,9 @@ static void apply(struct strong *strong, struct effects *effects, struct shard *
     shard_finish_batch(strong, effects, shard, batch->last, true, before->next);
 }
 
-// Only an empty batch 1 can be committed before this node has received it.
+// Applies the primary's announcement that all batches up to `committed` are committed. It is
+// ignored if this node lacks those batches. The exception is batch 1, which the primary commits
+// without acknowledgments if it is empty.
 static void take_commit(struct strong *strong, struct effects *effects, struct shard *shard,
                         uint64_t committed)
 {

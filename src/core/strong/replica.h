@@ -1,4 +1,5 @@
-// The follower's side of replication, on in-sync replicas and on learners.
+// Receives replication batches from the primary, stores them and acknowledges them. This code runs
+// on in-sync replicas and on replicas that are catching up.
 #ifndef BRUSIO_CORE_STRONG_REPLICA_H
 #define BRUSIO_CORE_STRONG_REPLICA_H
 

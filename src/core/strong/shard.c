@@ -86,7 +86,8 @@ static struct shard *new_shard(struct strong *strong, const struct map_keyspace 
     shard->spanned = 1;
     if (shard->is_primary) {
         shard->progress = memory_zeroed(NODES_MAX + 1, sizeof *shard->progress);
-        // The takeover found nothing in this shard, so its batch 1 is empty and committed.
+        // Recovery at the start of the epoch found no uncommitted records in this shard, or it
+        // would have created the shard. Batch 1 is therefore empty and counts as committed.
         if (strong->ready)
             shard->applied = shard->durable = shard->committed = shard->announced = 1;
     }
@@ -215,9 +216,11 @@ void shard_finish_batch(struct strong *strong, struct effects *effects, struct s
     effects_wake(effects, shard->touched_us + SHARD_PROBE_US);
 }
 
-// --- a new cluster map
+// --- handling a new cluster map
 
-// Returns the shard that keeps something that this process received in `epoch`, or NULL.
+// Returns the shard for an uncommitted record or saved reply that this process received in `epoch`.
+// Returns NULL if the item must be dropped, because this node no longer replicates the slot or has
+// started a new catch-up since then.
 static struct shard *keeper_of(struct strong *strong, uint32_t keyspace, uint16_t slot,
                                uint64_t epoch)
 {
@@ -265,7 +268,8 @@ static void place_receipts(struct strong *strong, struct effects *effects)
 void shards_place(struct strong *strong, struct effects *effects)
 {
     const struct cluster_map *map = &strong->agreement->map;
-    // A local read must find the last flush without creating a shard.
+    // Create the shard of each single-primary keyspace now. A local read needs the version of the
+    // last FLUSHDB from the shard, and cannot create the shard itself.
     for (unsigned i = 0; i < map->keyspace_count; i++)
         if (map->keyspaces[i].keyspace.together)
             (void)shard_of(strong, map->keyspaces[i].keyspace.id, 0);

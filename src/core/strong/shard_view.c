@@ -4,7 +4,8 @@
 #include "core/strong/repeats.h"
 #include "core/strong/strong_parts.h"
 
-// A primary keeps this many versions of an epoch in reserve for the request that it is running.
+// Each epoch has a limited range of version numbers. A primary stops accepting writes when only
+// this many are left, so that a request that is already running cannot exhaust them.
 #define SEQUENCE_RESERVE (UINT64_C(1) << 28)
 
 static void depend_on(struct shard_view *view, uint64_t batch)
@@ -41,8 +42,8 @@ static void expect(void *source, const struct slice *keys, size_t count)
     record_store_expect(view->strong->data, view->shard->keyspace, keys, count);
 }
 
-// Appends the events `newer` to `older`. The oldest events are dropped if there are more than
-// eight.
+// Concatenates two lists of keyspace events, each packed as one byte per event with the newest in
+// the lowest byte. The oldest events are dropped if there are more than eight.
 static uint64_t join_events(uint64_t older, uint64_t newer)
 {
     for (uint64_t rest = newer; rest != 0; rest >>= 8)

@@ -1,5 +1,5 @@
-// Connects the transaction view (core/txn) to a shard. Transactions read the tail and the store,
-// and their writes go into the shard's open batch.
+// Connects transactions (core/txn) to the replication of one shard. Transactions read the newest
+// records, committed or not, and their writes go into the shard's next replication batch.
 #ifndef BRUSIO_CORE_STRONG_SHARD_VIEW_H
 #define BRUSIO_CORE_STRONG_SHARD_VIEW_H
 
@@ -11,15 +11,17 @@ struct shard_view {
     uint64_t batch; // the newest uncommitted batch that the request has read or written, or 0
 };
 
-// Starts a request in `slot` on the node's transaction, strong->txn.
+// Starts a request that runs in `slot`, and returns its transaction. All requests reuse the same
+// object, strong->txn.
 struct txn *shard_view_begin(struct shard_view *view, struct strong *strong, struct shard *shard,
                              uint16_t slot, bool may_write, bool may_wait);
-// Must be called when the request has ended its last transaction.
+// Ends a request after its last transaction. If the request has written anything, this advances the
+// node's version counter and schedules replication.
 void shard_view_end(struct shard_view *view);
 
-// Returns ERR_OK if this node may order writes in the shard now, without regard to `min_in_sync`.
-// Returns ERR_RETRY if it is not the primary, has no lease or is about to leave, and ERR_BUSY if
-// the request must wait for the takeover or for the next cluster map.
+// Returns ERR_OK if this node may accept writes for the shard now, without regard to `min_in_sync`.
+// Returns ERR_RETRY if it is not the primary, has no lease or is about to leave. Returns ERR_BUSY
+// if the request must wait for failover to finish or for the next cluster map.
 enum err shard_view_check_primary(const struct strong *strong, const struct shard *shard);
 
 #endif

@@ -23,7 +23,8 @@ struct listing {
     struct sync_range *range;
     const struct range_bounds *bounds;
     size_t bytes;
-    struct store_key resume; // where the scan continues after skipping other slots; or empty
+    // The key at which the scan resumes after skipping unwanted slots, or empty.
+    struct store_key resume;
     bool is_damaged;
 };
 

@@ -13,7 +13,7 @@
 #define SYNC_RANGE_ITEMS 32768u
 
 struct range_item {
-    struct hash128 hash; // of the record's store key and version
+    struct hash128 hash; // hash of the record's store key and version
     struct stamp stamp;
     uint32_t name_offset;
     uint32_t name_length;
@@ -24,10 +24,10 @@ struct sync_range {
     size_t count;
     size_t capacity;
     struct buf names;
-    struct store_key end; // exclusive
+    struct store_key end; // the first store key after the range
 };
 
-// What a range covers.
+// Selects the records that sync_range_list lists for a comparison between two replicas.
 struct range_bounds {
     const struct slot_set *slots;
     struct slice first;
@@ -40,17 +40,19 @@ void sync_range_init(struct sync_range *range);
 // Frees the items, and leaves the range empty and usable.
 void sync_range_release(struct sync_range *range);
 
-// Lists the records within the bounds. `range->end` may be before `bounds->end`.
+// Lists the records within `bounds`. If a size limit stops the listing early, `range->end` is lower
+// than `bounds->end`.
 WARN_UNUSED enum err sync_range_list(struct sync_range *range, const struct store *store,
                                      const struct range_bounds *bounds);
 
 // Returns the number of slots in which the range has user keys. The range must not be sorted yet.
 size_t sync_range_slot_count(const struct sync_range *range);
 
-// Drops the items from `end` on.
+// Shortens the range, by dropping the items whose store keys are `end` or greater.
 void sync_range_cut(struct sync_range *range, struct slice end);
 
-// sync_range_find requires sync_range_sort. It returns NULL if no item has the hash.
+// sync_range_sort sorts the items by hash, and must be called before sync_range_find.
+// sync_range_find returns NULL if no item has the hash.
 void sync_range_sort(struct sync_range *range);
 const struct range_item *sync_range_find(const struct sync_range *range, struct hash128 hash);
 

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-// Reconciliation needs about 1.4 symbols for each item that differs.
+// Set reconciliation needs about 1.4 coded symbols for each record that differs between two nodes.
 enum { SYMBOLS_SPARE = 8, SYMBOLS_PER_TEN_ITEMS = 14, RECORDS_BYTES = 1 << 20 };
 
 struct sync_session {
@@ -15,10 +15,10 @@ struct sync_session {
     uint32_t keyspace;
     uint64_t join_epoch;
     struct slot_set slots;
-    struct shard *shard; // of the current epoch
+    struct shard *shard; // the shard of `slots`; looked up again for each new cluster map
     struct sync_range range;
     struct riblt_encoder encoder;
-    uint32_t first_count; // the number of symbols in the first answer
+    uint32_t first_count; // the number of coded symbols in the first answer to the replica
     uint32_t symbols_sent;
 };
 
@@ -45,8 +45,9 @@ static struct sync_session *session_of(const struct strong *strong, node_id lear
     return session != NULL && session->id == id ? session : NULL;
 }
 
-// Sends the learner the batches that it needs in order to apply an answer. Returns false if the
-// takeover is not finished or an earlier answer is still in transit.
+// Sends a replica that is catching up (the learner) all replication batches that must precede the
+// next catch-up answer. Returns false if no answer may be sent now, because failover is not
+// finished or an earlier answer is still in transit.
 static bool prepare_answer(struct strong *strong, struct effects *effects, node_id learner,
                            struct shard *shard)
 {
@@ -54,7 +55,8 @@ static bool prepare_answer(struct strong *strong, struct effects *effects, node_
     if (!strong->ready || parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_SYMBOLS) ||
         parcels_has_kind(effects->parcels, peer, MESSAGE_RANGE_RECORDS))
         return false;
-    // An empty batch 1 needs no acknowledgment, so only a probe can detect its loss.
+    // The learner has not confirmed any batch, so ask for its progress. An empty batch 1 is
+    // committed without acknowledgments, so its loss would otherwise go unnoticed.
     if (shard->progress[learner].applied == 0 && shard->progress[learner].sent > 0)
         primary_probe(strong, effects, shard, node_bit(learner));
     else
@@ -82,8 +84,9 @@ static void send_symbols(struct strong *strong, struct effects *effects, node_id
     agreement_send(strong->agreement, effects, to, &message);
 }
 
-// Returns the shard of the session's slots, if they all belong to one in which `learner` has the
-// session's join.
+// Returns the shard that a catch-up session copies, or NULL if the session is invalid. All of its
+// slots must be in one shard, this node must be the primary, and `learner` must still be in the
+// catch-up that began in the session's join epoch.
 static struct shard *shard_to_sync(struct strong *strong, node_id learner,
                                    const struct sync_session *session)
 {
@@ -179,17 +182,19 @@ void sync_source_on_more(struct strong *strong, struct effects *effects, node_id
                               .range_symbols.session = more->session};
     if (session == NULL)
         agreement_send(strong->agreement, effects, from, &unknown);
-    // Symbols are served in order, because the encoder's memory grows with the highest index.
+    // Coded symbols must be requested without gaps, because the encoder's memory grows with the
+    // highest index requested.
     else if (more->first <= session->symbols_sent && more->count <= RIBLT_BATCH_SYMBOLS_MAX &&
              prepare_answer(strong, effects, from, session->shard))
         send_symbols(strong, effects, from, session, (uint32_t)more->first, (uint32_t)more->count);
 }
 
-// Appends the committed record of a name, or a dead record if there is none. A name in the tail is
-// skipped, because the learner gets it with the batches.
+// Appends the committed record of the store key `name` to a catch-up answer, or a tombstone if
+// there is none. A key with an uncommitted write is skipped, because normal replication delivers
+// it.
 static void append_record(const struct strong *strong, struct slice name, struct buf *out)
 {
-    static const uint8_t absent[] = {1, 0, 0}; // a dead record with the version zero
+    static const uint8_t absent[] = {1, 0, 0}; // an encoded tombstone with the version zero
     const struct tail_entry *entry = tail_find(&strong->tail, name);
     struct slice record = entry != NULL ? entry->encoded : slice_of(NULL, 0);
     if (entry != NULL && !entry->is_committed)

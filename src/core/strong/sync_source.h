@@ -1,7 +1,8 @@
-// The primary's side of catch-up (learner.h). It keeps one range per learner.
+// The primary's side of catch-up, in which a replica (the learner, see learner.h) copies the older
+// records that it lacks. The primary compares one range of keys at a time with each learner.
 //
-// Every answer is sent behind the shard's newest batch and names that batch. It describes the
-// primary's state as of that batch (rule 22).
+// Every answer describes the primary's state as of its newest replication batch. The answer is sent
+// after that batch and carries its number (rule 22).
 #ifndef BRUSIO_CORE_STRONG_SYNC_SOURCE_H
 #define BRUSIO_CORE_STRONG_SYNC_SOURCE_H
 
@@ -9,7 +10,8 @@
 
 void sync_source_release(struct strong *strong);
 
-// Ends the sessions of joins that this node no longer serves as one shard.
+// Ends the catch-up sessions that the new cluster map has invalidated, for example because this
+// node is no longer the primary or the slots no longer share a replica set.
 void sync_source_on_map(struct strong *strong);
 
 void sync_source_on_open(struct strong *strong, struct effects *effects, node_id from,

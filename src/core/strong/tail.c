@@ -73,7 +73,8 @@ static void free_entry(struct tail *tail, struct tail_entry *entry)
 struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
                             const struct txn_write *write)
 {
-    // The value is the last part of an encoded record, so it is copied only once.
+    // Encode the record without its value, and append the value directly to the entry. This works
+    // because the value comes last in the encoding, and it saves one copy.
     struct record header = write->record;
     header.value = slice_of(NULL, 0);
     buf_clear(&tail->scratch);

@@ -164,18 +164,18 @@ void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue)
     free_queue_if_unused(waiting, queue);
 }
 
-// --- held replies
+// --- replies that wait for a commit
 
 struct held {
-    struct list link; // in the `held` list of the shard of its last dependency
+    struct list link; // links the reply into the `held` list of the shard that it waits for now
     uint64_t handle;
     size_t size;
-    struct reply reply; // its slices point into the memory after `dependencies`
+    struct reply reply; // a copy; its slices point into the memory after `dependencies`
     size_t count;
     struct dependency dependencies[];
 };
 
-// Returns how many dependencies remain after dropping the satisfied ones from the end.
+// Returns the length of `dependencies` without the already committed batches at its end.
 static size_t count_open(const struct dependency *dependencies, size_t count)
 {
     while (count > 0 && dependencies[count - 1].batch <= dependencies[count - 1].shard->committed)

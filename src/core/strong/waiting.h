@@ -1,8 +1,11 @@
-// The client requests that wait on a replica.
+// The client requests that wait on a replica. A request waits in one of three states:
 //
-//   parked   has not run, because of a takeover, a pending map change or a full tail
-//   blocked  a blocking command that has found nothing, and waits for a write to one of its keys
-//   held     has run; its reply waits until everything that it read or wrote is committed (rule 19)
+//   - Parked: it has not run, because of a failover, a pending change of the cluster map or too
+//     many uncommitted writes.
+//   - Blocked: it is a blocking command that has found nothing, and waits for a write to one of its
+//     keys.
+//   - Held: it has run, and its reply waits until everything that it read or wrote is committed
+//     (rule 19).
 //
 // A parked or blocked request has had no effect and can be withdrawn.
 #ifndef BRUSIO_CORE_STRONG_WAITING_H
@@ -10,15 +13,15 @@
 
 #include "core/strong/shard.h"
 
-// A parked or blocked request.
+// A request that was postponed ("parked"), or a blocking command that waits for a write.
 struct queued_request {
-    struct list link; // in `parked` or `blocked`
+    struct list link; // links the request into the `parked` or `blocked` list of struct waiting
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
     size_t size;
     size_t place_count;
-    struct wait_place *places; // its positions in the queues of the keys that it waits for
-    struct request request;    // its slices point into `bytes`
+    struct wait_place *places; // the request's position in the queue of each key that it waits for
+    struct request request;    // a copy of the request; its slices point into `bytes`
     uint8_t bytes[];
 };
 
@@ -28,16 +31,16 @@ struct wait_place {
     struct wait_queue *queue;
 };
 
-// The blocked requests of one key, in the order of their `wait_since_ms`.
+// The blocking commands that wait for one key, ordered by when they started waiting.
 struct wait_queue {
     struct table_node node;
-    struct list ready_link; // in `ready` if the key was written
+    struct list ready_link; // links the queue into `waiting->ready` after a write to the key
     struct list places;
     bool is_in_use; // the queue is being served, so it must not be freed
     struct store_key name;
 };
 
-// A reply must wait for this batch to commit.
+// A replication batch that must commit before a reply may be sent.
 struct dependency {
     struct shard *shard;
     uint64_t batch;
@@ -48,37 +51,40 @@ struct waiting {
     struct list blocked;
     struct table queues;
     struct list ready;
-    size_t bytes;         // of all waiting requests and held replies
+    size_t bytes;         // total size of all waiting requests and withheld replies
     uint64_t deadline_us; // no blocked request has an earlier deadline
-    bool may_proceed;     // the parked requests should be tried again
+    bool may_proceed;     // the postponed ("parked") requests should be tried again
 };
 
 void waiting_init(struct waiting *waiting);
-// Frees the parked and blocked requests.
+// Frees all requests that wait to run, without answering them.
 void waiting_release(struct waiting *waiting);
 
-// Returns a parked copy of the request.
+// Copies the request into the list of postponed ("parked") requests, and returns the copy.
 struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
                                    const struct request *request, uint64_t deadline_us);
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
 void waiting_park(struct waiting *waiting, struct queued_request *waiter);
-// Blocks a parked request on the length-prefixed store keys `names`.
+// Makes a request wait for a write to any of the keys in `names`, a list of length-prefixed store
+// keys.
 void waiting_block(struct waiting *waiting, struct queued_request *waiter, struct slice names);
-// Returns the parked or blocked request with this handle, or NULL.
+// Returns the request with this handle if it is still waiting to run, and otherwise NULL.
 struct queued_request *waiting_find(const struct waiting *waiting, uint64_t handle);
 
-// Marks the queue of a key as ready, if requests are blocked on the key.
+// Called for each write. If blocking commands wait for the key, marks their queue as ready to run.
 void waiting_on_write(struct waiting *waiting, struct slice name);
-// Takes the next ready queue, or returns NULL. The caller must then call waiting_close_queue.
+// Returns the queue of blocking commands for the next key that was written, or NULL. The caller
+// must pass the queue to waiting_close_queue afterwards.
 struct wait_queue *waiting_open_queue(struct waiting *waiting);
 void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue);
 
-// Sends the reply once all dependencies are committed, which may be at once.
+// Sends the reply once all replication batches in `dependencies` are committed, which may be at
+// once.
 void waiting_hold(struct strong *strong, struct effects *effects, uint64_t handle,
                   const struct reply *reply, const struct dependency *dependencies, size_t count);
 void waiting_on_commit(struct strong *strong, struct effects *effects, struct shard *shard);
-// Answers all held requests with ERR_UNDECIDED, so that their gateways retry them. `effects` is
-// NULL if the node is shutting down and nothing is answered.
+// Replaces every reply that waits for a commit with ERR_UNDECIDED, so that the nodes that forwarded
+// the requests retry them. If `effects` is NULL, as at shutdown, the replies are only freed.
 void waiting_abandon_held(struct strong *strong, struct effects *effects);
 
 #endif

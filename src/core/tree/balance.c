@@ -1,7 +1,7 @@
 #include "core/tree/balance.h"
 
-// Where an insertion took place. Queues and logs grow at an end of the tree. Splitting there,
-// instead of in the middle, leaves their pages full.
+// Whether an entry was inserted at either end of the tree. Queues and logs grow at one end.
+// Splitting a page at that end, instead of in the middle, leaves their pages full.
 enum edge { EDGE_NONE, EDGE_FIRST, EDGE_LAST };
 
 struct update {
@@ -36,20 +36,24 @@ static bool is_underfull(const struct pager *pager, const struct page *page)
                             : page_size(page) < PAGE_SPLIT_BYTES / 4;
 }
 
-// Leaves change most often, so they get the most slack.
+// Returns the margin to add to a page's entry count `total` when the parent stores only an upper
+// bound. The parent need not be rewritten while the count stays within the margin. Leaves change
+// most often, so they get the largest margin.
 static uint64_t slack_of(const struct page *page, uint64_t total)
 {
     return page->level == 0 ? total / 4 + 1 : total / 8;
 }
 
-// Returns the weight for a new reference to a page.
+// Returns the entry count (weight) that a parent stores for a new child page. It is exact, except
+// in a TREE_HASHED tree, where it is an upper bound with a margin.
 static uint64_t weight_of(const struct update *update, const struct page *page)
 {
     uint64_t total = page_weight_before(page, page->count);
     return update->tree->order == TREE_HASHED ? total + slack_of(page, total) : total;
 }
 
-// Returns the weight for the existing reference to a changed page.
+// Returns the entry count (weight) that a parent stores for a child page that has changed. A
+// TREE_HASHED tree keeps the `old` weight if that is still a close enough upper bound.
 static uint64_t updated_weight(const struct update *update, const struct page *page, uint64_t old)
 {
     if (update->tree->order != TREE_HASHED)
@@ -59,7 +63,8 @@ static uint64_t updated_weight(const struct update *update, const struct page *p
     return old >= total && old - total <= 2 * slack ? old : total + slack;
 }
 
-// Copies the entries from `first` on. In an inner page, the first of them gets a new separator.
+// Appends the page's entries from index `first` on to `out`. In an inner page, the key of the first
+// copied entry is replaced with `separator`.
 static void copy_rest(struct pager *pager, const struct page *page, unsigned first,
                       struct cell separator, struct page_draft *out)
 {
@@ -88,7 +93,7 @@ void balance_draft_without(struct pager *pager, const struct page *page, unsigne
         page_draft_copy(out, page, end, page->count);
 }
 
-// Returns the index of the first entry of the right half.
+// Chooses where to split a page, and returns the index of the first entry of the right half.
 static unsigned split_point(const struct update *update, const struct page *page)
 {
     if (update->edge != EDGE_NONE)
@@ -103,8 +108,9 @@ static unsigned split_point(const struct update *update, const struct page *page
     return index;
 }
 
-// Returns the shortest prefix of the key at `index` that is greater than the preceding key. The
-// separator gets a blob of its own if it is long, because it can outlive the entry.
+// Returns the separator key for a leaf that is split at `index`: the shortest prefix of the key at
+// `index` that is greater than the preceding key. A long separator is stored in an overflow record
+// (blob) of its own, because the entry that it came from may be deleted first.
 static struct cell new_separator(struct pager *pager, const struct page *leaf, unsigned index)
 {
     struct entry left_entry = pager_entry(pager, leaf, index - 1);
@@ -129,7 +135,8 @@ static void write_child(const struct update *update, struct page_draft *draft,
     pager_write(update->pager, reference.child, page_draft_encode(draft));
 }
 
-// Writes `page` as two pages and adds their references to `parent`. The first reuses `left`.
+// Splits `page` into two pages, writes both, and adds an entry for each to `parent`. The first half
+// keeps the page number and the separator of `left`, the parent's old entry.
 static void split(const struct update *update, const struct page *page, struct entry left,
                   struct page_draft *parent)
 {
@@ -184,7 +191,8 @@ static bool merge_with_sibling(const struct update *update, const struct tree_st
             merge(update, above, above->index, page, parent));
 }
 
-// Writes the child that `above` points at. Returns true, with a draft, if the parent changes too.
+// Writes `draft` as the child page that `above` points at, and splits, merges or frees it as
+// needed. Returns true if the parent must change too; `parent` then holds its new contents.
 static bool store_child(const struct update *update, const struct tree_step *above,
                         struct page_draft *draft, struct page_draft *parent)
 {
@@ -223,7 +231,7 @@ bool balance_set_root(struct tree *tree, struct slice bytes)
     return page_decode(buf_slice(&tree->root_bytes), &tree->root) || bytes.length == 0;
 }
 
-// Makes the only child of the root the new root, as often as possible.
+// Reduces the tree's height: while the root has only one child, that child becomes the root.
 static void shorten(struct tree *tree)
 {
     struct pager *pager = tree->pager;

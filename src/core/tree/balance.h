@@ -8,13 +8,14 @@
 
 #include "core/tree/tree.h"
 
-// Replaces the page `cursor->path[depth]` with `draft`, whose subtree has `added` more leaf
-// entries. The function invalidates the cursor and overwrites the draft.
+// Replaces the page `cursor->path[depth]` with the new contents in `draft`, and splits or merges
+// pages as needed. `added` is the change in the number of leaf entries below the page. The function
+// invalidates the cursor and overwrites the draft.
 void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft *draft,
                    int64_t added);
 
-// Drafts a page without the entries with first <= index < end, and frees the blobs of those
-// entries. The caller is responsible for their children.
+// Builds a copy of `page` in `out` without the entries with first <= index < end. Frees the
+// separately stored large values (blobs) of those entries, but not their child pages.
 void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,
                            unsigned end, struct page_draft *out);
 

@@ -3,7 +3,8 @@
 #include "base/hash.h"
 #include "model/chunk.h"
 
-// Appends entries of the reader's tree. Returns false if the chunk became full before its end.
+// Appends the tree's next entries to the chunk `items`. Returns false if the chunk became full
+// before the end of the tree.
 static bool read_tree(struct chunk_reader *reader, struct tree *tree, uint64_t first,
                       struct buf *items)
 {

@@ -4,7 +4,7 @@
 
 #include "core/tree/collection.h"
 
-// A chunk ends before the item that would exceed one of these limits, unless that is its first.
+// Limits on the size of a chunk. A single item that exceeds the byte limit forms a chunk by itself.
 #define CHUNK_FULL_BYTES (256u << 10)
 #define CHUNK_FULL_ITEMS 4096
 
@@ -16,8 +16,8 @@ struct chunk_reader {
     struct tree_bookmark bookmark;
 };
 
-// Appends the next chunk of the collection that has this head. Returns true if it is the last one,
-// or if the transaction has failed.
+// Appends the next chunk of a collection to `out`. `head` is the value of the collection's key.
+// Returns true if this was the last chunk, or if the transaction has failed.
 bool chunk_reader_next(struct chunk_reader *reader, struct txn *txn, enum value_type type,
                        struct slice head, struct buf *out);
 

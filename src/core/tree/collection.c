@@ -1,4 +1,4 @@
-// A head consists of:
+// The value of a collection's key (its head) consists of these fields:
 //
 //   extent
 //   seed:u64                                 only if the type has a TREE_HASHED tree
@@ -140,7 +140,8 @@ static void write_head(struct collection *collection)
     buf_release(&head);
 }
 
-// Returns true if the key was deleted.
+// Writes the collection's key, or deletes it if the collection is empty. Returns true if an
+// existing key was deleted.
 static bool save(struct collection *collection)
 {
     struct txn *txn = collection->pager.txn;
@@ -151,7 +152,8 @@ static bool save(struct collection *collection)
     }
     if (collection->replaces || !key->exists)
         return key_remove(txn, key);
-    // The pages have already been deleted or handed to a garbage record.
+    // Delete only the key. Removing the last entries has already deleted the pages, or has
+    // scheduled a background task that deletes them.
     struct extent extent = extent_of_value(key->type, key->value);
     extent_follow_head(txn, &extent, store_key_slice(&key->name), slice_of(NULL, 0));
     return key_detach(txn, key);

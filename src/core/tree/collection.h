@@ -30,12 +30,12 @@
 struct collection {
     struct key key; // remains usable after collection_close, for example by key_notify
     enum value_type type;
-    bool replaces;      // opened by collection_open_new
-    uint64_t expiry_ms; // of the key that collection_close writes
+    bool replaces;      // the collection replaces the key's old value (collection_open_new)
+    uint64_t expiry_ms; // the expiry time that collection_close gives the key; 0 for none
     struct pager pager;
     unsigned tree_count;
     struct tree trees[COLLECTION_TREES_MAX];
-    struct buf metadata; // bytes that the type keeps in the head, such as a stream's last id
+    struct buf metadata; // type-specific data stored in the key's value, such as a stream's last ID
 };
 
 // Opens the collection at a key. An absent key yields an empty collection, and `key.exists` is
@@ -50,24 +50,26 @@ WARN_UNUSED bool collection_open(struct txn *txn, struct slice text, enum value_
 void collection_open_new(struct txn *txn, struct slice text, enum value_type type,
                          struct collection *out);
 
-// Opens a head that the caller has read. The result is only for reading, and `key` is not set.
+// Opens a collection read-only from `head`, the value of its key, which the caller has already
+// read. `out->key` is not set.
 void collection_open_head(struct txn *txn, enum value_type type, struct slice head,
                           struct collection *out);
 
-// Replaces the metadata. This also creates a stream that has no entries.
+// Replaces the type-specific metadata that is stored with the collection. This counts as a change,
+// so it can create a stream that has no entries.
 void collection_set_metadata(struct collection *collection, struct slice metadata);
 
-// Writes the head if the collection has changed, and frees the collection's memory. A collection
-// whose first tree is empty is deleted, unless it is a stream. Returns true if this deleted a key
-// that existed.
+// Writes the collection's key if the collection has changed, and frees its memory. An empty
+// collection is deleted instead, unless it is a stream. Returns true if this deleted an existing
+// key.
 bool collection_close(struct collection *collection);
 
-// Frees the collection's memory without writing the key. If the collection has changed, the caller
-// must have stored its head elsewhere.
+// Frees the collection's memory without writing its key. If the collection has changed, the caller
+// must have saved the output of collection_encode elsewhere.
 void collection_abandon(struct collection *collection);
-// Appends the collection's head.
+// Appends the collection's head: the value to store under its key, which holds the tree roots.
 void collection_encode(const struct collection *collection, struct buf *out);
-// Replaces the contents of an empty collection with those of a head.
+// Loads `head`, the output of collection_encode, into an empty collection.
 void collection_decode(struct collection *collection, struct slice head);
 
 // --- Operations on an opened key that exists and holds a collection

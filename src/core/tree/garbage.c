@@ -2,9 +2,11 @@
 
 enum {
     NUMBER_BYTES = 8,
-    // Trimming a capped list or stream detaches a page or two, which is not worth a task.
+    // A writer deletes up to 1/AT_ONCE_SHARE of a background step's pages itself. Trimming a capped
+    // list or stream frees only a page or two, which is not worth a background task.
     AT_ONCE_SHARE = 8,
-    // If the background task falls this far behind, the writers delete pages themselves.
+    // If the list of pages to delete in the background exceeds this size, writers help to delete
+    // them.
     BACKLOG_BYTES_MAX = 256 << 10
 };
 
@@ -39,7 +41,8 @@ static void delete_some(struct pager *pager, struct buf *stack, unsigned count)
         pager_free(pager, garbage_pop(pager, stack));
 }
 
-// Writes or removes the garbage record. Returns whether it exists.
+// Saves `stack`, the subtrees that remain to be deleted, in the collection's garbage record. If the
+// stack is empty, removes the record and returns false.
 static bool store_subtrees(struct pager *pager, const struct buf *stack)
 {
     struct txn *txn = pager->txn;
@@ -102,7 +105,8 @@ static bool collect_subtrees(struct txn *txn, const struct garbage *garbage)
     return remains;
 }
 
-// If a relocation was interrupted, the pages in the old slot are deleted first.
+// Deletes the next pages of a deleted collection, and returns whether any remain. If the pages were
+// being moved to another slot, those in the old slot are deleted first.
 static bool collect_extent(struct txn *txn, struct slice name, const struct garbage *garbage)
 {
     struct extent extent = garbage->extent;

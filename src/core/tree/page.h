@@ -8,7 +8,7 @@
 //
 // `end` is the offset at which each entry ends. Leaves have level 0.
 //
-// Decoding is total: any bytes yield a page or entry that lies within them, or a failure.
+// Decoding is safe for any input: it either fails or yields a page or entry within the input.
 #ifndef BRUSIO_CORE_TREE_PAGE_H
 #define BRUSIO_CORE_TREE_PAGE_H
 
@@ -16,15 +16,16 @@
 
 // A page that grows beyond this size is split.
 #define PAGE_SPLIT_BYTES 1024
-// No valid page is larger. Only the root of a small TREE_HASHED tree comes close.
+// No valid page is larger. Only a small hash or set, which keeps all of its entries in the root
+// page, comes close to this size.
 #define PAGE_BYTES_MAX 4096
 #define PAGE_LEVELS_MAX 32
 #define PAGE_TRAILER_BYTES 3
 
-// Longer keys and values are stored in blobs.
+// Longer keys and values are stored outside the page, in overflow records (blobs).
 #define CELL_KEY_BYTES_MAX 128
 #define CELL_VALUE_BYTES_MAX 256
-// A key that is stored in a blob keeps a prefix of this length in the page.
+// A key that is stored in an overflow record (blob) keeps a prefix of this length in the page.
 #define CELL_PREFIX_BYTES 48
 #define ENTRY_BYTES_MIN 2
 #define ENTRY_BYTES_MAX (CELL_KEY_BYTES_MAX + CELL_VALUE_BYTES_MAX + 4)
@@ -37,17 +38,17 @@ struct page {
     unsigned level;
 };
 
-// A key, a separator or a value.
+// One field of a page entry: a key, a value, or the separator key of an inner page.
 struct cell {
     struct slice bytes; // the part that is stored in the page; borrowed
     size_t length;      // the full length
-    uint64_t blob;      // the blob that holds all bytes, or 0
+    uint64_t blob;      // number of the overflow record that holds all bytes; 0 if stored inline
 };
 
 struct entry {
     struct cell key;
-    struct cell value; // only in leaves
-    uint64_t child;    // only in inner pages
+    struct cell value; // used only in leaf pages
+    uint64_t child;    // the child's page number; used only in inner pages
     uint64_t weight;   // the number of leaf entries below `child`, or an upper bound (tree.h)
 };
 
@@ -72,9 +73,10 @@ size_t page_offset(const struct page *page, unsigned index);
 bool page_entry(const struct page *page, unsigned index, struct entry *out);
 // Like page_entry, but decodes only the key or the separator.
 bool page_key(const struct page *page, unsigned index, struct cell *out);
-// Returns the weight of one entry. Every entry of a leaf weighs 1.
+// Returns the weight of one entry: the number of leaf entries below it, or an upper bound on that
+// number (tree.h). Every entry of a leaf has the weight 1.
 uint64_t page_weight(const struct page *page, unsigned index);
-// Returns the total weight of the entries before `index`.
+// Returns the sum of page_weight over the entries before `index`.
 uint64_t page_weight_before(const struct page *page, unsigned index);
 
 // Appends the number of each page and blob that the entries with first <= index < end refer to, as

@@ -11,7 +11,8 @@ uint64_t pager_allocate(struct pager *pager, bool is_blob)
     return number;
 }
 
-// A number that has not been allocated is refused, because a new page could overwrite its record.
+// Returns the store key of a page or blob. A number that has not been allocated fails the
+// transaction as corrupt, because a new page could later overwrite that record.
 static struct slice name_of(struct pager *pager, uint64_t number, struct store_key *name)
 {
     if (number >= pager->extent.end)

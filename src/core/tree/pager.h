@@ -9,15 +9,15 @@
 #include "core/tree/page.h"
 #include "core/txn/extent.h"
 
-// Limits the work on one opened collection, including reads that the transaction has cached.
+// Limits the page reads for one opened collection, including reads from the transaction's cache.
 #define PAGER_READS_MAX (16u << 20)
 
 struct pager {
     struct txn *txn; // borrowed
     struct extent extent;
-    uint64_t seed;     // the key of the hash function in TREE_HASHED trees
-    uint16_t key_slot; // the slot in which a new extent is created
-    bool is_changed;   // the head must be written
+    uint64_t seed;     // the seed of the hash function in TREE_HASHED trees
+    uint16_t key_slot; // the slot of the collection's key, in which its first page is created
+    bool is_changed;   // the collection has changed, so its key must be written
     size_t reads;
 };
 
@@ -35,20 +35,23 @@ struct slice pager_read(struct pager *pager, uint64_t number);
 void pager_write(struct pager *pager, uint64_t number, struct slice bytes);
 void pager_free(struct pager *pager, uint64_t number);
 
-// Reads a page that must have this level and at least one entry. Returns false after an error.
+// Reads and decodes a page, which must be at tree level `level` (0 is a leaf) and must not be
+// empty. Returns false after an error.
 bool pager_read_page(struct pager *pager, uint64_t number, unsigned level, struct page *out);
 // Decodes an entry. A malformed entry fails the transaction and is returned as an empty one.
 struct entry pager_entry(struct pager *pager, const struct page *page, unsigned index);
 
-// These return a cell for a key or a value, and write a blob if necessary. The cell borrows
-// `bytes`.
+// Prepare a key or a value for insertion into a page. If `bytes` is too long to be stored inline,
+// they write it to an overflow record (blob). The result points into `bytes`.
 struct cell pager_new_key(struct pager *pager, struct slice bytes);
 struct cell pager_new_value(struct pager *pager, struct slice bytes);
-// Returns all bytes of a cell, or an empty slice after an error.
+// Returns the complete key or value of a cell, and reads its overflow record (blob) if it has one.
+// Returns an empty slice after an error.
 struct slice pager_read_cell(struct pager *pager, const struct cell *cell);
-// Compares a key with `bytes`, like slice_compare. It reads the blob only if the prefix is equal.
+// Compares a key with `bytes`, like slice_compare. A long key's overflow record (blob) is read only
+// if the prefix stored in the page does not decide the comparison.
 int pager_compare(struct pager *pager, const struct cell *key, struct slice bytes);
-// Frees the cell's blob, if it has one.
+// Deletes the overflow record (blob) of a long key or value, if it has one.
 void pager_free_cell(struct pager *pager, const struct cell *cell);
 
 static inline bool pager_has_failed(const struct pager *pager)

@@ -21,7 +21,8 @@ static void move_pages(struct txn *txn, struct extent *extent)
     extent->old_first = batch.has_more ? batch.next : extent->old_end;
 }
 
-// Moves some pages of the collection at `key` and writes its head.
+// Moves some pages of the collection at `key` to the key's slot, and records the progress in the
+// key's value.
 static void advance(struct txn *txn, struct key *key, struct slice relocation)
 {
     struct slice name = store_key_slice(&key->name);
@@ -46,7 +47,8 @@ static void advance(struct txn *txn, struct key *key, struct slice relocation)
     extent_follow_head(txn, &extent, name, name);
 }
 
-// Opens the key whose store key is `name`. Its text is copied to `text`.
+// Opens the user key whose store key is `name`, and copies the user key to `text`. Returns false if
+// the key does not exist.
 static bool open_head(struct txn *txn, struct slice name, struct buf *text, struct key *out)
 {
     struct record record;
@@ -77,14 +79,16 @@ void relocation_step(struct txn *txn, struct slice name)
         return;
     }
     store_key_copy(&head, cursor_bytes(&in, cursor_left(&in)));
-    // The keys of all slots are still on this primary.
+    // The keyspace may be switching to one primary per slot. The switch waits for this task, so all
+    // keys are still on this primary and the task may use all slots.
     if (txn->setting.reach == TXN_PARTING)
         txn->setting.reach = TXN_ALL_SLOTS;
-    // The step must write its record, unless it removes it.
+    // Every step of a background task must rewrite or remove the task's record (struct executor).
     txn_put(txn, name, &record);
     buf_init(&text, LONG_KEY_BYTES_MAX);
     bool exists = open_head(txn, store_key_slice(&head), &text, &key);
-    // A garbage record has its own copy of the extent, so no page may move while it exists.
+    // Finish any pending deletion of the collection's pages first. That task has its own copy of
+    // the pages' location, which would become wrong if pages moved.
     extent_garbage_name(&garbage, txn->setting.keyspace, &extent);
     if (!garbage_collect(txn, store_key_slice(&garbage))) {
         if (exists)

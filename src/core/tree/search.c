@@ -1,4 +1,4 @@
-// The functions of tree.h that read.
+// Implements the read-only B+tree functions of tree.h.
 #include "core/tree/search.h"
 
 #include "base/check.h"
@@ -6,7 +6,8 @@
 
 #include <stdlib.h>
 
-// Most attempts to sample succeed. If this many fail, the weights are corrupt.
+// Choosing a random entry uses rejection sampling, and most attempts succeed. If this many fail,
+// the entry counts in the tree are corrupt.
 enum { SAMPLE_ATTEMPTS_MAX = 10000 };
 
 void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key)
@@ -30,7 +31,7 @@ void stored_key_release(struct stored_key *key)
     free(key->allocated);
 }
 
-// Starts a path at the root.
+// Resets the cursor to the root page of the tree.
 static void begin(struct tree *tree, struct tree_cursor *cursor)
 {
     cursor->tree = tree;
@@ -39,7 +40,8 @@ static void begin(struct tree *tree, struct tree_cursor *cursor)
     cursor->path[0] = (struct tree_step){.page = tree->root};
 }
 
-// Extends the path to the child that its last step points at. Returns false after an error.
+// Moves the cursor down one level, to the child page of its current entry. Returns false after an
+// error.
 static bool descend(struct tree_cursor *cursor)
 {
     struct pager *pager = cursor->tree->pager;
@@ -53,7 +55,7 @@ static bool descend(struct tree_cursor *cursor)
     return true;
 }
 
-// Extends the path to the first or the last entry below its last step.
+// Moves the cursor down to the first or the last leaf entry below its current position.
 static bool descend_to_edge(struct tree_cursor *cursor, bool to_last)
 {
     cursor->is_valid = false;
@@ -127,7 +129,8 @@ bool tree_resume(struct tree *tree, const struct tree_bookmark *bookmark, struct
     }
 }
 
-// Follows the weights to a rank. Returns false if the rank lies in the slack of a weight.
+// Moves the cursor to the entry with this rank, using the entry counts (weights) in inner pages.
+// Returns false if no entry has the rank, which can happen where weights are only upper bounds.
 static bool search_rank(struct tree *tree, uint64_t rank, struct tree_cursor *cursor)
 {
     begin(tree, cursor);
@@ -168,8 +171,9 @@ uint64_t tree_rank(const struct tree_cursor *cursor)
     return rank;
 }
 
-// Each entry owns exactly one of the ranks below the root's weight, so rejecting the other ranks
-// leaves a uniform distribution.
+// Uses rejection sampling, because the entry counts in the tree may be only upper bounds. Each
+// entry corresponds to exactly one rank below the root's total, so drawing again whenever a rank
+// has no entry gives a uniform distribution.
 bool tree_random(struct tree *tree, struct tree_cursor *out)
 {
     struct txn *txn = tree->pager->txn;
@@ -192,8 +196,8 @@ static struct cell key_at(struct pager *pager, const struct page *page, unsigned
     return key;
 }
 
-// Sets the step to the first entry from `low` on whose key is at least `key`. Returns whether that
-// entry has exactly this key.
+// Binary search in one page: sets `step->index` to the first entry from index `low` on whose key is
+// at least `key`. Returns whether that entry has exactly this key.
 static bool search_page(struct pager *pager, struct tree_step *step, unsigned low, struct slice key)
 {
     unsigned high = step->page.count;
@@ -312,7 +316,8 @@ static uint64_t hash_at(const struct tree_cursor *cursor)
     return cursor_u32_be(&in);
 }
 
-// A position is a hash, so a step must not end between two entries that have the same hash.
+// The scan position is the hash of the next key. A call must therefore not stop between two entries
+// that have the same hash.
 uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_visit *visit,
                    void *context)
 {

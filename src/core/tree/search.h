@@ -1,10 +1,12 @@
-// The search by key that reads and writes of a tree share. Only core/tree includes this header.
+// The key search that tree reads and tree writes have in common. Only core/tree includes this
+// header.
 #ifndef BRUSIO_CORE_TREE_SEARCH_H
 #define BRUSIO_CORE_TREE_SEARCH_H
 
 #include "core/tree/tree.h"
 
-// A key in the form in which a tree stores it. It must be released with stored_key_release.
+// A key as a tree stores it: in a TREE_HASHED tree, the key is preceded by its hash. Release it
+// with stored_key_release.
 struct stored_key {
     struct slice bytes;
     uint8_t *allocated;

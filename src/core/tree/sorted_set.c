@@ -12,7 +12,7 @@ static bool has_index(struct collection *set)
     return index_of(set)->count > 0;
 }
 
-// Builds a key of the first tree. The caller releases `out`.
+// Builds a key of the score-ordered tree: the score, then the member. The caller releases `out`.
 static struct slice make_key(struct buf *out, uint64_t score, struct slice member)
 {
     buf_init(out, SCORE_BYTES + member.length);
@@ -36,7 +36,7 @@ uint64_t sorted_set_score(const struct tree_cursor *cursor)
     return cursor_u64_be(&in);
 }
 
-// Finds a member in the index or, if there is none, in the first tree.
+// Finds a member through the member index. A small set has no index, and is searched linearly.
 static bool find(struct collection *set, struct slice member, struct tree_cursor *out)
 {
     if (has_index(set))
@@ -64,7 +64,7 @@ uint64_t sorted_set_count_below(struct collection *set, uint64_t score, struct s
     return count;
 }
 
-// Adds a key of the first tree to the index.
+// Adds an entry to the member-to-score index. `key` is the score followed by the member.
 static void index_key(struct collection *set, struct slice key)
 {
     struct cursor in = cursor_of(key);

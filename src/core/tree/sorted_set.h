@@ -14,17 +14,19 @@ static inline struct tree *sorted_set_tree(struct collection *set)
     return &set->trees[0];
 }
 
-// These accept a cursor in either tree.
+// Return the member and the score at a cursor. The cursor may be in the score-ordered tree or in
+// the member index.
 struct slice sorted_set_member(const struct tree_cursor *cursor);
 uint64_t sorted_set_score(const struct tree_cursor *cursor);
 
-// Returns whether the member exists, and its score.
+// Returns whether the member exists, and sets `score` to its score.
 bool sorted_set_find(struct collection *set, struct slice member, uint64_t *score);
 
 // Returns the number of members that sort before this score and member.
 uint64_t sorted_set_count_below(struct collection *set, uint64_t score, struct slice member);
 
-// Adds a member that does not exist. In these functions, `member` must not point into the set.
+// Adds a member that does not exist yet. Here and in the functions below, `member` must not point
+// into the set's own memory.
 void sorted_set_add(struct collection *set, struct slice member, uint64_t score);
 // Changes the score of a member whose score is `old`.
 void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score);

@@ -47,7 +47,8 @@ static void make_name(struct store_key *out, const struct collection *collection
                  collection->pager.key_slot, slice_of(name, sizeof name));
 }
 
-// The record remains after the last chunk, without a head, so that a repetition is recognized.
+// Saves the state of a collection that is being received in chunks. After the last chunk, the
+// record keeps only the position, so that a resent chunk is still recognized.
 static void write_staging(struct collection *collection, struct slice name, uint64_t position,
                           bool is_complete)
 {
@@ -97,7 +98,7 @@ bool staging_add_item(struct collection *collection, const struct chunk_item *it
            tree_put(tree, item->key, item->value);
 }
 
-// Returns the number of items.
+// Adds all items of a chunk to the collection, and returns their number.
 static uint64_t add_items(struct collection *collection, struct cursor *in)
 {
     struct chunk_item item;
@@ -109,7 +110,8 @@ static uint64_t add_items(struct collection *collection, struct cursor *in)
     return count;
 }
 
-// Continues from the staging record. Returns false if the chunk must not be added.
+// Loads the partly received collection for a chunk that starts at `position`. Returns false if the
+// chunk was already added, or if an earlier chunk is missing, which also fails the transaction.
 static bool resume(struct collection *collection, struct slice name, uint64_t position)
 {
     struct txn *txn = collection->pager.txn;
@@ -135,7 +137,8 @@ void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64
     bool is_whole = header.position == 0 && header.is_last;
     collection_open_new(txn, key, type, &collection);
     collection.expiry_ms = expiry_ms;
-    // With the original seed, the items arrive in the order of the tree, which is much faster.
+    // Reuse the hash seed of the source collection. The items then arrive in the order of the new
+    // tree, which makes inserting them much faster.
     if (header.seed != 0)
         collection.pager.seed = header.seed;
     make_name(&staged, &collection, header.series);

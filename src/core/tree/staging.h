@@ -1,8 +1,8 @@
 // Builds a collection of any size from a series of chunks (model/chunk.h), one per transaction.
 //
-// Until the last chunk arrives, the head is kept in a staging record and the key is unchanged. The
-// last chunk replaces the key's value in one step. A staging record is also a background task,
-// which deletes the pages if no chunk arrives for STAGING_PATIENCE_MS.
+// Until the last chunk arrives, the partial collection is kept in a temporary "staging" record and
+// the key is unchanged. The last chunk replaces the key's value atomically. If no chunk arrives for
+// STAGING_PATIENCE_MS, a background task deletes the staging record and its pages.
 //
 // Chunks must arrive in order, but each may be repeated. The first chunk always starts over.
 #ifndef BRUSIO_CORE_TREE_STAGING_H
@@ -13,14 +13,14 @@
 
 #define STAGING_PATIENCE_MS (10 * 60 * 1000)
 
-// A decoded staging record.
+// A decoded staging record: the state of a collection that is being received in chunks.
 struct staging {
     enum value_type type;
-    uint64_t position; // the number of items so far
-    struct slice head; // borrowed; empty if the last chunk has arrived
+    uint64_t position; // the number of items received so far
+    struct slice head; // the encoded partial collection (borrowed); empty after the last chunk
 };
 
-// Returns false if the value is malformed.
+// Decodes the value of a staging record. Returns false if the value is malformed.
 bool staging_decode(struct slice value, struct staging *out);
 
 // Adds a chunk to the collection that will replace `key`. Fails the transaction with ERR_INVALID if
@@ -32,7 +32,7 @@ void staging_add(struct txn *txn, struct slice key, enum value_type type, uint64
 // the collection's type.
 bool staging_add_item(struct collection *collection, const struct chunk_item *item);
 
-// Removes the staging record `name` and its pages.
+// Deletes a partly received collection: the staging record `name` and its pages.
 void staging_discard(struct txn *txn, struct slice name);
 
 #endif

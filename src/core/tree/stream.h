@@ -38,31 +38,33 @@ struct stream_id {
 #define STREAM_ID_MAX ((struct stream_id){UINT64_MAX, UINT64_MAX})
 
 int stream_id_compare(struct stream_id a, struct stream_id b);
-// These functions return false, and change nothing, if there is no such id.
+// Change `id` to the next or the previous stream ID. They return false, and change nothing, if that
+// would overflow.
 bool stream_id_increment(struct stream_id *id);
 bool stream_id_decrement(struct stream_id *id);
 
-// The tree key that consists of up to four numbers.
+// A key in one of a stream's trees. It consists of up to four 64-bit numbers.
 struct stream_key {
     uint8_t bytes[4 * sizeof(uint64_t)];
     size_t length;
 };
 
 void stream_key_append(struct stream_key *key, uint64_t number);
-// Returns the whole key, which borrows from `key`.
+// Appends `id` to `key`, and returns all of the key's bytes as a slice that points into `key`.
 struct slice stream_key_append_id(struct stream_key *key, struct stream_id id);
 
 // The address of a stream must not change while it is open. Close it by closing `collection`.
 struct stream {
     struct collection collection;
-    // The metadata. After a change, call stream_save.
+    // The stream's metadata. Call stream_save after changing any of these fields.
     struct stream_id last_id;
     struct stream_id max_deleted_id;
     uint64_t entries_added;
     uint64_t next_number;
 };
 
-// Like collection_open.
+// Opens the stream at `key`, or an empty stream if the key is absent. Returns false if the key
+// holds another type.
 WARN_UNUSED bool stream_open(struct txn *txn, struct slice key, struct stream *out);
 // Stores the metadata. This also creates the stream if it does not exist.
 void stream_save(struct stream *stream);
@@ -77,14 +79,15 @@ static inline uint64_t stream_length(struct stream *stream)
     return tree_count(stream_tree(stream, STREAM_ENTRIES));
 }
 
-// Returns the id with which the key of the cursor's entry ends.
+// Returns the stream ID at the end of the key of the cursor's entry.
 struct stream_id stream_id_at(const struct tree_cursor *at);
-// These functions return 0-0 if the stream is empty.
+// Return the IDs of the first and the last entry, or 0-0 if the stream is empty.
 struct stream_id stream_first_id(struct stream *stream);
 struct stream_id stream_top_id(struct stream *stream);
 
 bool stream_find(struct stream *stream, struct stream_id id, struct tree_cursor *out);
-// Returns the number of entries whose ids are less than `id`, or at most `id`.
+// stream_count_below returns the number of entries whose IDs are less than `id`.
+// stream_count_through also counts an entry whose ID equals `id`.
 uint64_t stream_count_below(struct stream *stream, struct stream_id id);
 uint64_t stream_count_through(struct stream *stream, struct stream_id id);
 
@@ -94,7 +97,8 @@ void stream_append(struct stream *stream, struct stream_id id, const struct slic
 // Returns whether the entry existed.
 bool stream_delete(struct stream *stream, struct stream_id id);
 
-// Fails the transaction with ERR_CORRUPT if the cursor has failed or has bytes left.
+// Call this after decoding stored stream data from `in`. Fails the transaction with ERR_CORRUPT if
+// decoding failed or left bytes unread.
 void stream_check_decoded(struct stream *stream, const struct cursor *in);
 
 #endif

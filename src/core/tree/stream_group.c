@@ -111,7 +111,8 @@ static bool has_gap_from(const struct stream *stream, struct stream_id id)
            stream_id_compare(stream->max_deleted_id, id) >= 0;
 }
 
-// Returns how many entries have been added up to `id`, if the stream's counters determine it.
+// Returns how many entries were added to the stream up to and including `id`, or
+// STREAM_COUNT_UNKNOWN if the stream's counters do not determine that number.
 static int64_t count_added_through(struct stream *stream, struct stream_id id)
 {
     uint64_t length = stream_length(stream);
@@ -130,7 +131,8 @@ static bool is_before_first(const struct stream_group *group)
     return stream_id_compare(group->last_id, stream_first_id(group->stream)) < 0;
 }
 
-// Returns whether the entries after the group's last id continue its count without a gap.
+// Returns whether the group's `entries_read` counter can be relied on: it is known, and XDEL has
+// removed no entry from the group's last ID on.
 static bool is_counter_usable(const struct stream_group *group)
 {
     return group->entries_read != STREAM_COUNT_UNKNOWN &&
@@ -156,7 +158,8 @@ int64_t stream_group_lag(const struct stream_group *group)
                                             : count_added_through(stream, group->last_id);
     if (read == STREAM_COUNT_UNKNOWN)
         return STREAM_COUNT_UNKNOWN;
-    // ENTRIESREAD can set the counter above the number of entries.
+    // The ENTRIESREAD option of XGROUP can set the read count above the number of entries ever
+    // added.
     if ((uint64_t)read >= stream->entries_added)
         return 0;
     return (int64_t)(stream->entries_added - (uint64_t)read);
@@ -164,7 +167,7 @@ int64_t stream_group_lag(const struct stream_group *group)
 
 // --- consumers
 
-// The caller releases `key`.
+// Builds a consumer's tree key: the group's number, then the name. The caller releases `key`.
 static struct slice consumer_key(const struct stream_group *group, struct slice name,
                                  struct buf *key)
 {
@@ -275,7 +278,8 @@ struct stream_span stream_pending(const struct stream_group *group,
 {
     struct stream_key from;
     struct stream_key end;
-    // The bound after the greatest id is the least id of the next group or consumer.
+    // Turn `last` into an exclusive bound. If it is the greatest possible ID, the bound is the
+    // lowest ID of the next group or consumer.
     uint64_t carry = !stream_id_increment(&last);
     if (carry != 0)
         last = STREAM_ID_MIN;

@@ -8,7 +8,7 @@
 
 #include "core/tree/stream.h"
 
-// The value of a counter that deleted entries have made impossible to compute.
+// Marks a group's read count or lag as unknown, which happens when entries have been deleted.
 #define STREAM_COUNT_UNKNOWN (-1)
 
 struct stream_group {
@@ -16,19 +16,19 @@ struct stream_group {
     struct slice name;
     uint64_t number;
     struct stream_id last_id; // the last id that was delivered
-    int64_t entries_read;     // how many entries were added up to `last_id`; may be unknown
+    int64_t entries_read; // entries added to the stream up to `last_id`, or STREAM_COUNT_UNKNOWN
 };
 
 struct stream_consumer {
     struct slice name;
     uint64_t number;
-    uint64_t seen_ms;   // the time of its last attempt to read or claim
-    uint64_t active_ms; // the time of its last successful attempt, or 0
+    uint64_t seen_ms;   // when the consumer last tried to read or claim entries
+    uint64_t active_ms; // when the consumer last read or claimed an entry; 0 if never
 };
 
 struct stream_delivery {
     struct stream_id id;
-    uint64_t consumer; // its number
+    uint64_t consumer; // the number of the consumer that received the entry
     struct slice consumer_name;
     uint64_t time_ms;
     uint64_t count;
@@ -37,7 +37,7 @@ struct stream_delivery {
 // Consecutive entries of one of a stream's trees.
 struct stream_span {
     struct tree *tree;
-    uint64_t first; // a rank
+    uint64_t first; // index of the first entry in the tree's order, from 0
     uint64_t count;
 };
 
@@ -50,13 +50,15 @@ bool stream_span_next(struct stream_span *span, struct tree_cursor *at);
 
 bool stream_group_find(struct stream *stream, struct slice name, struct stream_group *out);
 struct stream_group stream_group_at(struct stream *stream, const struct tree_cursor *at);
-// Returns a group with a new number. The caller completes it and saves it.
+// Returns a new consumer group with an unused number. The caller must set its remaining fields and
+// call stream_group_save.
 struct stream_group stream_group_new(struct stream *stream, struct slice name);
 void stream_group_save(const struct stream_group *group);
-// Also removes the group's consumers and pending entries, in logarithmic time.
+// Removes a consumer group with its consumers and pending entries, in logarithmic time.
 void stream_group_remove(const struct stream_group *group);
 
-// Moves `last_id` to the next entry that is delivered, and maintains `entries_read`.
+// Records that the entry `id` is being delivered to the group: updates `last_id` and
+// `entries_read`.
 void stream_group_advance(struct stream_group *group, struct stream_id id);
 // Returns the number of entries that remain to be delivered, or STREAM_COUNT_UNKNOWN.
 int64_t stream_group_lag(const struct stream_group *group);
@@ -68,10 +70,10 @@ bool stream_consumer_find(const struct stream_group *group, struct slice name,
                           struct stream_consumer *out);
 struct stream_consumer stream_consumer_at(const struct stream_group *group,
                                           const struct tree_cursor *at);
-// Returns a consumer with a new number. The caller saves it.
+// Returns a new consumer with an unused number. The caller must call stream_consumer_save.
 struct stream_consumer stream_consumer_new(const struct stream_group *group, struct slice name);
 void stream_consumer_save(const struct stream_group *group, const struct stream_consumer *consumer);
-// Also removes the consumer's pending entries, and returns their number.
+// Removes a consumer and its pending entries. Returns how many entries were pending.
 uint64_t stream_consumer_remove(const struct stream_group *group,
                                 const struct stream_consumer *consumer);
 
@@ -84,10 +86,12 @@ struct stream_span stream_pending(const struct stream_group *group,
                                   struct stream_id last);
 bool stream_delivery_find(const struct stream_group *group, struct stream_id id,
                           struct stream_delivery *out);
-// Accepts a cursor from either kind of span that stream_pending returns.
+// Returns the pending entry at a cursor into a result of stream_pending, whether that result is for
+// one consumer or for the whole group.
 struct stream_delivery stream_delivery_at(const struct stream_group *group,
                                           const struct tree_cursor *at);
-// Makes an entry pending for a consumer, and takes it from any other consumer.
+// Records that an entry was delivered to `consumer` and awaits acknowledgment. If the entry was
+// pending for another consumer, it is transferred.
 void stream_deliver(const struct stream_group *group, const struct stream_consumer *consumer,
                     struct stream_id id, uint64_t time_ms, uint64_t count);
 // Returns whether the entry was pending.

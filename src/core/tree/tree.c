@@ -1,4 +1,4 @@
-// The functions of tree.h that write.
+// Implements the B+tree functions of tree.h that modify a tree.
 #include "core/tree/tree.h"
 
 #include "base/check.h"
@@ -7,7 +7,8 @@
 #include "core/tree/search.h"
 #include "model/chunk.h"
 
-// Drafts the cursor's leaf with `entry` in place of the next `replaced` entries.
+// Builds a copy of the cursor's leaf page in `out`, with `entry` inserted at the cursor. The next
+// `replaced` entries are left out.
 static void draft_leaf(struct tree_cursor *cursor, const struct entry *entry, unsigned replaced,
                        struct page_draft *out)
 {
@@ -25,7 +26,8 @@ static bool fits_small(const struct tree *tree, const struct page *page)
            page->count <= (entries_max != 0 ? 2 * entries_max : TREE_SMALL_ENTRIES_MAX);
 }
 
-// Rebuilds a small tree in hash order from `page`. The entries keep their blobs.
+// Converts a small tree, which is one page in insertion order, into a B+tree in hash order. `page`
+// holds the entries. Their overflow records (blobs) are reused.
 static void grow_large(struct tree *tree, const struct page *page)
 {
     struct tree_cursor cursor;
@@ -130,8 +132,10 @@ bool tree_remove(struct tree *tree, struct slice key)
     return exists;
 }
 
-// Removes the largest run of one page's entries that starts at the cursor and covers at most
-// `count` leaf entries. Appends the detached children to `subtrees` and returns the number removed.
+// One step of tree_remove_range. Removes consecutive entries of a single page, starting at the
+// cursor and covering at most `count` leaf entries. It picks the highest page possible, so that
+// whole subtrees are cut out, and appends those to `subtrees`. Returns the number of leaf entries
+// removed.
 static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct buf *subtrees)
 {
     struct pager *pager = cursor->tree->pager;
@@ -155,8 +159,8 @@ static uint64_t remove_run(struct tree_cursor *cursor, uint64_t count, struct bu
     return removed;
 }
 
-// The runs climb from the first entry of the range to its top page and descend to its last entry,
-// so there are about two of them for each level.
+// Removes the range one page at a time, going up from its first entry and then down to its last.
+// Whole subtrees in between are cut out at once, so it takes about two steps per tree level.
 void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count)
 {
     struct tree_cursor cursor;

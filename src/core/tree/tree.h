@@ -1,8 +1,10 @@
-// A B+tree of (key, value) entries whose nodes are records of a transaction.
+// A B+tree of (key, value) entries. Its pages are records that are read and written through a
+// transaction.
 //
-// The root is stored in the collection's head, so a small collection is a single record. Pages
-// refer to their children by number and have no sibling links. Each inner entry has a weight, which
-// makes access by rank and uniform sampling logarithmic. Ranks start at 0.
+// The root is stored in the value of the collection's key (the head), so a small collection is a
+// single record. Pages refer to their children by number and have no sibling links. Each inner
+// entry has a weight, the number of entries below it, which makes access by rank and uniform
+// sampling logarithmic. Ranks start at 0.
 //
 // Errors are those of the transaction. After an error, every tree appears empty and ignores writes.
 // A malformed page fails the transaction with ERR_CORRUPT.
@@ -21,18 +23,19 @@
 #include "core/tree/page.h"
 #include "core/tree/pager.h"
 
-// A TREE_HASHED tree keeps its insertion order until it exceeds this count or PAGE_BYTES_MAX.
+// A TREE_HASHED tree keeps its entries in insertion order until it exceeds this many entries or
+// PAGE_BYTES_MAX bytes. It is then rebuilt in hash order.
 #define TREE_SMALL_ENTRIES_MAX 128
 // In a TREE_HASHED tree, each stored key starts with a hash of this length.
 #define TREE_HASH_BYTES 4
 
 enum tree_order {
-    TREE_LIST,   // entries have no keys and stay where they are inserted
+    TREE_LIST,   // entries have no keys, and are addressed by position
     TREE_SORTED, // keys are unique and in byte order
-    TREE_HASHED  // keys are unique and in the order of a keyed hash; there are no ranks
+    TREE_HASHED  // unique keys, ordered by a seeded hash; no access by rank
 };
 
-// collection_open sets up the trees of a collection.
+// One B+tree of a collection. collection_open initializes it.
 struct tree {
     struct pager *pager; // borrowed
     enum tree_order order;
@@ -43,14 +46,15 @@ struct tree {
 };
 
 // A position in a tree. It owns no memory. Any change to the tree invalidates all of its cursors
-// and all slices that they have returned, but such a slice may be an argument of that change.
+// and all slices that they have returned. Such a slice may still be passed as an argument to the
+// call that makes the change.
 struct tree_cursor {
     struct tree *tree;
     bool is_valid;   // the cursor is at an entry
     unsigned height; // the length of `path`, which leads from the root to a leaf
     struct tree_step {
         struct page page;
-        uint64_t number; // 0 for the root
+        uint64_t number; // the page's number; 0 for the root
         unsigned index;
     } path[PAGE_LEVELS_MAX];
 };
@@ -70,7 +74,8 @@ static inline uint64_t tree_count(const struct tree *tree)
 
 bool tree_first(struct tree *tree, struct tree_cursor *out);
 bool tree_last(struct tree *tree, struct tree_cursor *out);
-// A cursor that has moved past either end stays invalid.
+// Move the cursor to the next or the previous entry. Once it has moved past either end of the tree,
+// the cursor stays invalid.
 bool tree_next(struct tree_cursor *cursor);
 bool tree_previous(struct tree_cursor *cursor);
 // Chooses an entry uniformly at random.
@@ -79,7 +84,8 @@ bool tree_random(struct tree *tree, struct tree_cursor *out);
 struct tree_bookmark tree_bookmark(const struct tree_cursor *cursor);
 bool tree_resume(struct tree *tree, const struct tree_bookmark *bookmark, struct tree_cursor *out);
 
-// These return a part of the cursor's entry. The lengths are known without reading a blob.
+// Return the key or the value of the cursor's entry, or their lengths. The length functions are
+// cheaper, because they never read an overflow record (blob).
 struct slice tree_key(const struct tree_cursor *cursor);
 struct slice tree_value(const struct tree_cursor *cursor);
 size_t tree_key_length(const struct tree_cursor *cursor);
@@ -88,7 +94,8 @@ size_t tree_value_length(const struct tree_cursor *cursor);
 // TREE_SORTED and TREE_HASHED: finds the entry with exactly this key.
 bool tree_find(struct tree *tree, struct slice key, struct tree_cursor *out);
 
-// TREE_LIST and TREE_SORTED: finds the entry with this rank, and returns the rank of an entry.
+// For TREE_LIST and TREE_SORTED. tree_at moves the cursor to the entry with this rank (index from
+// 0), and tree_rank returns the rank of the cursor's entry.
 bool tree_at(struct tree *tree, uint64_t rank, struct tree_cursor *out);
 uint64_t tree_rank(const struct tree_cursor *cursor);
 
@@ -97,10 +104,10 @@ bool tree_seek(struct tree *tree, struct slice key, struct tree_cursor *out);
 // TREE_SORTED: returns the number of entries whose keys are less than `key`.
 uint64_t tree_count_below(struct tree *tree, struct slice key);
 
-// TREE_HASHED: one step of HSCAN, SSCAN or ZSCAN. Visits about `count` entries from `position` on,
-// and returns the next position. The first and the last position are 0. A full scan visits every
-// entry that exists throughout it. A small tree is visited in one step. `visit` must not change the
-// tree.
+// For TREE_HASHED: one step of HSCAN, SSCAN or ZSCAN. Visits about `count` entries from `position`
+// on, and returns the next position. A scan starts at position 0 and is complete when 0 is
+// returned. It visits every entry that exists during the whole scan. A small tree is visited in one
+// step. `visit` must not change the tree.
 typedef void tree_visit(void *context, const struct tree_cursor *cursor);
 uint64_t tree_scan(struct tree *tree, uint64_t position, uint64_t count, tree_visit *visit,
                    void *context);
@@ -120,7 +127,7 @@ void tree_insert(struct tree *tree, uint64_t rank, struct slice value);
 // time. A background task deletes the subtrees that it detaches.
 void tree_remove_range(struct tree *tree, uint64_t first, uint64_t count);
 
-// These change the cursor's entry and invalidate the cursor.
+// Replace the value of the cursor's entry, or remove the entry. Both invalidate the cursor.
 void tree_replace_at(struct tree_cursor *cursor, struct slice value);
 void tree_remove_at(struct tree_cursor *cursor);
 

@@ -12,9 +12,9 @@ enum { PAGE_NAME_BYTES = STORE_KEY_PREFIX_BYTES + EXTENT_ID_BYTES + 8 };
 struct check {
     struct txn *txn;
     const char *violation;
-    struct buf owners;  // the length-prefixed store keys of heads, garbage and staging records
+    struct buf owners;  // length-prefixed store keys of all records that own pages
     struct buf stored;  // the store keys of all pages, in order
-    struct buf reached; // the store keys of the pages that the owners refer to
+    struct buf reached; // the store keys of the pages that are reachable from `owners`
 };
 
 static void require(struct check *check, bool holds, const char *violation)
@@ -70,7 +70,8 @@ static void check_weights(struct check *check, struct tree *tree, const struct p
     }
 }
 
-// Marks everything below the numbers in `stack` as reached. `tree` is NULL for garbage.
+// Walks the subtrees whose page numbers are in `stack`, and adds their pages to `check->reached`.
+// `tree` is NULL for subtrees that are waiting to be deleted.
 static void reach(struct check *check, struct pager *pager, struct tree *tree, struct buf *stack)
 {
     struct store_key name;
@@ -144,7 +145,8 @@ static void check_index(struct check *check, struct collection *set)
                 "the trees of a sorted set disagree");
 }
 
-// Checks invariant 3 of extent.h for the head or garbage record `owner`.
+// Checks that a background task exists to move the pages of the record `owner`, if any of them are
+// in a different slot than that record (extent.h, invariant 3).
 static void check_relocation(struct check *check, const struct extent *extent, struct slice owner)
 {
     struct store_key name;

@@ -6,9 +6,9 @@
 
 #include "core/txn/txn.h"
 
-// Checks the structure of each collection, and that each page is reachable from exactly one head or
-// garbage record. Returns NULL, or a description of the first violation. It writes nothing, and
-// requires the reach TXN_ALL_SLOTS.
+// Checks the structure of each collection, and that each page belongs to exactly one collection or
+// one pending deletion. Returns NULL, or a description of the first violation. It writes nothing.
+// The transaction must have access to all slots (TXN_ALL_SLOTS).
 const char *verify_collections(struct txn *txn);
 
 #endif

@@ -1,4 +1,4 @@
-// The functions of collection.h that treat a collection as a whole.
+// Implements the functions of collection.h that rename, copy or measure a whole collection.
 #include "core/tree/collection.h"
 #include "core/tree/garbage.h"
 
@@ -45,7 +45,8 @@ void collection_copy(struct txn *txn, const struct key *from, struct key *to)
     buf_release(&head);
 }
 
-// The names are those that Redis uses for its compact and its general representation of each type.
+// Returns the name that Redis would report: "listpack" for a small collection, and otherwise the
+// name of Redis's general encoding for the type.
 const char *collection_encoding(struct txn *txn, const struct key *key)
 {
     static const char *const general[VALUE_TYPE_COUNT] = {[VALUE_LIST] = "quicklist",
@@ -61,7 +62,7 @@ const char *collection_encoding(struct txn *txn, const struct key *key)
     return is_compact && key->type != VALUE_STREAM ? "listpack" : general[key->type];
 }
 
-// Returns the bytes that an entry occupies outside the head.
+// Returns the bytes that the cursor's entry occupies outside the record of the collection's key.
 static uint64_t entry_size(const struct tree_cursor *cursor)
 {
     uint64_t key = tree_key_length(cursor);
@@ -71,7 +72,7 @@ static uint64_t entry_size(const struct tree_cursor *cursor)
     return (key > CELL_KEY_BYTES_MAX ? key : 0) + (value > CELL_VALUE_BYTES_MAX ? value : 0);
 }
 
-// Extrapolates from the first entries, as Redis does.
+// Estimates a tree's size in bytes by extrapolating from its first entries, as Redis does.
 static uint64_t tree_size(struct tree *tree)
 {
     struct tree_cursor cursor;

@@ -5,14 +5,16 @@
 enum {
     NUMBER_BYTES = 8,
     GARBAGE_BYTES_MAX = 128,
-    // An extent whose numbers are all below this one is deleted without a background task.
+    // A collection whose page numbers are all below this limit is small enough to be deleted at
+    // once, without a background task.
     DISCARD_AT_ONCE_END = 18
 };
 
 void extent_create(struct txn *txn, uint16_t slot, struct extent *out)
 {
     *out = (struct extent){.end = EXTENT_NUMBER_FIRST, .slot = slot};
-    // The version makes collisions less likely and stores new collections next to each other.
+    // The ID is the transaction's version followed by a random number. The version makes collisions
+    // less likely, and places new collections next to each other in the store.
     put_be(out->id, NUMBER_BYTES, txn->setting.stamp.counter);
     put_be(out->id + NUMBER_BYTES, NUMBER_BYTES, rng_u64(txn->setting.rng));
 }

@@ -51,7 +51,8 @@ void flush_keyspace(struct txn *txn)
     struct buf written;
     if (txn->setting.reach != TXN_ALL_SLOTS)
         txn_fail(txn, txn->setting.reach == TXN_GATHERING ? ERR_BUSY : ERR_ILLEGAL);
-    // The transaction's earlier writes have the flush's own version, which does not hide them.
+    // Delete the keys that this transaction has already written. A flush hides only lower versions,
+    // and those keys have the same version as the flush.
     buf_init(&written, TXN_WRITTEN_BYTES_MAX);
     txn_list_writes(txn, &written);
     discard_keys(txn, buf_slice(&written));
@@ -99,7 +100,8 @@ void flush_collect(struct txn *txn)
         txn_fail(txn, ERR_CORRUPT);
         return;
     }
-    // The keys of all slots are still on this primary, even if the keyspace is about to be spread.
+    // The keyspace may be switching to one primary per slot. The switch waits for this task, so all
+    // keys are still on this primary and the task may use all slots.
     if (txn->setting.reach == TXN_PARTING)
         txn->setting.reach = TXN_ALL_SLOTS;
     buf_init(&collection.names, VALUE_BYTES_MAX);

@@ -11,13 +11,14 @@
 // Builds the store key of a keyspace's flush record.
 void flush_name(struct store_key *out, uint32_t keyspace);
 bool flush_is_name(struct slice name);
-// Returns the version that a flush record holds, or zero if the record is dead.
+// Returns the version of the FLUSHDB that the record describes, or zero if the record is deleted.
 struct stamp flush_decode(const struct record *record);
 
-// Makes all keys absent. Fails the transaction unless it may use all slots.
+// Executes FLUSHDB: hides all existing keys at once. Fails the transaction unless all slots of the
+// keyspace are on one primary.
 void flush_keyspace(struct txn *txn);
 
-// Performs one step of the background task.
+// Performs one step of the background task that deletes the keys hidden by FLUSHDB.
 void flush_collect(struct txn *txn);
 
 #endif

@@ -2,7 +2,8 @@
 
 #include "base/hash.h"
 
-enum { SAVED_BYTES = 8 + DONE_OPERATION_BYTES }; // a hash of the key, and the result
+// Size of a saved entry: a hash of the user's key, then the write's result.
+enum { SAVED_BYTES = 8 + DONE_OPERATION_BYTES };
 
 static void saved_name(struct store_key *out, struct slice key_name, struct operation_id operation)
 {

@@ -11,14 +11,15 @@
 
 #define IDEMPOTENCY_PLACES 64
 
-// Returns the list of results for the record that replaces the record `name`. The list is built in
-// `out`.
+// Returns the results of idempotent writes that the next version of the record `name` must carry:
+// those that the record lists, plus that of its own write. The list is built in `out`.
 struct slice idempotency_list(struct txn *txn, struct slice name, struct done_operations *out);
 
-// Saves one result for a key that is being deleted. `name` is the key's store key.
+// Saves the result of one idempotent write to a key that is being deleted, so that a retry is still
+// recognized. `name` is the key's store key.
 void idempotency_save(struct txn *txn, struct slice name, struct slice key,
                       const struct done_operation *done);
-// Saves all results that the record `name` holds.
+// Saves the results of all idempotent writes that the record `name` lists, before it is deleted.
 void idempotency_save_record(struct txn *txn, struct slice name, struct slice key);
 
 // Looks for the result of an earlier put or delete of the key with this idempotency key.

@@ -19,7 +19,8 @@ static void set_absent(struct key *key)
     key->value = slice_of(NULL, 0);
 }
 
-// Frees the pages of the collection in the record `name`, unless its successor keeps them.
+// Frees the pages of the collection in the record `name`, unless `successor`, the record that
+// replaces it, refers to the same pages.
 static void free_pages(struct txn *txn, struct slice name, const struct record *successor)
 {
     struct record old;
@@ -35,7 +36,8 @@ static void free_pages(struct txn *txn, struct slice name, const struct record *
     extent_follow_head(txn, &extent, name, slice_of(NULL, 0));
 }
 
-// Deletes the record `old`, but not the pages of a collection. `text` must not point into it.
+// Deletes the record `old`, but keeps its pages if it is a collection. `text` is the user's key,
+// and must not point into the record.
 static void detach_record(struct txn *txn, struct slice name, struct slice text,
                           const struct record *old)
 {
@@ -187,7 +189,7 @@ void key_discard(struct txn *txn, struct slice name, uint8_t event)
     struct record record;
     struct slice text = store_key_name(name);
     struct slice value;
-    struct buf kept; // a long key points into the record that is removed
+    struct buf kept; // a copy of the key, because a long key points into the record being removed
     if (store_key_is_long(name) && txn_get(txn, name, &record) &&
         !store_key_unpack(name, &record, &text, &value))
         txn_fail(txn, ERR_CORRUPT);
@@ -211,8 +213,8 @@ void key_collect(struct txn *txn, struct slice name)
         key_discard(txn, name, KEY_EVENT_EXPIRED);
 }
 
-// Returns the version counter of the last change that the key's record shows. The record is one
-// that a flush hides, or one that this transaction has just deleted.
+// Returns the version counter of an absent key's remaining record, or 0 if it has none. Such a
+// record is either hidden by FLUSHDB or has just been deleted by this transaction.
 static uint64_t last_change(struct txn *txn, const struct key *key)
 {
     struct record record;

@@ -12,7 +12,7 @@
 enum key_event {
     KEY_EVENT_NONE,
     KEY_EVENT_EXPIRED,
-    KEY_EVENT_FLUSHED, // the removal of a key that a flush had already hidden; never reported
+    KEY_EVENT_FLUSHED, // the removal of a key that FLUSHDB had already hidden; never reported
     KEY_EVENT_SILENT,  // a write for which Redis has no event; it would otherwise count as "set"
     KEY_EVENT_FIRST_FREE
 };
@@ -42,8 +42,8 @@ void key_put_once(struct txn *txn, struct key *key, struct slice value, uint64_t
                   struct operation_id operation);
 // Deletes an opened key and returns whether it existed.
 bool key_remove(struct txn *txn, struct key *key);
-// key_put and key_remove free the pages of the collection that they replace (extent.h). This
-// variant of key_remove leaves the pages to the caller.
+// Deletes an opened key like key_remove, but does not free the pages of a collection (extent.h).
+// The caller takes over those pages. key_put and key_remove free them.
 bool key_detach(struct txn *txn, struct key *key);
 
 // Attaches a keyspace event to a key that this transaction has written.
@@ -63,7 +63,8 @@ static inline bool key_is_visible(const struct record *record, struct stamp flus
            (record->expiry_ms == 0 || record->expiry_ms > now_ms);
 }
 
-// Returns the watermark that WATCH keeps for an absent key (rule 47).
+// Returns the value that WATCH saves for an absent key: a version that any later write or delete of
+// the key will exceed. key_stayed_absent checks it at EXEC (rule 47).
 struct stamp key_watermark(struct txn *txn, const struct key *key);
 // Returns true only if the absent key has not existed since key_watermark returned `watermark`.
 bool key_stayed_absent(struct txn *txn, const struct key *key, struct stamp watermark);

@@ -28,7 +28,7 @@ void merged_scan_init(struct merged_scan *scan, struct slice first, struct slice
 // must stay valid until merged_scan_finish.
 void merged_scan_add(struct merged_scan *scan, struct slice name, const struct record *record);
 
-// The txn_visit function for the underlying scan. Its context is the struct merged_scan.
+// The callback to pass to the scan of the older records. `context` is the struct merged_scan.
 bool merged_scan_visit(void *context, struct slice name, const struct record *record);
 
 // Visits the newer records that follow the last older one, and frees the scan's memory.

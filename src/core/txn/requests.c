@@ -72,7 +72,8 @@ static bool expiry_limits_hold(const struct txn *txn, const struct request *requ
            ((limits & EXPIRY_LIMIT_EARLIER) == 0 || next < current);
 }
 
-// Returns true, with the original reply, if a write with the same idempotency key was applied.
+// Returns whether a write with the same idempotency key has already been applied. If so, sets
+// `reply` to the original reply, or to ERR_EXISTS if that write had a different value.
 static bool is_repeated(struct txn *txn, const struct request *request, const struct key *key,
                         struct reply *reply)
 {
@@ -215,7 +216,8 @@ static enum err check_guards(struct txn *txn, const struct request *request)
     return parts.failed || request->value.length == 0 ? ERR_INVALID : holds ? ERR_OK : ERR_MISMATCH;
 }
 
-// An error in one part normally becomes that part's reply. A returned error aborts the transaction.
+// Runs the reads and writes (the "parts") of a transaction in order. An error in one part normally
+// becomes that part's reply. An error that this function returns aborts the whole transaction.
 static enum err run_group(struct step *step, const struct request *request)
 {
     struct txn *txn = step->txn;
@@ -240,9 +242,10 @@ static enum err run_group(struct step *step, const struct request *request)
     return error;
 }
 
-// --- writes whose first attempt was made before the cluster reached LEVEL_SHARDS
+// --- retries of writes that were first sent before the upgrade to cluster version LEVEL_SHARDS
 
-// Such an attempt left no receipt. Returns whether the key shows that the attempt did not write it.
+// Returns whether the key has not been written since `epoch` began. This proves that a write first
+// sent in that epoch was not applied. The legacy protocol saved no replies that could show this.
 static bool is_untouched(struct txn *txn, struct slice text, uint64_t epoch)
 {
     struct key key;
@@ -262,7 +265,9 @@ static bool is_group_untouched(struct txn *txn, const struct request *request)
     return true;
 }
 
-// Returns true, with the reply, unless it is certain that the earlier attempt was not applied.
+// Handles the retry of a write that was first sent under the legacy protocol. Returns false if the
+// write can safely run. Otherwise sets `reply` to the original result, or to ERR_UNKNOWN if it is
+// unclear whether the first attempt was applied.
 static bool may_be_applied(struct step *step, const struct request *request, struct reply *reply)
 {
     struct txn *txn = step->txn;

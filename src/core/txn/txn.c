@@ -13,10 +13,10 @@ enum {
     WAITS_BYTES_MAX = 1 << 20
 };
 
-// A record that the transaction has read or written. An absent record is kept as a dead one.
+// A record that the transaction has read or written. An absent record is cached as a tombstone.
 struct entry {
     struct table_node node;
-    struct list link; // in txn->read or txn->written
+    struct list link; // links the entry into the list txn->read or txn->written
     struct txn_write write;
     bool is_written;
     bool lacks_value;
@@ -178,7 +178,8 @@ static struct entry *load(struct txn *txn, struct slice name, uint64_t hash, boo
     return entry;
 }
 
-// Returns NULL if the transaction has failed.
+// Returns the transaction's cached entry for a store key, and loads it if necessary. Returns NULL
+// if the transaction has failed.
 static struct entry *look_up(struct txn *txn, struct slice name, bool wants_value)
 {
     if (txn->error != ERR_OK)
@@ -232,7 +233,8 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
         return;
     struct entry *entry = entry_new(&write, true);
     entry->is_written = true;
-    // A record keeps the position of its first write, so events appear in the order of commands.
+    // A record that is written again keeps its position in the list of writes, so that keyspace
+    // events are reported in the order of the commands.
     list_append(old->is_written ? &old->link : &txn->written, &entry->link);
     uint64_t hash = old->node.hash;
     entry_free(txn, old);

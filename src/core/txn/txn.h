@@ -32,7 +32,7 @@
 // The arguments are valid only during the call, and the function must not use the transaction.
 typedef bool txn_visit(void *context, struct slice name, const struct record *record);
 
-// The record that a write replaces.
+// Describes the previous record of a key, which a write replaces.
 struct txn_former {
     bool exists;
     struct stamp stamp;
@@ -44,8 +44,9 @@ struct txn_write {
     struct slice name; // the store key
     struct record record;
     struct txn_former former;
-    uint64_t events;       // up to eight keyspace events (keys.h), the newest in the lowest byte
-    struct slice long_key; // the user's key, if this write deletes a long key
+    uint64_t events; // up to eight keyspace events (keys.h), the newest in the lowest byte
+    // The user's key, if this write deletes a key that is too long to fit in `name`.
+    struct slice long_key;
 };
 
 struct txn_source_ops {
@@ -59,22 +60,28 @@ struct txn_source_ops {
     void (*write)(void *source, const struct txn_write *write);
     // Announces that up to TXN_EXPECTED_MAX user keys are probably read next. May be NULL.
     void (*expect)(void *source, const struct slice *keys, size_t count);
-    // Returns the version of the keyspace's last flush, or zero (flush.h).
+    // Returns the version of the keyspace's last FLUSHDB, or zero (flush.h).
     struct stamp (*flushed)(void *source);
-    // Returns a watermark that every later delete of the key exceeds (rule 47).
+    // Returns a version counter that every later delete of the key will exceed. WATCH saves it for
+    // an absent key (rule 47).
     uint64_t (*watermark)(void *source, struct slice key);
-    // Returns true only if the key has not been deleted since `watermark` was taken.
+    // Returns true only if the key has not been deleted since the `watermark` function returned
+    // this value.
     bool (*is_quiet)(void *source, struct slice key, uint64_t watermark);
 };
 
 enum txn_reach {
-    TXN_ONE_SLOT,  // all records must be in `slot`
-    TXN_GATHERING, // the same, but the slots are moving to one primary; the request should wait
-    TXN_PARTING,   // user keys must be in `slot`; pages and system records may be anywhere
+    TXN_ONE_SLOT, // the transaction may use only records in its own slot
+    // Like TXN_ONE_SLOT, but all slots are moving to one primary. A request that needs several
+    // slots should wait until then.
+    TXN_GATHERING,
+    // The slots are about to get separate primaries. User keys must be in the transaction's own
+    // slot, but collection pages and system records may be in any slot.
+    TXN_PARTING,
     TXN_ALL_SLOTS
 };
 
-// The conditions under which a request runs. The source sets them.
+// The conditions under which a request runs. The replication layer (the source) sets them.
 struct txn_setting {
     const struct txn_source_ops *ops;
     void *source;
@@ -86,7 +93,7 @@ struct txn_setting {
     bool may_write;
     bool may_wait;      // a blocking command may call key_wait
     bool is_full;       // a replica is low on space, so only commands that free space may write
-    uint64_t now_ms;    // UTC; the same for the whole request
+    uint64_t now_ms;    // the UTC time; it does not advance during a request
     struct stamp stamp; // the version of the next transaction that writes
 };
 
@@ -103,7 +110,7 @@ struct txn {
     // ERR_FORBIDDEN: it used a key outside `scope`.
     enum err error;
     struct slice scope;     // every user key must start with this prefix; the executor sets it
-    struct lookups lookups; // of all user keys since txn_init
+    struct lookups lookups; // hits and misses of all key lookups since txn_init
     size_t reads;
     size_t read_bytes;
     size_t written_bytes;
@@ -115,13 +122,13 @@ struct txn {
     struct table entries; // the records that the transaction has read or written
     struct list read;
     struct list written;
-    struct stamp flushed; // the transaction's own flush, or zero
+    struct stamp flushed; // version of a FLUSHDB in this transaction, or zero
     // If not 0, a page of a collection holds at most this many entries. Tests use 3 or 4.
     unsigned page_entries_max;
 };
 
-// Runs requests and background tasks on a transaction view. Replication calls it and knows nothing
-// else about commands.
+// Callbacks that run requests and background tasks in a transaction. The replication layer executes
+// commands only through these callbacks, and knows nothing else about commands.
 struct executor {
     // Executes a request as one or more transactions, and ends each with txn_commit or txn_abort.
     // The slices in `reply` must stay valid until the next txn_begin. ERR_RETRY and ERR_BUSY may be
@@ -158,7 +165,8 @@ bool txn_stat(struct txn *txn, struct slice name, struct record *out);
 // Writes a copy of `record` with the transaction's version. `record` may point into the version
 // that it replaces.
 void txn_put(struct txn *txn, struct slice name, const struct record *record);
-// Deletes a record, if it exists. `long_key` is the user's key if `name` belongs to a long key.
+// Deletes a record, if it exists. If the user's key is too long to be part of the store key `name`,
+// the caller passes it in `long_key`.
 void txn_remove(struct txn *txn, struct slice name, struct slice long_key);
 
 // Attaches a keyspace event to a record that this transaction has written.
@@ -169,7 +177,7 @@ void txn_add_event(struct txn *txn, struct slice name, uint8_t event);
 void txn_scan(struct txn *txn, struct slice first, struct slice end, txn_visit *visit,
               void *context);
 
-// Returns the version below which keys count as absent in this transaction, or zero (flush.h).
+// Returns the version of the last FLUSHDB, or zero. Keys with a lower version count as absent.
 struct stamp txn_flushed(struct txn *txn);
 
 // Appends the length-prefixed store key of each record that the transaction has written.

@@ -87,8 +87,9 @@ static int seek_neighbour(MDB_cursor *cursor, MDB_val *name, MDB_val *value)
     return result == MDB_NOTFOUND ? mdb_cursor_get(cursor, name, value, MDB_LAST) : result;
 }
 
-// Insertions into one page free nothing more, but they fill new pages. Counting those keeps the
-// transaction short.
+// Counts the LMDB pages that new keys fill towards the transaction's page limit. Repeated
+// insertions into one page free no further pages, so they would otherwise never end the
+// transaction.
 static void count_insertion(struct store_change *change, const struct store_op *op)
 {
     bool chunked = store_chunks_count(op->value.length) > 0;
@@ -146,7 +147,7 @@ static int put_pair(struct store_change *change, const struct store_op *op)
     return MDB_SUCCESS;
 }
 
-// --- an operation
+// --- applying one put or remove
 
 // Deletes the old value's chunks that the new value will not overwrite, last first. Then writes or
 // removes the entry under the key itself. Stops early if the LMDB transaction has reached its page

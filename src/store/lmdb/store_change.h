@@ -25,7 +25,7 @@ struct store_change {
     MDB_txn *txn;
     MDB_cursor *cursors[STORE_ENV_TABLES]; // closed when the transaction ends
     size_t pages;           // upper estimate of the pages freed, excluding branch pages
-    size_t inserted_bytes;  // of new entries that `pages` does not include yet
+    size_t inserted_bytes;  // bytes of new entries that are not counted in `pages` yet
     const uint8_t *written; // the last value written; its page is already dirty
     size_t pages_max;
     // The caller sets this if every key that it puts is greater than all keys of its table. LMDB

@@ -15,11 +15,14 @@
 #include <unistd.h>
 
 enum {
-    // A step is small, because a concurrent WAL fsync waits for the step's pages to reach the disk.
+    // Bytes copied per step. Steps are small, because a concurrent WAL fsync has to wait until a
+    // step's pages have reached the disk.
     STEP_BYTES = 1 << 20,
-    // Keeps the list of pages that one transaction frees within a page (see store_flush.h).
+    // The maximum number of changes per LMDB transaction when new writes are applied to the copy.
+    // This keeps the transaction's list of freed pages within one page (see store_flush.h).
     MIRRORED_OPS_MAX = 100,
-    // The copy stops before the free disk space falls below this multiple of the store's reserve.
+    // Compaction fails if it would leave less free disk space than this multiple of the store's
+    // disk reserve.
     RESERVES_KEPT = 2
 };
 
@@ -27,10 +30,10 @@ struct store_copy {
     const struct store_directory *home;
     struct store_directory directory;
     struct store_reader source;
-    struct store_reader *target; // owns its environment; NULL once it is installed
+    struct store_reader *target; // the new store; NULL once it has replaced the old one
     struct store_budget budget;
-    struct store_batch pending; // operations that have not been applied to the target yet
-    // The position: the first entry that has not been copied.
+    struct store_batch pending; // operations that have not been applied to the new store yet
+    // `table` and `key` identify the first entry that has not been copied.
     unsigned table;
     uint8_t key[STORE_KEY_BYTES_MAX];
     size_t key_length;
@@ -109,7 +112,7 @@ static enum err open_target(struct store_copy *copy)
         error = store_env_open(&copy->directory, true, copy->budget.size_bytes_max, env, NULL);
     if (error == ERR_OK)
         error = store_env_error(store_reader_open(copy->target, env));
-    // A crash discards the copy, so its transactions need not be synced one by one.
+    // A crash discards the unfinished copy, so LMDB need not sync each of its transactions.
     return error == ERR_OK ? store_env_error(mdb_env_set_flags(env->lmdb, MDB_NOSYNC, 1)) : error;
 }
 
@@ -280,8 +283,9 @@ enum err store_copy_install(struct store_copy *copy, struct store_reader **out)
     *out = copy->target;
     copy->target->env->path = copy->home->path;
     copy->target = NULL;
-    // Only other processes need the table of readers under its usual name. LMDB reinitializes the
-    // table at the next start, so a crash between the two renames does no harm.
+    // Move LMDB's lock file (the table of readers) too, because other processes look for it next to
+    // the data file. LMDB reinitializes that file at the next start, so a crash between the two
+    // renames does no harm.
     (void)renameat(from, STORE_READERS_FILE, to, STORE_READERS_FILE);
     return fsync(to) == 0 ? ERR_OK : ERR_IO;
 }

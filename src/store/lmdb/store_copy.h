@@ -17,13 +17,14 @@
 #include "store/common/store_batch.h"
 #include "store/lmdb/store_reader.h"
 
-// The subdirectory of the store in which the copy is built.
+// The subdirectory of the store in which compaction builds the new LMDB file.
 #define STORE_COPY_DIRECTORY "compaction"
 
 struct store_copy;
 
-// Starts a copy of `source`, which is in `directory` and has `budget`. Borrows `directory` and
-// `source` until store_copy_free. Returns ERR_FULL if the disk has too little free space.
+// Starts a compacted copy of the store `source`. `directory` is the store's directory, and `budget`
+// its current space usage. Borrows `directory` and `source` until store_copy_free. Returns ERR_FULL
+// if the disk has too little free space.
 WARN_UNUSED enum err store_copy_new(const struct store_directory *directory,
                                     struct store_env *source, const struct store_budget *budget,
                                     struct store_copy **out);
@@ -31,15 +32,16 @@ WARN_UNUSED enum err store_copy_new(const struct store_directory *directory,
 // Copies the next entries, and sets `*out_ended` when the copy is complete.
 WARN_UNUSED enum err store_copy_step(struct store_copy *copy, bool *out_ended);
 
-// Applies a batch that has just been written to the source.
+// Applies a batch that has just been written to the store to the copy as well. Keys that the copy
+// has not reached yet are skipped.
 WARN_UNUSED enum err store_copy_mirror(struct store_copy *copy, const struct store_batch *batch);
 
 uint64_t store_copy_entries_left(const struct store_copy *copy);
 
-// Replaces the store's file with the finished copy. If the file was replaced, `*out` is an open
-// reader of it, and otherwise NULL. The caller owns the reader and its environment, and frees both
-// with store_copy_free_reader. An error together with a reader means that the replacement may not
-// be durable, so nothing more may be written.
+// Replaces the store's file with the finished copy. Sets `*out` to an open reader of the new file,
+// or to NULL if the file was not replaced. The caller frees the reader and its LMDB environment
+// with store_copy_free_reader. If the function returns both an error and a reader, the replacement
+// may not be durable, and the store must accept no more writes.
 WARN_UNUSED enum err store_copy_install(struct store_copy *copy, struct store_reader **out);
 
 // Closes and frees a heap-allocated reader and its heap-allocated environment. Accepts NULL.

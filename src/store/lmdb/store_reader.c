@@ -46,7 +46,7 @@ void store_reader_reset(struct store_reader *reader)
     reader->live = false;
 }
 
-// --- inside page_guard_run
+// --- code that reads mapped pages, and must run inside page_guard_run to catch I/O errors
 
 static int renew_cursor(struct store_reader *reader, int table, MDB_cursor **out)
 {
@@ -121,7 +121,7 @@ static void read_pair(void *context)
     reading->error = open_value(reader, reading->table, reading->found, stored);
 }
 
-// --- outside page_guard_run
+// --- callers of page_guard_run, which must not read mapped pages themselves
 
 static enum err read_guarded(struct reading *reading)
 {

@@ -25,7 +25,8 @@ struct store_reader {
     struct buf value;                 // the value that was read last
 };
 
-// Returns an LMDB result code. Call store_reader_close even after a failure.
+// Opens a reader on `env`, and returns an LMDB result code. Call store_reader_close even after a
+// failure.
 int store_reader_open(struct store_reader *reader, struct store_env *env);
 void store_reader_close(struct store_reader *reader);
 

@@ -166,7 +166,7 @@ void hot_cursor_prefetch(const struct hot_cursor *cursor)
     const struct hot_entry *far = entry_ahead(cursor, 2 * PREFETCH_DISTANCE);
     const struct hot_entry *near = entry_ahead(cursor, PREFETCH_DISTANCE);
     if (far != NULL)
-        prefetch(far, 2 * sizeof *far); // the key follows the entry
+        prefetch(far, 2 * sizeof *far); // also covers the key, which is stored after the entry
     if (near != NULL && near->value_length > 0)
         prefetch(near->value, near->value_length < PREFETCH_VALUE_BYTES ? near->value_length
                                                                         : PREFETCH_VALUE_BYTES);

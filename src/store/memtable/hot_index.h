@@ -15,7 +15,7 @@ struct hot_node;
 struct hot_index {
     struct hot_node *root; // NULL if the index is empty
     unsigned height;       // 0 if the root is a leaf
-    size_t count;          // of entries
+    size_t count;          // the number of entries
 };
 
 // A position in key order. An insertion invalidates it.
@@ -50,7 +50,7 @@ void hot_index_remove(struct hot_index *index, struct slice key);
 // Returns a cursor at the first entry whose key is not less than `key`.
 struct hot_cursor hot_index_seek(const struct hot_index *index, struct slice key);
 
-// Returns NULL if the cursor is past the last entry.
+// Returns the cursor's entry, or NULL if the cursor is past the last entry.
 const struct hot_entry *hot_cursor_entry(const struct hot_cursor *cursor);
 void hot_cursor_next(struct hot_cursor *cursor);
 // Prefetches entries and values that the cursor will reach soon. Call it at each position of a walk

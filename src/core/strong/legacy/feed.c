@@ -1,4 +1,4 @@
-// Adds the commits of the per-key protocol to the change feed (commits.h).
+// Adds the writes that the legacy replication protocol commits to the change feed (commits.h).
 
 #include "core/strong/legacy/legacy_parts.h"
 
@@ -15,7 +15,8 @@ struct stamp follow_former(const struct strong *strong, uint32_t keyspace, struc
     return newest.dead ? (struct stamp){0} : newest.stamp;
 }
 
-// A client's delete has an operation id. A delete caused by expiry has none.
+// Classifies a commit for the change feed. A client's delete has an operation ID, and a delete
+// caused by expiry has none.
 static enum commit_kind kind_of(const struct record *record)
 {
     return !record->dead                             ? COMMIT_PUT

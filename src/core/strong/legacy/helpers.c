@@ -1,4 +1,4 @@
-// Small steps that the files of the per-key protocol share.
+// Helper functions that the files of the legacy (per-key) replication protocol share.
 
 #include "core/strong/legacy/legacy_parts.h"
 

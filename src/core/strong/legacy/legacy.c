@@ -22,8 +22,8 @@ static bool load_mark(void *context, struct slice name, struct slice value)
     return true;
 }
 
-// A marked record is in flight as it was before the restart: persisted, and not known to be
-// committed.
+// Restores an in-flight write at startup from its write intent (a "mark"). As before the restart,
+// the record is durable but not known to be committed.
 static void load_flight(struct strong *strong, struct slice name, uint64_t now_us)
 {
     uint32_t keyspace;
@@ -81,7 +81,7 @@ void legacy_release(struct strong *strong)
     authorities_free(strong->authorities);
 }
 
-// --- a new map
+// --- handling a new cluster map
 
 static void give_back_writes(struct strong *strong, struct effects *effects, struct flight *flight)
 {
@@ -108,8 +108,8 @@ static void revise_flight(struct strong *strong, struct effects *effects, struct
     flight->ack_owed = false;
     list_remove(&flight->commit_link);
     if (flight->kept) {
-        // It remembers one join only: what came by INV before a later one is an older record like
-        // any other.
+        // This entry only remembers that the key was replicated during a catch-up. It is obsolete
+        // once that catch-up has ended or a new one has begun.
         if (!joining || flight->epoch < set->join_epoch)
             flight_end(&strong->flights, effects, flight);
         return;
@@ -122,7 +122,8 @@ static void revise_flight(struct strong *strong, struct effects *effects, struct
         return;
     }
     if (!node_set_has(holders, strong->self) || (joining && flight->epoch < set->join_epoch)) {
-        // The record stays in the store. A later sync leaves it there if the primary has it too.
+        // This node has left the slot or is rejoining it, so it stops tracking the write. The
+        // record stays in the store, and a later catch-up keeps it only if the primary has it too.
         if (set != NULL && flight->record.dead)
             sweep_add_tombstone(strong, effects, flight->keyspace, flight->slot);
         abandon_flight(strong, effects, flight);
@@ -168,8 +169,8 @@ static void read_in_flight(struct strong *strong, struct effects *effects, uint6
     strong->answer(strong->answer_context, effects, handle, &reply);
 }
 
-// By this node's clock it has expired. Its end is the primary's to order, and what the read then
-// waits for.
+// Handles a read of a key that has expired by this node's clock. Only the primary may delete the
+// key, and the read then waits for that delete to commit. Other nodes reply ERR_RETRY.
 static void read_due(struct strong *strong, struct effects *effects, uint64_t since_us,
                      uint64_t handle, const struct request *request)
 {
@@ -213,7 +214,8 @@ static void dispatch(struct strong *strong, struct effects *effects, uint64_t si
         strong->answer(strong->answer_context, effects, handle, &(struct reply){.error = ERR_BUSY});
         strong_end_turn(strong, effects, handle);
     } else if (request->kind != REQUEST_LIST && !key_is_valid(request->key)) {
-        // The gateway has a newer cluster map than this node.
+        // This protocol does not support the key, so the node that forwarded the request must have
+        // a newer cluster map. It retries until this node has that map too.
         strong->answer(strong->answer_context, effects, handle,
                        &(struct reply){.error = ERR_RETRY});
     } else if (request->kind == REQUEST_READ) {
@@ -267,7 +269,7 @@ void legacy_give_back(struct strong *strong, struct effects *effects)
     }
 }
 
-// --- messages, completions, time
+// --- messages, completed store writes and timers
 
 static void route(struct strong *strong, struct effects *effects, node_id from,
                   const struct message *message)

@@ -16,12 +16,14 @@
 WARN_UNUSED enum err legacy_init(struct strong *strong, uint64_t now_us);
 void legacy_release(struct strong *strong);
 
-// A new cluster map first revises the in-flight records, and then starts the takeover and catch-up.
+// Handle a new cluster map in two steps. legacy_revise adjusts the uncommitted writes to this
+// node's new roles. legacy_begin_epoch then starts primary recovery and catch-up.
 void legacy_revise(struct strong *strong, struct effects *effects);
 void legacy_begin_epoch(struct strong *strong, struct effects *effects);
 
-// Replaces legacy_revise for the first cluster map at LEVEL_SHARDS. Moves the in-flight records to
-// the tail, sets `is_sharded`, and releases this protocol's state.
+// Switches to the current replication protocol. It is called instead of legacy_revise for the first
+// cluster map with the cluster version LEVEL_SHARDS. Hands over the uncommitted records, sets
+// `is_sharded`, and frees the legacy protocol's state.
 void legacy_upgrade(struct strong *strong, struct effects *effects);
 
 void legacy_request(struct strong *strong, struct effects *effects, uint64_t handle,
@@ -38,7 +40,8 @@ void legacy_invariants(const struct strong *strong);
 // Returns whether the key has a record that is not known to be committed.
 bool legacy_is_in_flight(const struct strong *strong, uint32_t keyspace, struct slice key);
 
-// Like failover_is_drained.
+// Returns whether this node can stop cleanly, because neither it nor its replicas regard any of its
+// writes as uncommitted. If not, and `may_ask` is true, it asks those nodes again.
 bool legacy_is_drained(struct strong *strong, struct effects *effects, bool may_ask);
 
 // Removes a slot's tombstones, or all of its records. Returns false after a read error.

@@ -1,4 +1,5 @@
-// Looks up saved idempotency keys (repeats.h), and transfers them to learners.
+// Looks up the saved idempotency keys of deleted keys (repeats.h), and transfers them to replicas
+// that are catching up.
 
 #include "base/hash.h"
 #include "core/strong/legacy/legacy_parts.h"

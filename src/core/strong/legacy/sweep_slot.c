@@ -7,8 +7,8 @@ struct sweeping {
     struct effects *effects;
     uint32_t keyspace;
     uint16_t slot;
-    bool all;              // everything goes, not certificates only
-    struct stamp greatest; // of the certificates that went
+    bool all;              // remove all records, not only tombstones
+    struct stamp greatest; // the greatest version among the removed tombstones
 };
 
 static bool sweep_record(void *context, struct slice key, const struct record *record)

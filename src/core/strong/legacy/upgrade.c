@@ -1,5 +1,6 @@
-// The switch to ordered batches. The in-flight records become the tail, so the takeover of the new
-// epoch collects them into batch 1. Their replies then wait for that batch.
+// Hands an in-flight write of the legacy protocol over to the current protocol, by adding it to the
+// tail (the table of uncommitted records). The primary then replicates the record in the first
+// batch of the new epoch, and the write's reply waits for that batch.
 
 #include "core/strong/legacy/legacy_parts.h"
 
@@ -7,7 +8,8 @@ static void move_to_tail(struct strong *strong, const struct flight *flight)
 {
     struct store_key name;
     store_key_make(&name, flight->keyspace, flight->slot, flight_key(flight));
-    // The change feed has already reported a committed record, and skips one that replaces itself.
+    // If the record is already committed, name its own version as the one that it replaces. The
+    // change feed skips such a write, and thus does not report the record twice.
     struct txn_write write = {.name = store_key_slice(&name),
                               .record = flight->record,
                               .former.stamp =
