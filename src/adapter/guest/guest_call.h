@@ -1,4 +1,5 @@
-// One blocking request to a member's guest port, for programs that have no event loop.
+// Sends one blocking request to a cluster member's guest port (the TLS listener for peers that do
+// not have the cluster key). It is for programs that have no event loop.
 #ifndef BRUSIO_ADAPTER_GUEST_GUEST_CALL_H
 #define BRUSIO_ADAPTER_GUEST_GUEST_CALL_H
 

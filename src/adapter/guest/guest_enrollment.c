@@ -18,7 +18,7 @@ static void read_bytes(struct cursor *in, void *out, size_t length)
 
 // --- applications
 
-// Returns the bytes that the device signs. The caller releases them.
+// Returns the bytes that a device signs when it redeems an invitation. The caller releases them.
 static struct buf signed_bytes(const uint8_t secret[GUEST_SECRET_BYTES], struct slice name)
 {
     struct buf bytes;
@@ -87,7 +87,7 @@ void guest_admission_encode(struct buf *out, const struct guest_admission *admis
     append_admission(out, admission);
 }
 
-// Errors travel by name, because their numbers differ between releases.
+// The error is sent by name, because error numbers differ between releases.
 void guest_rejection_encode(struct buf *out, enum err error, const char *reason)
 {
     buf_append_u8(out, REJECTION);

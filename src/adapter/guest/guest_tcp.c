@@ -29,9 +29,10 @@ struct connection {
     uint64_t id;
     enum stage stage;
     bool is_outgoing;
-    bool is_abandoned;    // the owner has closed it and gets no more events
+    // The caller has closed the connection, so no more callbacks are made for it.
+    bool is_abandoned;
     uint64_t deadline_ms; // UINT64_MAX for none
-    const char *failure;  // the reason to report at the deadline
+    const char *failure;  // the error message to report if the deadline passes
     uint16_t port;
     int socket;
     uv_getaddrinfo_t lookup;
@@ -47,7 +48,7 @@ struct guest_tcp {
     struct list connections; // oldest first
     uint64_t last_id;
     uv_timer_t timer;
-    int listener; // -1 for none
+    int listener; // the listening socket, or -1
     uv_poll_t listener_poll;
     unsigned open_handles;
 };
@@ -62,7 +63,8 @@ static void on_connection_closed(uv_handle_t *handle)
     free(connection);
 }
 
-// A connection that has a socket stays in memory until control returns to the event loop.
+// Closes a connection without reporting it. If it has a socket or a pending DNS lookup, a libuv
+// callback frees it later.
 static void discard(struct connection *connection)
 {
     enum stage stage = connection->stage;
@@ -118,7 +120,8 @@ static void await(struct connection *connection, int events)
     uv_poll_start(&connection->poll, events, on_ready);
 }
 
-// Returns false if the connection has been closed.
+// Passes each complete received message to the callback. Returns false if the connection has been
+// closed.
 static bool deliver(struct connection *connection)
 {
     const struct guest_net_events *events = &connection->tcp->events;
@@ -313,7 +316,8 @@ static void on_listener(uv_poll_t *handle, int status, int events)
     for (unsigned i = 0; i < ACCEPTS_PER_TURN; i++) {
         int socket = accept4(tcp->listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (socket < 0) {
-            // Without free descriptors the listener stays readable. The next sweep resumes it.
+            // When file descriptors run out, the listening socket stays readable and the event loop
+            // would spin. Stop polling it; the periodic timer (on_sweep) starts polling again.
             if (errno == EMFILE || errno == ENFILE)
                 uv_poll_stop(handle);
             return;
@@ -350,7 +354,7 @@ static void connect_to(void *net, uint64_t id, const char *text)
         connection->port = address.port;
         return;
     }
-    // The next sweep reports the failure.
+    // The periodic timer (on_sweep) reports this failure, because the deadline has already passed.
     connection->stage = STAGE_INVALID;
     connection->failure = "the address is malformed";
     connection->deadline_ms = 0;

@@ -1,4 +1,5 @@
-// The guest port (port/guest_net.h) over TCP and mutual TLS, on a libuv loop.
+// Implements the network interface for guests (port/guest_net.h), that is, peers without the
+// cluster key. It uses TCP and mutual TLS on a libuv loop.
 //
 // Connections without a verified certificate have their own small pool and a deadline, so that
 // strangers cannot use up the connections of guests. The caller limits the other connections.
@@ -17,7 +18,8 @@
 struct uv_loop_s;
 struct guest_tcp;
 
-// Everything except the loop and the events' context is copied.
+// The arguments of guest_tcp_open, which copies them. Only the loop and the callbacks' context
+// pointer are borrowed.
 struct guest_tcp_config {
     struct uv_loop_s *loop;
     struct signing_key authority; // the public key of the cluster's certificate authority
@@ -38,7 +40,8 @@ void guest_tcp_close(struct guest_tcp *tcp);
 WARN_UNUSED enum err guest_tcp_listen(struct guest_tcp *tcp, const char *address, uint16_t *port,
                                       struct errmsg *detail);
 
-// The result borrows `tcp`.
+// Returns the abstract network interface (struct guest_net) that `tcp` implements. It is valid
+// until `tcp` is closed.
 struct guest_net guest_tcp_port(struct guest_tcp *tcp);
 
 #endif

@@ -12,9 +12,10 @@
 #define NESTING_MAX 1000
 
 struct interpreter {
-    struct meter meter; // must be first, for interpreter_of
+    struct meter meter; // must be the first field, because interpreter_of casts a pointer to it
     lua_State *lua;
-    // Library functions keep their memory here, because a Lua error would skip their cleanup code.
+    // Scratch buffers for library functions. The interpreter owns them, because a Lua error unwinds
+    // with longjmp and would leak a function's local buffers.
     struct buf encoded;
     struct buf words;
     // The state of the running script.

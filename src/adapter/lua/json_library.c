@@ -1,5 +1,6 @@
-// The `cjson` library, with guards. Lua CJSON allocates outside the interpreter and cannot be
-// interrupted, so its output is measured before it encodes anything.
+// Wraps the `cjson` library to enforce a script's time and memory limits. Lua CJSON allocates
+// outside the interpreter and cannot be interrupted, so the size of its output is estimated before
+// it encodes anything.
 #include "adapter/lua/libraries.h"
 
 #include <lua-cjson.h>
@@ -30,7 +31,8 @@ static void measure(lua_State *lua, int depth, size_t *bytes)
     if (depth > NESTING_MAX)
         (void)luaL_error(lua, "Cannot serialise, excessive nesting (%d)", depth);
     luaL_checkstack(lua, 3, "in cjson.encode");
-    // With the default settings, CJSON refuses an array that consists mostly of holes.
+    // By default, CJSON refuses to encode a very sparse array. Only a script that has changed
+    // CJSON's settings can make it write a null for every missing index.
     bool allows_holes = interpreter_of(lua)->is_reconfigured;
     lua_Number last_index = 0;
     for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
@@ -41,14 +43,16 @@ static void measure(lua_State *lua, int depth, size_t *bytes)
         else if (allows_holes && lua_tonumber(lua, -1) > last_index)
             last_index = lua_tonumber(lua, -1);
     }
-    // A greater index overflows CJSON's int, and the table is then not encoded as an array.
+    // Each missing array index is encoded as null. An index above INT32_MAX overflows CJSON's int,
+    // and CJSON then does not encode the table as an array.
     if (last_index <= INT32_MAX) {
         *bytes += (size_t)last_index * NULL_BYTES;
         meter_charge(lua, (uint64_t)last_index * VALUE_STEPS);
     }
 }
 
-// Calls the original function, which is the upvalue, with the only argument.
+// Calls the wrapped CJSON function (upvalue 1) with argument 1. Allocations cannot fail during the
+// call, because CJSON would then leak memory.
 static int call_shielded(lua_State *lua, struct slice input)
 {
     lua_pushvalue(lua, lua_upvalueindex(1));
@@ -96,7 +100,8 @@ void json_library_push(lua_State *lua)
                                       {"encode_sparse_array", configure}};
     lua_pushcfunction(lua, luaopen_cjson);
     lua_call(lua, 0, 1);
-    // A kept buffer would stay as large as the largest document.
+    // Make CJSON free its encoding buffer after each call. Otherwise the buffer would stay as large
+    // as the largest document ever encoded.
     lua_getfield(lua, -1, "encode_keep_buffer");
     lua_pushboolean(lua, 0);
     lua_call(lua, 1, 0);

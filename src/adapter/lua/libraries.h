@@ -14,7 +14,8 @@ void struct_library_push(lua_State *lua);
 // budget, crash, or affect later scripts.
 void standard_library_open(lua_State *lua);
 
-// Replaces find, match, gmatch and gsub in the table on top of the stack with metered versions.
+// Replaces find, match, gmatch and gsub in the table on top of the stack with versions that count
+// their work against the script's time limit.
 void string_search_register(lua_State *lua);
 
 // Seeds math.random.

@@ -5,18 +5,21 @@
 #include <stdlib.h>
 
 enum {
-    CHECK_STEPS = 1000, // the clock is read at least once in so many steps
+    CHECK_STEPS = 1000, // the clock is read at least once per this many steps (Lua instructions)
     ALLOCATION_STEPS = 10,
     CALL_STEPS = 10,
     LARGE_BLOCK_BYTES = 64 << 10,
-    // One instruction can copy or compare a whole string. The hook fires more often when there are
-    // large strings, so that at most about this many bytes are touched between two checks.
+    // One Lua instruction can copy or compare a whole string. When the script has large strings,
+    // its time limit is therefore checked more often, so that at most about this many bytes are
+    // touched between two checks.
     CHECK_BYTES = 32 << 20,
-    // One interval between checks uses up at most this fraction of the budget. A short script thus
-    // survives if the operating system suspends the process once.
+    // The time between two clock readings is counted as at most 1/INTERVALS_MIN of a script's time
+    // limit. A short script therefore does not time out if the operating system suspends the
+    // process once.
     INTERVALS_MIN = 3,
     ELAPSED_PER_BUSY_MAX = 10,
-    // Reading the CPU clock is a system call, so it is done only this often per budget.
+    // Reading the CPU clock is a system call, so it is read at most this many times within a
+    // script's time limit.
     SAMPLES_PER_BUDGET = 100
 };
 
@@ -161,7 +164,8 @@ enum script_outcome meter_finish(struct meter *meter)
 void meter_switch(struct meter *meter, lua_State *thread)
 {
     meter->thread = thread;
-    // Setting the hook restarts its count, so the instructions since its last call are estimated.
+    // set_hook resets Lua's instruction counter, which loses the instructions run since the hook
+    // was last called. Count half a period as an estimate for them.
     meter->steps += (uint64_t)meter->period / 2;
     set_hook(meter);
 }
@@ -169,7 +173,9 @@ void meter_switch(struct meter *meter, lua_State *thread)
 static void raise_if_stopped(lua_State *lua, const struct meter *meter)
 {
     if (meter->verdict != SCRIPT_DONE && !meter->is_shielded)
-        (void)lua_newuserdata(lua, 1); // fails, and raises a memory error (invariant 2)
+        // This allocation fails and raises a memory error, which bypasses xpcall handlers
+        // (invariant 2).
+        (void)lua_newuserdata(lua, 1);
 }
 
 void meter_check(lua_State *lua, uint64_t steps)

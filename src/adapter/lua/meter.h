@@ -21,7 +21,7 @@
 
 #include <lua.h>
 
-// Copying this many bytes costs one step.
+// Copying this many bytes is charged to a script as one step, the cost of one Lua instruction.
 #define METER_BYTES_PER_STEP 16
 
 struct meter {
@@ -32,10 +32,10 @@ struct meter {
     size_t heap_bytes;
     size_t large_bytes; // the part of the heap that is in large blocks
     int period;         // instructions between two calls of the hook
-    int calls;          // meter_count_call calls since the last check
-    uint64_t steps;     // steps since the last check
+    int calls;          // calls of meter_count_call since the time limit was last checked
+    uint64_t steps;     // work done since the time limit was last checked, in Lua instructions
     uint64_t checked_us;
-    uint64_t elapsed_us; // of the running script
+    uint64_t elapsed_us; // the wall-clock time that the running script has taken
     uint64_t busy_us;    // the part of `elapsed_us` in which the script had the CPU
     uint64_t sampled_us; // when the CPU clock was last read
     uint64_t sampled_cpu_us;
@@ -43,8 +43,8 @@ struct meter {
     struct slice shielded_input;
 };
 
-// Creates an interpreter whose memory `meter` tracks. The address of `meter` must not change. If
-// `clock.ops` is NULL, only steps are counted.
+// Creates a Lua interpreter whose memory use `meter` tracks. The address of `meter` must not
+// change. If `clock.ops` is NULL, a script's time is estimated from its instruction count alone.
 lua_State *meter_open(struct meter *meter, struct clock clock);
 
 static inline struct meter *meter_of(lua_State *lua)
@@ -54,7 +54,8 @@ static inline struct meter *meter_of(lua_State *lua)
     return meter;
 }
 
-// `budget` is borrowed until meter_finish, which returns the verdict.
+// meter_start begins charging a script's work to `budget`, which is borrowed until meter_finish.
+// meter_finish returns SCRIPT_DONE, or the reason why the script was stopped.
 void meter_start(struct meter *meter, lua_State *lua, struct script_budget *budget);
 enum script_outcome meter_finish(struct meter *meter);
 
@@ -63,17 +64,21 @@ void meter_switch(struct meter *meter, lua_State *thread);
 
 // The following functions raise a Lua error if the script must stop.
 
-// Counts `steps` and reads the clock.
+// Charges `steps` (work in Lua instructions) to the running script, and checks its time limit
+// immediately.
 void meter_check(lua_State *lua, uint64_t steps);
-// Counts `steps`, and reads the clock only now and then.
+// Charges `steps` (work in Lua instructions) to the running script. The time limit is checked only
+// when enough steps have accumulated.
 void meter_charge(lua_State *lua, uint64_t steps);
-// Counts a call from C that may take as long as an instruction, such as a string comparison.
+// Charges the running script for one call that a C library function makes, such as a string
+// comparison during a sort. The call may take as long as a Lua instruction.
 void meter_count_call(lua_State *lua);
 void meter_stop(lua_State *lua, enum script_outcome verdict);
 
-// Like lua_pcall, for a C function that leaks memory if an allocation fails. Allocations succeed
-// during the call. If the script is stopped meanwhile, the Lua string `input` is overwritten with
-// zeros, so that a function that parses it fails in an orderly way (invariant 3 makes that safe).
+// Like lua_pcall, for a C function that leaks memory if an allocation fails. Allocations always
+// succeed during the call. If the script is stopped meanwhile, the Lua string `input` is
+// overwritten with zeros, so that the function fails with a normal parse error. That is safe
+// because the interpreter of a stopped script is never used again (invariant 3).
 int meter_call_shielded(lua_State *lua, int argument_count, struct slice input);
 
 #endif

@@ -16,7 +16,7 @@ enum {
     TAG_FLOAT32 = 0xca,
     TAG_FLOAT64 = 0xcb,
     TAG_UINT8 = 0xcc, // followed by the tags for 16, 32 and 64 bits
-    TAG_INT8 = 0xd0,  // likewise
+    TAG_INT8 = 0xd0,  // followed by the tags for 16, 32 and 64 bits
     TAG_STR8 = 0xd9,  // followed by the tags for 16 and 32 bits
     TAG_ARRAY16 = 0xdc,
     TAG_ARRAY32 = 0xdd,
@@ -206,7 +206,7 @@ static void unpack_table(lua_State *lua, struct cursor *in, bool is_map, uint64_
 {
     if (depth >= NESTING_MAX)
         (void)luaL_error(lua, "Input is nested too deeply.");
-    // The count is not trusted, so it sizes only small arrays.
+    // The element count comes from untrusted input, so only small arrays are preallocated.
     lua_createtable(lua, !is_map && count <= FIXED_COUNT_MAX ? (int)count : 0, 0);
     for (uint64_t i = 1; i <= count; i++) {
         if (is_map)
@@ -260,7 +260,8 @@ static int unpack(lua_State *lua)
     return unpack_values(lua, &in, INT_MAX);
 }
 
-// Returns the offset of the next value, or -1 at the end of the input, and then the values.
+// Unpacks up to `limit` values from argument 1, starting at byte `offset`. The Lua caller receives
+// the offset of the next value (-1 at the end of the input), followed by the values.
 static int unpack_part(lua_State *lua, int limit, int offset)
 {
     if (limit == 0 && offset == 0)

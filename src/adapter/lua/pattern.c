@@ -56,7 +56,8 @@ static bool in_class(uint8_t byte, uint8_t letter)
     return (found != 0) == (islower(letter) != 0);
 }
 
-// `set` points to the opening bracket, and `end` just past the closing bracket.
+// Returns whether `byte` matches a character set such as "[a-z]". `set` points to the opening
+// bracket, and `end` just past the closing bracket.
 static bool in_set(uint8_t byte, const uint8_t *set, const uint8_t *end)
 {
     const uint8_t *closing = end - 1;
@@ -77,7 +78,8 @@ static bool in_set(uint8_t byte, const uint8_t *set, const uint8_t *end)
     return is_negated;
 }
 
-// Returns the end of an item that matches a single character.
+// Returns a pointer just past the pattern element at `item`. The element matches one character, as
+// "a", "%d" and "[a-z]" do.
 static const uint8_t *item_end(struct matcher *matcher, const uint8_t *item)
 {
     if (*item == '%' && item[1] == '\0')
@@ -166,7 +168,8 @@ static size_t close_capture(struct matcher *matcher, size_t at, const uint8_t *i
     return found;
 }
 
-// Matches "%bxy". `pair` points to x.
+// Matches the Lua pattern "%bxy": text that starts with x and ends with the balancing y, as in
+// "%b()". `pair` points to x.
 static size_t match_balanced(struct matcher *matcher, size_t at, const uint8_t *pair)
 {
     if (pair[0] == '\0' || pair[1] == '\0')

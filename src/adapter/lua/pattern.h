@@ -19,7 +19,8 @@ struct matcher {
     lua_State *lua;
     struct slice subject;
     const uint8_t *pattern; // NUL-terminated
-    uint64_t steps;         // not charged yet
+    // Matching work that has not been charged to the script's time limit yet.
+    uint64_t steps;
     int capture_count;
     struct capture captures[LUA_MAXCAPTURES];
 };

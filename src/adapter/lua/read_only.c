@@ -28,7 +28,7 @@ void read_only_refuse(lua_State *lua, int index)
     if (!luaL_getmetafield(lua, index, "__newindex"))
         return;
     if (lua_tocfunction(lua, -1) == refuse_write) {
-        lua_pushstring(lua, refusal); // Redis reports no position here
+        lua_pushstring(lua, refusal); // like Redis, omit the script's line number from this error
         (void)lua_error(lua);
     }
     lua_pop(lua, 1);

@@ -19,7 +19,8 @@ static int raise_error(lua_State *lua, const char *message)
     return lua_error(lua);
 }
 
-// Makes a command of the function's arguments. Returns an error message, or NULL.
+// Builds a Redis command from the Lua arguments of redis.call. Returns an error message, or NULL on
+// success.
 static const char *read_command(lua_State *lua, struct script_command *out)
 {
     struct interpreter *interpreter = interpreter_of(lua);
@@ -50,7 +51,8 @@ static const char *read_command(lua_State *lua, struct script_command *out)
     return NULL;
 }
 
-// Pushes the reply of the command in the function's arguments. Returns false if it is an error.
+// Runs the Redis command given in the Lua arguments and pushes its reply. Returns false if the
+// reply is an error.
 static bool execute(lua_State *lua, bool is_dry_run)
 {
     struct script_command command;
@@ -96,7 +98,8 @@ static bool has_one_string(lua_State *lua)
     return false;
 }
 
-// The first word of the text is the error code. A text of one word gets the code ERR.
+// Implements redis.error_reply. The first word of the argument is the error code. An argument of
+// only one word gets the code ERR.
 static int error_reply(lua_State *lua)
 {
     if (!has_one_string(lua))
@@ -185,7 +188,8 @@ static int log_message(lua_State *lua)
     return 0;
 }
 
-// The effects of a script are always replicated, so these two functions change nothing.
+// Implement redis.replicate_commands and redis.set_repl for compatibility. They have no effect,
+// because a script's writes are always replicated.
 static int replicate_commands(lua_State *lua)
 {
     lua_pushboolean(lua, 1);
@@ -203,7 +207,8 @@ static int set_repl(lua_State *lua)
     return 0;
 }
 
-// These two functions behave as they do in Redis outside a debugging session.
+// Implement redis.breakpoint and redis.debug. As in Redis outside a debugging session, they do
+// nothing.
 static int breakpoint(lua_State *lua)
 {
     lua_pushboolean(lua, 0);

@@ -89,7 +89,8 @@ static void push_verbatim(lua_State *lua, struct slice text)
     wrap_in_field(lua, "verbatim_string");
 }
 
-// Pushes a reply whose first line holds an integer.
+// Converts a RESP reply whose first line is a number (an integer value, a string length or an
+// element count) to a Lua value, and pushes it.
 static void push_counted(lua_State *lua, struct cursor *in, uint8_t kind, struct slice line)
 {
     int64_t number = 0;
@@ -119,7 +120,7 @@ static void push_reply(lua_State *lua, struct cursor *in)
     } else if (kind == '_') {
         lua_pushnil(lua);
     } else if (kind == ',') {
-        lua_pushnumber(lua, strtod((const char *)line.bytes, NULL)); // it stops at the line's end
+        lua_pushnumber(lua, strtod((const char *)line.bytes, NULL)); // strtod stops at the CRLF
         wrap_in_field(lua, "double");
     } else {
         push_counted(lua, in, kind, line);
@@ -172,7 +173,8 @@ void replies_append_line(struct buf *out, const char *text)
         line[i] = text[i] == '\r' || text[i] == '\n' ? ' ' : (uint8_t)text[i];
 }
 
-// Writes the string on top of the stack as a line. If `kind` is '$', the line is a bulk string.
+// Writes the Lua string on top of the stack as a RESP reply with the type byte `kind`. It is a bulk
+// string if `kind` is '$', and a single line otherwise.
 static void write_line(const struct output *out, char kind)
 {
     const char *text = lua_tostring(out->lua, -1);
@@ -211,7 +213,8 @@ static bool push_if_type(lua_State *lua, const char *field, int type)
     return false;
 }
 
-// Writes the table on top of the stack as a verbatim string, if it has both fields.
+// Writes the table on top of the stack as a RESP verbatim string, if it has the fields `format` and
+// `string`.
 static bool write_verbatim(const struct output *out)
 {
     lua_State *lua = out->lua;
@@ -276,7 +279,8 @@ static void write_array(const struct output *out, int depth)
     }
 }
 
-// May leave fields of the table on the stack.
+// Writes the Lua table on top of the stack as a RESP reply. May leave some of the table's fields on
+// the stack.
 static void write_table(const struct output *out, int depth)
 {
     lua_State *lua = out->lua;
@@ -306,7 +310,8 @@ static void write_null(const struct output *out)
     write_text(out, out->is_resp3 ? "_\r\n" : "$-1\r\n");
 }
 
-// False is a null, unless the script has called redis.setresp(3).
+// Writes a Lua boolean as a RESP reply. `false` becomes a null reply, unless the script has called
+// redis.setresp(3).
 static void write_boolean(const struct output *out, bool value)
 {
     bool wants_resp3 = interpreter_of(out->lua)->wants_resp3;

@@ -25,12 +25,13 @@ static const char chunk_name[] = "@user_script";
 struct compiled {
     struct table_node node;
     struct sha1_hex digest;
-    int reference; // of the function, in Lua's registry
+    int reference; // the compiled function's index in Lua's registry
     unsigned flags;
 };
 
 struct runtime {
-    struct interpreter interpreter; // must be first, for runtime_of
+    // Must be the first field, because runtime_of casts a pointer to it.
+    struct interpreter interpreter;
     struct table scripts;
     // The state of the current run.
     const struct compiled *script;
@@ -46,7 +47,8 @@ static struct runtime *runtime_of(lua_State *lua)
 
 // --- running
 
-// The message handler. Records the script's line, and converts the error to {err = text}.
+// The error handler that is passed to lua_pcall. Records the script's line number, and converts the
+// error to the table {err = text}.
 static int handle_error(lua_State *lua)
 {
     lua_Debug frame;
@@ -93,8 +95,9 @@ static void set_global_array(lua_State *lua, const char *name, const struct slic
     lua_setfield(lua, lua_upvalueindex(1), name);
 }
 
-// Runs in protected mode, because the budget can run out at any point. The upvalue is the table of
-// globals, and the argument is the message handler.
+// Runs the script and writes its reply. It is called in Lua's protected mode, because exceeding the
+// time or memory limit can raise an error at any point. The upvalue is the table of globals, and
+// the argument is the error handler.
 static int run_protected(lua_State *lua)
 {
     struct runtime *runtime = runtime_of(lua);
@@ -164,12 +167,14 @@ struct source_reader {
     bool has_started;
 };
 
-// Hands the source over in pieces, because some inputs take quadratic time to compile.
+// Feeds a script's source to the Lua compiler in small pieces. Some inputs take quadratic time to
+// compile, so the time limit is checked between the pieces.
 static const char *read_source(lua_State *lua, void *context, size_t *length)
 {
     struct source_reader *reader = context;
     if (!reader->has_started) {
-        // Lua treats its input as bytecode, which it does not verify, if it starts with ESC.
+        // Prepend a space, so that the input is always parsed as source text. Lua would load input
+        // that starts with ESC as bytecode, without verifying it.
         reader->has_started = true;
         *length = 1;
         return " ";
@@ -216,7 +221,8 @@ struct runtime *runtime_new(struct clock clock)
     buf_init(&interpreter->words, WORDS_MAX * sizeof(struct slice));
     lua_State *lua = interpreter->lua = meter_open(&interpreter->meter, clock);
     sandbox_open(lua);
-    // Lua 5.1's parser does not protect the chunk's name from the collector (CVE-2025-49844).
+    // Keep the chunk name on the stack, because Lua 5.1's parser does not protect it from the
+    // garbage collector (CVE-2025-49844).
     lua_pushstring(lua, chunk_name);
     lua_pushvalue(lua, STACK_GLOBALS);
     lua_pushcclosure(lua, run_protected, 1);

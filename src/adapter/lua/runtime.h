@@ -11,7 +11,7 @@ struct runtime;
 struct runtime *runtime_new(struct clock clock);
 void runtime_free(struct runtime *runtime);
 
-// These functions implement those of struct script_engine_ops for one owner.
+// These functions implement struct script_engine_ops (port/script.h) for a single interpreter.
 bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, unsigned *flags);
 enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex *digest,
                                  struct slice source, unsigned flags, struct script_budget *budget,

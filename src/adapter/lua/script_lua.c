@@ -9,8 +9,8 @@ enum { OWNERS_MAX = 32 };
 
 struct place {
     uint64_t owner;
-    uint64_t last_use;       // 0 if the place is free
-    struct runtime *runtime; // NULL if the place is free
+    uint64_t last_use;       // 0 if this cache entry is free
+    struct runtime *runtime; // NULL if this cache entry is free
 };
 
 struct engine {
@@ -38,7 +38,8 @@ static void clear_place(struct place *place)
     *place = (struct place){0};
 }
 
-// Takes a free place, or the one that was least recently used.
+// Creates an interpreter for `owner` in a free cache entry, or in place of the least recently used
+// interpreter.
 static struct place *add_place(struct engine *engine, uint64_t owner)
 {
     struct place *place = &engine->places[0];
@@ -60,7 +61,8 @@ static enum script_outcome load(void *self, const struct script_id *id, struct s
                                 unsigned flags, struct script_budget *budget, struct buf *reply)
 {
     struct place *place = find_place(self, id->owner);
-    // Recycling comes first here, so that it cannot evict the new script.
+    // Discard an oversized or unusable interpreter before compiling. Doing so afterwards would also
+    // discard the newly compiled script.
     if (place != NULL && !runtime_recycle(place->runtime))
         clear_place(place);
     if (place == NULL || place->runtime == NULL)

@@ -12,8 +12,8 @@
 
 enum { MOVE_STEPS = 4, HEX_DIGITS_MAX = 8 };
 
-// Runs the guarded function in the guard's own stack frame, so that its error messages still name
-// the function and the script's line.
+// Calls the wrapped library function (upvalue 1) directly, in the wrapper's stack frame, so that
+// its error messages still name the function and the script's line.
 static int call_original(lua_State *lua)
 {
     return lua_tocfunction(lua, lua_upvalueindex(1))(lua);
@@ -39,7 +39,8 @@ static int guard_pcall(lua_State *lua)
     return count;
 }
 
-// The original overflows when it computes the size of a very wide range.
+// Wraps Lua's `unpack` and checks the range first. The original function has an integer overflow
+// when it computes the size of a very wide range.
 static int guard_unpack(lua_State *lua)
 {
     luaL_checktype(lua, 1, LUA_TTABLE);
@@ -86,8 +87,9 @@ static int guard_rep(lua_State *lua)
     return 1;
 }
 
-// Charges for moving the elements from the position in argument 2 to the end of the table. The
-// length of a table with holes can be far greater than its size.
+// Charges the script for the elements that table.insert or table.remove shifts, from the position
+// in argument 2 to the end of the table. In a sparse table, that can be far more than the number of
+// elements stored.
 static void charge_shift(lua_State *lua)
 {
     luaL_checktype(lua, 1, LUA_TTABLE);
@@ -119,7 +121,8 @@ static int call_metered(lua_State *lua)
     return 1;
 }
 
-// Guards a function that calls its second argument once per element.
+// Wraps a library function that calls its second argument once per element. If that argument is a C
+// function, each call is charged to the script's time limit.
 static int guard_callback(lua_State *lua)
 {
     if (lua_iscfunction(lua, 2)) {
@@ -147,7 +150,8 @@ static int guard_sort(lua_State *lua)
     return call_original(lua);
 }
 
-// Each coroutine has its own hook.
+// Wraps coroutine.resume. Lua's instruction hook, which enforces the time limit, is per coroutine,
+// so it must be installed on the resumed one.
 static int guard_resume(lua_State *lua)
 {
     lua_State *thread = lua_tothread(lua, 1);
@@ -171,7 +175,8 @@ static int resume_wrapped(lua_State *lua)
     return lua_toboolean(lua, 1) ? count - 1 : lua_error(lua);
 }
 
-// The upvalue is the original resume.
+// Replaces coroutine.wrap with a version that enforces the time limit. The upvalue is Lua's
+// original coroutine.resume.
 static int wrap(lua_State *lua)
 {
     luaL_argcheck(lua, lua_isfunction(lua, 1) && !lua_iscfunction(lua, 1), 1,
@@ -184,7 +189,8 @@ static int wrap(lua_State *lua)
     return 1;
 }
 
-// The original reads outside its buffer if the number of digits is INT32_MIN.
+// Wraps bit.tohex and checks the number of digits first. The original function reads outside its
+// buffer if that number is INT32_MIN.
 static int guard_tohex(lua_State *lua)
 {
     if (!lua_isnone(lua, 2)) {
@@ -227,7 +233,8 @@ static int draw_random(lua_State *lua)
     return 1;
 }
 
-// Each replacement gets the function `original` of the same library as its upvalue.
+// The library functions that are replaced. Each replacement receives the function named `original`,
+// from the same library, as its upvalue.
 static const struct {
     const char *library;
     const char *name;

@@ -1,4 +1,5 @@
-// string.find, match, gmatch and gsub, on the metered matcher of pattern.h.
+// Implements string.find, match, gmatch and gsub with the matcher in pattern.h, which counts its
+// work against the script's time limit.
 #include "adapter/lua/libraries.h"
 #include "adapter/lua/pattern.h"
 
@@ -34,7 +35,8 @@ static size_t search(struct matcher *matcher, bool is_anchored, size_t *start)
     return PATTERN_NO_MATCH;
 }
 
-// Prepares a matcher for arguments 1 and 2. Returns whether the pattern is anchored.
+// Initializes a matcher with Lua arguments 1 (the subject) and 2 (the pattern). Returns whether the
+// pattern starts with '^'.
 static bool open_arguments(lua_State *lua, struct matcher *matcher)
 {
     struct slice subject = stack_check_slice(lua, 1);

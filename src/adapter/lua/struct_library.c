@@ -58,7 +58,7 @@ static struct field integer_field(struct format *format, char option, size_t siz
     return (struct field){.kind = FIELD_INTEGER, .is_signed = option >= 'a', .size = size};
 }
 
-// Applies an option that describes no field.
+// Applies a format option that sets the byte order or the alignment instead of describing a field.
 static void apply_setting(struct format *format, char option)
 {
     lua_State *lua = format->lua;
@@ -202,7 +202,8 @@ static lua_Number unpack_number(const struct format *format, const struct field 
     return number_of_bits(field, bits);
 }
 
-// Pops the previous value, which is the length of a c0 field.
+// Pops the previously unpacked value, which the format option "c0" uses as the length of its
+// string.
 static size_t pop_length(lua_State *lua, size_t length_max)
 {
     if (lua_gettop(lua) == 2 || !lua_isnumber(lua, -1))

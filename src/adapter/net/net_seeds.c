@@ -76,7 +76,8 @@ const struct net_endpoint *net_seed_next_recipient(const struct net_seed *seed,
 
 // --- surveys: reports of which nodes answer at the addresses of a host name
 
-// Counts a host name's endpoints in one address family, IPv4 or IPv6.
+// Counts how many of a host name's IP addresses in one family (IPv4 or IPv6) have answered or
+// failed.
 struct family {
     unsigned count;
     unsigned answered;

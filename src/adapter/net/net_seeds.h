@@ -28,7 +28,8 @@ struct net_seed {
     struct net_seeds *seeds;
     struct net_address address;
     struct list endpoints;
-    bool is_surveyed; // the seed address is a host name with one endpoint per IP address
+    // The address is a host name, and each of its IP addresses is contacted separately.
+    bool is_surveyed;
     bool is_resolved; // the last DNS lookup succeeded, and each of its addresses has an endpoint
     bool is_resolving;
     uint64_t resolve_at_ms; // the earliest time of the next DNS lookup
@@ -37,7 +38,8 @@ struct net_seed {
 
 struct net_seeds {
     struct net_context *context;
-    net_surveyed *surveyed;         // receives the reports of which nodes answered; may be NULL
+    // The callback that is told which nodes answered at a --join host name; may be NULL.
+    net_surveyed *surveyed;
     char text[NET_SEEDS_BYTES_MAX]; // the address list last passed to net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];
     unsigned count;

@@ -117,7 +117,7 @@ static bool resolve(struct range range, struct slice string, uint64_t *start, ui
     return true;
 }
 
-// Like Redis 7.2, the next two commands check their ranges only if the key exists.
+// BITCOUNT and BITPOS validate their range arguments only if the key exists, as in Redis 7.2.
 static void bitcount(struct call *call)
 {
     struct range range = {.last = -1};
@@ -163,7 +163,8 @@ static void bitpos(struct call *call)
         writer_integer(call->out, !key.exists && bit == 0 ? 0 : -1);
         return;
     }
-    // Without an explicit end, the zeros that pad the string count too.
+    // A search for a 0 bit without an explicit end treats the string as padded with zeros, so it
+    // finds the first bit after the string.
     bool includes_padding = bit == 0 && call_count(call) < 5;
     uint64_t found = bits_find(key.value, start, end, bit == 1);
     writer_integer(call->out, found < end || includes_padding ? (int64_t)found : -1);
@@ -181,7 +182,8 @@ static uint64_t apply(enum bit_operation operation, uint64_t left, uint64_t righ
                                   : ~right;
 }
 
-// Combines `source` into `result`. The shorter of the two counts as padded with zeros.
+// Applies a BITOP operation to `result` and `source`, and leaves the outcome in `result`. The
+// shorter string is treated as padded with zeros.
 static void combine(struct buf *result, enum bit_operation operation, struct slice source)
 {
     if (source.length > result->length) {
@@ -209,7 +211,8 @@ static bool combine_sources(struct call *call, enum bit_operation operation, str
         if (!call_open(call, i, VALUE_STRING, &source))
             return false;
         combine(result, i == 3 && operation == BIT_AND ? BIT_OR : operation, source.value);
-        // The transaction counts a key only once, however often it is named.
+        // Limit the total bytes processed here. The transaction's own read limit counts each key
+        // only once, but BITOP can name the same key many times.
         read_bytes += operation == BIT_AND ? result->length : source.value.length;
         if (read_bytes > TXN_READ_BYTES_MAX)
             txn_fail(call->txn, ERR_TOO_LARGE);

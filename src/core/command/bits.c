@@ -24,7 +24,8 @@ void bits_set(uint8_t *string, uint64_t offset, unsigned width, uint64_t value)
     }
 }
 
-// Reads the 64 bits at `offset`, in any order, if they start at a byte and end by `end`.
+// Reads the 64 bits at bit `offset` as one word, in native byte order. Returns false if `offset` is
+// not on a byte boundary or fewer than 64 bits remain before `end`.
 static bool read_word(struct slice string, uint64_t offset, uint64_t end, uint64_t *word)
 {
     if (offset % 8 != 0 || end - offset < WORD_BITS)

@@ -10,8 +10,8 @@ uint64_t bits_get(struct slice string, uint64_t offset, unsigned width);
 // Stores the lowest `width` bits of `value`. The string must be long enough.
 void bits_set(uint8_t *string, uint64_t offset, unsigned width, uint64_t value);
 
-// The next two functions look at the bits from `start` up to `end`, which is excluded. These bits
-// must lie within the string.
+// Counts the set bits from offset `start` up to, but not including, `end`. Here and in bits_find,
+// the range must lie within the string.
 uint64_t bits_count(struct slice string, uint64_t start, uint64_t end);
 // Returns the offset of the first bit that equals `wanted`, or `end` if there is none.
 uint64_t bits_find(struct slice string, uint64_t start, uint64_t end, bool wanted);

@@ -149,7 +149,8 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
         writer_error(out, "OOM command not allowed: a replica is out of space");
         break;
     case ERR_UNKNOWN:
-        // Clients retry automatically after TRYAGAIN and similar prefixes, so none is used here.
+        // Use the plain ERR prefix. Clients retry automatically after TRYAGAIN and similar
+        // prefixes, which could run the command twice.
         writer_error(out, "ERR outcome unknown: the command may have taken effect, or may still "
                           "take effect later; repeat it only if running it twice is harmless");
         break;
@@ -166,8 +167,9 @@ void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_
         return;
     call->effects->is_blocked = true;
     call->effects->timeout_ms = timeout_ms;
-    // A request that has written, if only to delete an expired key, replies at once. The gateway
-    // then sends the command again.
+    // Do not wait if the request has already written something, even if it only deleted an expired
+    // key. It replies immediately, and the node that holds the client's connection sends the
+    // command again.
     if (!txn->setting.may_wait || txn->has_written || !list_empty(&txn->written))
         return;
     for (size_t i = first; i < first + count; i++) {

@@ -30,16 +30,20 @@ enum call_origin {
     ORIGIN_READONLY_SCRIPT
 };
 
-// The results of a transaction other than its writes and its replies.
+// The side effects of a transaction besides its writes and replies, such as messages to publish or
+// a request to block.
 struct call_effects {
-    struct buf messages;    // the length-prefixed channel and text of each message to publish
-    bool is_blocked;        // set by call_block
-    uint64_t timeout_ms;    // of the blocked command; 0 means no timeout
-    struct buf retry;       // the encoded command of call_block_as; empty if there is none
-    uint64_t script_us;     // the time that the transaction's scripts have taken
-    bool is_stopped;        // a script has exceeded its budget
-    struct slice missing;   // the attachment that the gateway must send; empty if there is none
-    struct lookups lookups; // of the commands that have the flag READS
+    struct buf messages; // the length-prefixed channel and text of each message to publish
+    bool is_blocked;     // set by call_block
+    uint64_t timeout_ms; // how long the blocked command may wait; 0 means no timeout
+    // The encoded command to retry with, as set by call_block_as; empty if there is none.
+    struct buf retry;
+    uint64_t script_us; // the time that the transaction's scripts have taken
+    bool is_stopped;    // a script has exceeded its time or memory limit
+    // The name of the data, such as a script's body, that the command needs from the client's node
+    // (see call_attachment); empty if there is none.
+    struct slice missing;
+    struct lookups lookups; // the keyspace hits and misses of commands with the flag READS
 };
 
 struct command;
@@ -54,7 +58,9 @@ struct call {
     const struct caller *caller;
     struct command_context *context; // the state of this process (context.h)
     struct call_effects *effects;
-    struct slice attachments; // length-prefixed names and values; see call_attachment
+    // Extra data sent with the request, such as script bodies, as length-prefixed names and values
+    // (see call_attachment).
+    struct slice attachments;
 };
 
 // --- arguments
@@ -105,26 +111,30 @@ bool call_syntax_error(struct call *call);
 bool call_arity_error(struct call *call);
 // Writes the reply for an error code, such as ERR_TYPE or ERR_NOT_INTEGER.
 bool call_fail(struct call *call, enum err error);
-// Like call_fail, for code that has no call.
+// Writes the Redis error reply for an error code. Unlike call_fail, it does not need a struct call.
 void writer_failure(struct writer *out, const struct caller *caller, enum err error);
 
 // --- effects
 
 // Blocks the client until one of the keys in arguments `first` to `first + count - 1` is written.
-// The command then runs again. It must have written no key, and must also write the reply for a
-// timeout. Inside MULTI or a script, the client gets that reply immediately.
+// The command then runs again. The command must not have written any key. It must also write the
+// reply that the client gets on a timeout. Inside MULTI or a script, the client gets that reply
+// immediately.
 void call_block(struct call *call, size_t first, size_t count, uint64_t timeout_ms);
-// Like call_block, but the gateway sends `replacement` instead of the command from now on. This is
-// for arguments that must be resolved only once. The replacement is sent at once, and then waits.
+// Like call_block, but all retries run the command `replacement` instead of the original. Use it
+// for arguments that must be resolved only once, such as "$" in XREAD. The first retry is sent
+// immediately, and it is the one that waits.
 void call_block_as(struct call *call, struct arguments replacement, uint64_t timeout_ms);
 
-// Publishes a message after the transaction has committed. The gateway sends it.
+// Queues a pub/sub message. The node that holds the client's connection publishes it after the
+// transaction has committed.
 void call_publish(struct call *call, struct slice channel, struct slice text);
 
-// Returns data that the gateway keeps and sends only on demand, such as the body of a script. If it
-// was not sent, returns false without a reply, and the command must return. The transaction is then
-// aborted and runs again with the attachment. `value` is empty if the gateway does not have it.
-// `name` must not be empty, and must point into the client's arguments.
+// Looks up an attachment: data, such as a script's body, that the gateway (the node that holds the
+// client's connection) sends only on demand. If the request lacks it, returns false without a
+// reply, and the command must return. The transaction is then aborted, and the gateway resends it
+// with the attachment. `value` is empty if the gateway does not have the data. `name` must not be
+// empty, and must point into the client's arguments.
 bool call_attachment(struct call *call, struct slice name, struct slice *value);
 
 #endif

@@ -16,7 +16,8 @@ bool call_open_collection(struct call *call, size_t i, enum value_type type, str
 void close_and_notify(struct collection *collection, bool has_changed, enum event event)
 {
     struct txn *txn = collection->pager.txn;
-    // An event travels with a write of the key, and Redis also reports writes that change nothing.
+    // A keyspace notification is delivered only as part of a write to its key. Redis notifies even
+    // for some writes that change nothing, so force a write whenever an event is due.
     collection->pager.is_changed |= has_changed;
     bool is_written = collection->pager.is_changed;
     bool is_deleted = collection_close(collection);
@@ -137,7 +138,8 @@ static void write_if_matching(void *context, const struct tree_cursor *at)
 static void write_scan_step(struct scan *scan, struct collection *collection, uint64_t position)
 {
     struct writer *out = scan->out;
-    // The next cursor precedes the elements in the reply, but is known only after them.
+    // In a SCAN reply, the next cursor comes before the elements, but it is known only after
+    // reading them. The elements are therefore buffered separately.
     struct writer elements;
     writer_init_nested(&elements, out);
     scan->out = &elements;
@@ -198,7 +200,8 @@ static void draw_with_repetition(const struct sample *sample, uint64_t count)
         write_sampled(sample, &at);
 }
 
-// Draws until `count` different members have appeared. This is fast if they are a small share.
+// Draws random members until `count` distinct ones have been written. This is fast if `count` is
+// small compared with the size of the collection.
 static void draw_distinct(const struct sample *sample, uint64_t count)
 {
     struct slices drawn = {.seed = rng_u64(sample->call->txn->setting.rng)};
@@ -222,7 +225,8 @@ static void select_distinct(const struct sample *sample, uint64_t count)
     }
 }
 
-// A negative `wanted` allows repetitions.
+// Replies with `wanted` random members. As in SRANDMEMBER, a negative count allows the same member
+// to appear more than once.
 static void write_sample(const struct sample *sample, int64_t wanted)
 {
     struct writer *out = sample->call->out;

@@ -15,12 +15,14 @@
 WARN_UNUSED bool call_open_collection(struct call *call, size_t i, enum value_type type,
                                       struct collection *out);
 
-// Closes a collection. If `has_changed`, reports `event`, and also "del" if the key became empty.
-// Otherwise it reports nothing, even if the collection is written.
+// Closes a collection. If `has_changed` is true, emits the keyspace notification `event`, followed
+// by "del" if the key became empty. Otherwise no notification is emitted, even if the collection
+// was written.
 void close_and_notify(struct collection *collection, bool has_changed, enum event event);
 
-// Closes a collection from collection_open_new and replies with its size. Reports `event`, or "del"
-// if an empty result deleted the key.
+// Finishes a command such as SUNIONSTORE: closes the destination from collection_open_new and
+// replies with its size. Emits the keyspace notification `event`, or "del" if an empty result
+// deleted the key.
 void call_finish_store(struct call *call, struct collection *result, enum event event);
 
 // Replies with the number of elements of the key in argument 1.
@@ -38,11 +40,12 @@ struct rank_range rank_range_of(int64_t start, int64_t stop, uint64_t size);
 struct multi_pop {
     size_t first_key;
     size_t key_count;
-    bool is_last; // END is `last_word`
+    bool is_last; // the client chose `last_word` (RIGHT or MAX) as the end to pop from
     uint64_t count;
 };
 
-// `i` is the position of numkeys. `first_word` and `last_word` are the lowercase choices for END.
+// Parses the arguments of LMPOP or ZMPOP. `i` is the position of numkeys. `first_word` and
+// `last_word` name the two ends to pop from, in lower case, such as "left" and "right".
 bool call_multi_pop(struct call *call, size_t i, const char *first_word, const char *last_word,
                     struct multi_pop *out);
 

@@ -5,12 +5,13 @@
 #include "core/command/stream_call.h"
 #include "core/tree/sorted_set.h"
 
-// A page ends with the item that reaches this size.
+// No more items are added to a page of results once it has reached this size.
 enum { ITEMS_BYTES = 1 << 20 };
 
 struct reader {
     struct collection collection;
-    // The id of the next entry of a stream. For other types, `ms` is a rank or a scan position.
+    // Where reading continues. For a stream, it is the ID of the next entry. For other types, only
+    // the field `ms` is used, and holds a rank or a scan position.
     struct stream_id position;
     uint64_t limit;
     uint64_t count;
@@ -130,7 +131,7 @@ enum err collection_page_run(struct txn *txn, const struct request *request)
         outcome = ERR_TYPE;
     else
         write_page(txn, &key, &reader);
-    // Opening an expired key deletes it, so even an absent key needs the commit.
+    // Commit even if the key was not found, because opening an expired key deletes it.
     enum err error = txn_commit(txn);
     return error != ERR_OK ? error : outcome;
 }

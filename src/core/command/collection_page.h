@@ -1,5 +1,6 @@
-// Reads one page of a collection inside a REQUEST_RUN, for clients that do not speak the Redis
-// protocol. The gateway checks the token's scope.
+// Reads one page of a collection's items, for clients that do not speak the Redis protocol. The
+// query is encoded in a REQUEST_RUN (a request that the command layer executes). The node that
+// receives the client's request checks the token's scope.
 //
 //   request  marker, key, cursor, limit
 //   reply    type, version, expiry time, number of items in the collection, next cursor, item...
@@ -34,15 +35,18 @@ struct collection_page {
     struct cursor items;
 };
 
-// Returns the REQUEST_RUN. It borrows `value`, which the caller releases.
+// Builds the request that reads one page of a collection. The query is encoded into `value`, which
+// the request borrows and the caller releases.
 struct request collection_page_request(uint32_t keyspace, const struct collection_query *query,
                                        struct buf *value);
-// Accepts any bytes, and sets `items.failed` if they are malformed.
+// Decodes a reply that holds one page of a collection. It is safe on untrusted input, and sets
+// `items.failed` if the reply is malformed.
 struct collection_page collection_page_decode(struct slice reply);
 
 bool collection_page_is_request(const struct request *request);
-// Writes the reply to `txn->output`. Returns ERR_NOT_FOUND if the key is absent, ERR_TYPE if it is
-// not a collection, and ERR_INVALID if the cursor is malformed.
+// Reads the requested page of a collection and writes the reply to `txn->output`. Returns
+// ERR_NOT_FOUND if the key is absent, ERR_TYPE if it is not a collection, and ERR_INVALID if the
+// cursor is malformed.
 enum err collection_page_run(struct txn *txn, const struct request *request);
 
 #endif

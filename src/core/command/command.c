@@ -57,7 +57,8 @@ bool key_iterator_next(struct key_iterator *keys, struct slice *key)
 
 // --- lookup
 
-// Returns the slot that holds the command `name`, or the free slot where it belongs.
+// Returns the index of the hash table entry that holds the command `name`, or of the free entry
+// where it belongs.
 static size_t find_slot(const struct command_table *table, struct slice name)
 {
     size_t slot = 0;
@@ -173,7 +174,8 @@ static bool is_allowed_in_script(struct call *call, const struct command *comman
         return call_error(call, "This Redis command is not allowed from script");
     if (call->origin == ORIGIN_READONLY_SCRIPT && (command->flags & (WRITES | PUBLISHES)) != 0)
         return call_error(call, "Write commands are not allowed from read-only scripts.");
-    // As in Redis, a script that has begun to write may continue, so that a full queue can drain.
+    // When storage is nearly full, refuse commands that need more space. As in Redis, a script that
+    // has already written may continue, so that job queue scripts can still remove jobs.
     if ((command->flags & GROWS) != 0 && call->txn->setting.is_full &&
         list_empty(&call->txn->written))
         return call_fail(call, ERR_FULL);

@@ -21,11 +21,15 @@ enum command_flag {
     GROWS = 1 << 2,     // may need more space, so it is refused while a replica is low on space
     BLOCKS = 1 << 3,    // may call call_block
     PUBLISHES = 1 << 4, // requires the write role, although it changes no key
-    SCRIPTED = 1 << 5,  // runs a script; it runs at the primary, and may use undeclared keys
+    // Runs a script, so it executes at the primary and may use keys that it did not declare.
+    SCRIPTED = 1 << 5,
     NO_SCRIPT = 1 << 6, // scripts may not call it
     ALL_KEYS = 1 << 7,  // affects the whole keyspace, so a token with a key prefix may not use it
-    PORTABLE = 1 << 8,  // uses only strings and key metadata, so it also runs on a remote view
-    // These flags concern commands that the Redis front implements.
+    // Uses only strings and key metadata, so it can also run on copies of the keys fetched to the
+    // client's node (front/resp/remote.h).
+    PORTABLE = 1 << 8,
+    // The remaining flags apply to commands that the Redis protocol server (front/resp) implements
+    // itself, such as AUTH and MULTI.
     NO_AUTH = 1 << 9,     // allowed before authentication
     IMMEDIATE = 1 << 10,  // runs immediately inside MULTI instead of being queued
     SUBSCRIBER = 1 << 11, // allowed while a RESP2 client is subscribed
@@ -55,7 +59,8 @@ struct command {
     // arguments may be invalid in any other way. NULL for most commands.
     struct key_range (*more_keys)(struct arguments arguments);
     const struct command *subcommands; // ends with a NULL name; or NULL
-    // Replaces `run` in commands about a connection or a node, which the Redis front implements.
+    // Set instead of `run` for commands about a connection or a node, such as CLIENT. The Redis
+    // protocol server (front/resp) implements those itself.
     void (*serve)(struct client *client);
 };
 
@@ -87,9 +92,10 @@ struct command_table {
     size_t count;
 };
 
-// Borrows the row. Does nothing if the table already has a command with that name.
+// Adds a command to the table, which keeps the pointer. Does nothing if the table already has a
+// command with that name.
 void command_table_add(struct command_table *table, const struct command *command);
-// Ignores the case of letters. Returns NULL if the name is unknown.
+// Looks up a command by name, ignoring case. Returns NULL if the name is unknown.
 const struct command *command_table_find(const struct command_table *table, struct slice name);
 
 bool command_has_arity(const struct command *command, size_t count);

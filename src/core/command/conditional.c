@@ -26,7 +26,8 @@ void conditional_append(struct buf *value, const struct conditional_step *step)
     buf_append_varint(value, step->ttl_ms);
 }
 
-// Returns a cursor at the first step.
+// Reads the header of an encoded conditional transaction and stores its idempotency key in
+// `operation`. Returns a cursor at the first condition or operation.
 static struct cursor read_header(struct slice value, struct slice *operation)
 {
     struct cursor in = cursor_of(value);
@@ -94,7 +95,8 @@ bool conditional_is_request(const struct request *request)
 
 // --- execution
 
-// Opens the keys of both branches, so that a transaction across slots fails whichever branch runs.
+// Opens the keys of both the "then" and the "else" branch. A transaction whose keys are in hash
+// slots that cannot be used together therefore fails regardless of which branch runs.
 static void check_steps(struct txn *txn, struct cursor in)
 {
     struct conditional_step step;
@@ -118,7 +120,8 @@ static bool holds(struct txn *txn, const struct conditional_step *step)
            (step->kind == STEP_IF_VERSION && stamp_compare(key.stamp, step->stamp) == 0);
 }
 
-// Returns 0, or 1 + the index of the first condition that fails.
+// Evaluates the transaction's conditions. Returns 0 if all of them hold, or else the 1-based number
+// of the first that fails.
 static uint64_t find_failure(struct txn *txn, struct cursor in)
 {
     struct conditional_step step;
@@ -152,7 +155,8 @@ static void run_operation(struct txn *txn, const struct conditional_step *step)
         txn_fail(txn, ERR_TOO_LARGE);
 }
 
-// Returns whether the branch that ran has a put or a delete.
+// Evaluates the conditions and runs the "then" or the "else" branch. Returns whether that branch
+// contains a put or a delete.
 static bool run_steps(struct txn *txn, struct cursor in)
 {
     struct conditional_step step;

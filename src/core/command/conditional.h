@@ -1,7 +1,9 @@
-// A conditional transaction, as POST /v1/txn submits it inside a REQUEST_RUN.
+// A conditional (if-then-else) transaction, as submitted by POST /v1/txn. It is encoded in a
+// REQUEST_RUN (a request that the command layer executes).
 //
 // A request is a list of steps: conditions, the operations that run if all conditions hold, and
-// after STEP_ELSE the operations that run otherwise. The gateway checks the token's role and scope.
+// after STEP_ELSE the operations that run otherwise. The node that receives the client's request
+// checks the token's role and scope.
 //
 //   request  marker, idempotency key (16 bytes), step...
 //   step     kind, key, value, version, TTL
@@ -26,15 +28,15 @@ enum step_kind {
     STEP_GET,
     STEP_PUT,
     STEP_DELETE,
-    STEP_ELSE // has no key
+    STEP_ELSE // starts the operations that run if a condition fails; has no key
 };
 
 struct conditional_step {
     enum step_kind kind;
     struct slice key;
-    struct slice value; // of STEP_IF_VALUE and STEP_PUT
-    struct stamp stamp; // of STEP_IF_VERSION
-    uint64_t ttl_ms;    // of STEP_PUT; 0 if the key never expires
+    struct slice value; // used by STEP_IF_VALUE and STEP_PUT
+    struct stamp stamp; // the version that STEP_IF_VERSION expects
+    uint64_t ttl_ms;    // the TTL for STEP_PUT; 0 if the key never expires
 };
 
 static inline bool step_writes(enum step_kind kind)
@@ -47,20 +49,23 @@ static inline bool step_writes(enum step_kind kind)
 struct step_result {
     enum step_kind kind;
     struct slice key;
-    bool existed; // before the step
+    bool existed; // the key existed before this operation
     uint8_t type;
     struct stamp stamp;
     uint64_t expiry_ms;
-    struct slice value; // only of a STEP_GET that found a string
+    struct slice value; // set only for a STEP_GET that found a string
 };
 
-// Initializes the request's value, which the caller releases. `operation` may be zero.
+// Starts encoding a conditional transaction into `value`, which the caller releases. `operation` is
+// the idempotency key, or zero if there is none.
 void conditional_begin(struct buf *value, struct operation_id operation);
 void conditional_append(struct buf *value, const struct conditional_step *step);
-// Returns the REQUEST_RUN, which borrows `value`. The first step's key determines its slot.
+// Wraps the conditional transaction encoded in `value` in a request, which borrows `value`. The
+// request is routed to the hash slot of the transaction's first key.
 struct request conditional_request(uint32_t keyspace, struct slice value);
 
-// Returns false at the end, or if the bytes are malformed.
+// Decodes the next operation's result from a transaction's reply. Returns false at the end, or if
+// the reply is malformed.
 bool step_result_next(struct cursor *in, struct step_result *out);
 
 bool conditional_is_request(const struct request *request);

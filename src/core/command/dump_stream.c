@@ -34,7 +34,8 @@ static void append_entry(struct buf *node, struct stream_id base, const struct t
     listpack_append_integer(node, words + 4);
 }
 
-// Appends the next `count` entries as a node without shared fields.
+// Appends the next `count` stream entries as one listpack node of Redis' RDB format. Each entry
+// lists its own field names instead of sharing them with the node's first entry.
 static void append_node(struct buf *out, struct tree_cursor *at, uint64_t count)
 {
     struct stream_id base = stream_id_at(at);
@@ -67,7 +68,8 @@ static void append_entries(struct buf *out, struct stream *stream)
     }
 }
 
-// Appends the ids of a consumer's pending entries, or all deliveries if `consumer` is NULL.
+// Appends the IDs of a consumer's pending (unacknowledged) entries. If `consumer` is NULL, appends
+// the whole group's pending entries with their delivery times and counts.
 static void append_pending(struct buf *out, const struct stream_group *group,
                            const struct stream_consumer *consumer)
 {

@@ -4,7 +4,8 @@
 #include "core/tree/chunk_reader.h"
 #include "model/snapshot_entry.h"
 
-// A page ends with the chunk that reaches PAGE_FULL_BYTES.
+// No more chunks of a collection are added to a page of results once it has reached
+// PAGE_FULL_BYTES.
 enum { PAGE_FULL_BYTES = 1 << 20, PLACE_BYTES_MAX = 256 };
 
 // The contents of a cursor.
@@ -107,7 +108,7 @@ enum err entry_page_run(struct txn *txn, const struct request *request)
     bool has_changed = continues && (!exists || stamp_compare(key.stamp, place.stamp) != 0);
     if (!has_changed)
         write_page(txn, &key, &place);
-    // Opening an expired key deletes it, so even an absent key needs the commit.
+    // Commit even if the key was not found, because opening an expired key deletes it.
     enum err error = txn_commit(txn);
     return error == ERR_OK && has_changed ? ERR_MISMATCH : error;
 }

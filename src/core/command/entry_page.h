@@ -1,5 +1,7 @@
-// Reads a key of any type and length inside a REQUEST_RUN, as the entries of a backup
-// (model/snapshot_entry.h). `brusio export` uses it. The gateway checks the token's scope.
+// Reads one key of any type and length, page by page, in the entry format of a backup
+// (model/snapshot_entry.h). `brusio export` uses it. The query is encoded in a REQUEST_RUN (a
+// request that the command layer executes). The node that receives the client's request checks the
+// token's scope.
 //
 //   request  marker, key (length-prefixed), cursor
 //   reply    next cursor (length-prefixed), entry...
@@ -11,13 +13,15 @@
 
 #include "core/txn/txn.h"
 
-// Returns the REQUEST_RUN. It borrows `value`, which the caller releases.
+// Builds the request that reads one page of a key for an export. The query is encoded into `value`,
+// which the request borrows and the caller releases.
 struct request entry_page_request(uint32_t keyspace, struct slice key, struct slice cursor,
                                   struct buf *value);
 
 bool entry_page_is_request(const struct request *request);
-// Writes the reply to `txn->output`. It has no entries if the key is absent. Returns ERR_MISMATCH
-// if the key has changed since the first page, and ERR_INVALID if the request is malformed.
+// Reads the requested page of a key and writes the reply to `txn->output`. The reply has no entries
+// if the key is absent. Returns ERR_MISMATCH if the key has changed since the first page, and
+// ERR_INVALID if the request is malformed.
 enum err entry_page_run(struct txn *txn, const struct request *request);
 
 #endif

@@ -6,7 +6,8 @@
 
 #include "core/txn/keys.h"
 
-// The class is the letter that selects the event in the setting notify-keyspace-events.
+// Each row has an event's identifier, its name and its class. The class is the letter that enables
+// the event in the setting notify-keyspace-events.
 #define EVENT_TABLE(X)                                                                             \
     X(DEL, "del", 'g')                                                                             \
     X(EXPIRE, "expire", 'g')                                                                       \
@@ -76,7 +77,8 @@ struct event_description {
     char class;
 };
 
-// Accepts any code, including those of enum key_event.
+// Returns the name and class of a keyspace event. Any code is accepted, including those of enum
+// key_event.
 struct event_description event_describe(uint8_t code);
 
 #endif

@@ -16,7 +16,8 @@
 
 #include <stdlib.h>
 
-// Runs a REQUEST_RUN whose reply is `txn->output`.
+// Executes a REQUEST_RUN, whose value holds a backup entry, a conditional transaction, a collection
+// query or Redis commands. The reply is written to `txn->output`.
 static enum err run_value(void *context, struct txn *txn, const struct request *request)
 {
     if (load_is_request(request))

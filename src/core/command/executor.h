@@ -1,5 +1,5 @@
-// The entry point of the command layer: runs the requests and background tasks of strong keyspaces
-// on a transaction view.
+// The entry point of the command layer. It executes the client requests and background tasks of
+// strong keyspaces, each inside a transaction (core/txn).
 #ifndef BRUSIO_CORE_COMMAND_EXECUTOR_H
 #define BRUSIO_CORE_COMMAND_EXECUTOR_H
 
@@ -9,7 +9,8 @@
 struct executor executor_open(void);
 void executor_close(struct executor *executor);
 
-// Returns the executor's state for scripts, in which the caller sets the engine and the lease.
+// Returns the executor's scripting state. The caller uses it to set the script engine and the lease
+// length, which determines the scripts' time limit.
 struct scripts *executor_scripts(const struct executor *executor);
 
 #endif

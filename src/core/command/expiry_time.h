@@ -4,15 +4,18 @@
 
 #include "core/command/call.h"
 
-// The forms are named after the options of SET.
+// How an expiry time is given. The names are those of SET's options: EX and PX are relative, and
+// EXAT and PXAT are Unix times.
 enum time_form { TIME_NONE, TIME_EX, TIME_PX, TIME_EXAT, TIME_PXAT };
 
-// Returns the form that argument `i` names, or TIME_NONE. Writes no reply.
+// Returns which of the options EX, PX, EXAT and PXAT argument `i` is, or TIME_NONE. Writes no
+// reply.
 enum time_form expiry_time_form(const struct call *call, size_t i);
 
 // Converts argument `i` to a Unix time in milliseconds, which may be in the past or negative.
 bool expiry_time_parse(struct call *call, size_t i, enum time_form form, int64_t *at_ms);
-// Like expiry_time_parse, but the argument must be positive, and the result is clamped.
+// Like expiry_time_parse, but the argument must be positive, and the result is capped at the latest
+// expiry time that a key can have.
 bool expiry_time_parse_positive(struct call *call, size_t i, enum time_form form,
                                 uint64_t *expiry_ms);
 

@@ -7,7 +7,8 @@
 // Lists the subcommands of the called command.
 void command_help(struct call *call);
 
-// The table row. `parent` is a string literal.
+// Expands to the command table entry for the HELP subcommand of `parent`, which must be a string
+// literal.
 #define HELP_SUBCOMMAND(parent)                                                                    \
     {                                                                                              \
         parent "|help", command_help, 2, PORTABLE, .syntax = "", .summary = "List the subcommands" \

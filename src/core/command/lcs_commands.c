@@ -162,7 +162,8 @@ static void find_lcs(struct call *call)
     fill_table(&lcs);
     write_result(&lcs, call->out);
     free(lcs.lengths);
-    // The table counts as data that was read, which limits the work of a pipeline or a script.
+    // Count the LCS table toward the transaction's read limit, so that a pipeline or a script
+    // cannot run an unbounded number of expensive LCS commands.
     call->txn->read_bytes += cells * sizeof *lcs.lengths;
 }
 

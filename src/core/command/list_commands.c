@@ -202,7 +202,8 @@ static bool parse_move(struct call *call, struct move *out)
     return parse_end(call, 3, &out->from) && parse_end(call, 4, &out->to);
 }
 
-// The two trees may be the same.
+// Moves one element between two lists, as LMOVE does. `source` and `destination` may be the same
+// list.
 static void move_element(struct call *call, struct tree *source, struct tree *destination,
                          struct move move)
 {
@@ -240,6 +241,7 @@ static bool try_move(struct call *call, struct move move)
     return exists;
 }
 
+// Implements BLMOVE and BRPOPLPUSH: moves an element, or blocks if the source list does not exist.
 // The last argument is the timeout.
 static void move_or_block(struct call *call, struct move move)
 {
@@ -324,7 +326,8 @@ static void lset(struct call *call)
         close_and_notify(&list, replace_element(call, &list), EVENT_LSET);
 }
 
-// Handles the arguments "key start stop".
+// Parses the arguments "key start stop" of LRANGE or LTRIM, opens the list, and converts the
+// indexes to a range of positions.
 static bool open_range(struct call *call, struct collection *list, struct rank_range *range)
 {
     int64_t start = 0;
@@ -364,7 +367,8 @@ static void ltrim(struct call *call)
 
 // --- access by value
 
-// Moves the cursor away from `end` until it is at `element`, which may be at once.
+// Advances the cursor away from the list end `end` until it points to `element`. The cursor does
+// not move if it is already there.
 static bool seek_element(struct tree_cursor *at, enum end end, struct slice element)
 {
     while (!is_equal(at, element))
@@ -447,7 +451,7 @@ static bool parse_search_option(struct call *call, size_t i, struct search *sear
                             "second ... or use negative to start from the end of the list");
 }
 
-// Returns the number of positions that it wrote.
+// Writes the positions of the elements that match an LPOS search, and returns how many it wrote.
 static int64_t write_positions(struct call *call, struct tree *elements, struct search search)
 {
     struct tree_cursor at;

@@ -1,9 +1,10 @@
-// The encoding of a REQUEST_RUN and of its reply.
+// The encoding of a REQUEST_RUN that carries Redis commands to the node that executes them, and of
+// its reply.
 //
-// The request's value, called a program, holds the caller and one or more transactions. Each is a
-// single command or the body of a MULTI. The reply holds one result for each transaction that was
-// run, in order. The executor may stop after any transaction, and the gateway then sends the rest
-// again.
+// The request's value is called a program. It holds the caller's identity and one or more
+// transactions. Each transaction is a single command or the body of a MULTI. The reply holds one
+// result for each transaction that was run, in order. The executor may stop after any transaction.
+// The node that holds the client's connection then sends the remaining transactions again.
 //
 //   program:     RESP version, role, token name, key prefix, database, attachments, transaction...
 //   transaction: command | 0, watches, number of commands, command...
@@ -23,7 +24,8 @@
 struct program_header {
     enum resp_version version;
     struct caller caller;
-    struct slice attachments; // see call_attachment
+    // Extra data for the commands, such as script bodies (see call_attachment).
+    struct slice attachments;
 };
 
 void program_append_header(struct buf *out, const struct program_header *header);
@@ -39,20 +41,24 @@ struct argument_list {
 
 // The next functions set `in->failed` if the bytes are malformed.
 struct program_header program_read_header(struct cursor *in);
-// Reads the start of a transaction. Returns false, and reads nothing, if it is a single command.
+// Reads the header of a MULTI transaction. Returns false, and consumes nothing, if the next
+// transaction is a single command.
 bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count);
-// The result points into `list` and the input. It has no arguments if the bytes are malformed.
+// Decodes the next command. The result points into `list` and the input. It has no arguments if the
+// input is malformed.
 struct arguments program_read_command(struct cursor *in, struct argument_list *list);
 
 // The state of a key at the time of WATCH.
 struct watch {
     struct slice key;
     bool exists;
-    struct stamp stamp; // the key's version, or its watermark if it is absent (rule 47)
+    // The key's version; for an absent key, a version that any later delete of the key will exceed
+    // (rule 47).
+    struct stamp stamp;
 };
 
 void watch_append(struct buf *out, const struct watch *watch);
-// Returns false at the end, or if the bytes are malformed.
+// Decodes the next watched key. Returns false at the end, or if the input is malformed.
 bool watch_next(struct cursor *in, struct watch *out);
 
 enum result_kind {
@@ -60,30 +66,34 @@ enum result_kind {
     RESULT_REPLIES,  // the body holds the replies of a MULTI; read them with result_next_reply
     RESULT_CONFLICT, // a watched key has changed, so nothing was done
     RESULT_FAILED,   // the body is one byte, an enum err; nothing was done
-    RESULT_BLOCKED,  // the command found nothing; the body is its reply for a timeout
-    RESULT_MISSING,  // the body is the name of an attachment; nothing was done
-    RESULT_STOPPED,  // a script exceeded its budget; the body is the error reply; nothing was done
+    RESULT_BLOCKED,  // a blocking command must wait; the body is the reply to send if it times out
+    // Nothing was done; the body names data, such as a script, to send with the retry.
+    RESULT_MISSING,
+    // A script exceeded its time or memory limit and had no effect; the body is the error reply.
+    RESULT_STOPPED,
     RESULT_KIND_COUNT
 };
 
 struct result {
     enum result_kind kind;
     struct slice body;
-    struct slice messages; // see struct call_effects
+    struct slice messages; // the pub/sub messages to publish, encoded as in struct call_effects
     struct lookups lookups;
-    uint64_t timeout_ms; // of RESULT_BLOCKED
-    struct slice retry;  // of RESULT_BLOCKED: the encoded command to send instead; may be empty
+    uint64_t timeout_ms; // for RESULT_BLOCKED: how long the command may wait
+    // For RESULT_BLOCKED: the encoded command to retry with instead of the original; may be empty.
+    struct slice retry;
 };
 
 // To write a result, call result_begin, append the body, and pass the returned position to
 // result_end. That function ignores `result->body`.
 size_t result_begin(struct buf *out);
 void result_end(struct buf *out, size_t start, const struct result *result);
-// The same for each reply in the body of RESULT_REPLIES.
+// To write one reply of a MULTI into a RESULT_REPLIES body, call result_begin_reply, append the
+// reply, and pass the returned position to result_end_reply.
 size_t result_begin_reply(struct buf *out);
 void result_end_reply(struct buf *out, size_t start);
 
-// Returns false at the end, or if the bytes are malformed.
+// Decodes the next transaction's result. Returns false at the end, or if the input is malformed.
 bool result_next(struct cursor *in, struct result *out);
 struct slice result_next_reply(struct cursor *body);
 

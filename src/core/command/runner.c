@@ -8,7 +8,8 @@ struct runner {
     struct cursor in;
     const uint8_t *prefetched; // the end of the commands whose keys have been prefetched
     struct argument_list list;
-    struct writer out; // holds the memory of txn->output while a transaction runs
+    // The reply writer, which takes over the buffer of txn->output while a transaction runs.
+    struct writer out;
     struct call_effects effects;
     struct call call;
 };
@@ -28,8 +29,8 @@ static bool are_unchanged(struct txn *txn, struct slice watches)
     return true;
 }
 
-// Prefetches the records of the next commands, whose first argument is usually a key. Their cache
-// misses then overlap.
+// Prefetches the records of the next few commands into the CPU cache, so that their cache misses
+// overlap. It assumes that each command's first argument is a key.
 static void prefetch(struct runner *runner)
 {
     const struct txn_setting *setting = &runner->call.txn->setting;
@@ -133,7 +134,8 @@ static enum err run_transactions(struct runner *runner)
     const struct txn *txn = runner->call.txn;
     for (bool is_first = true; cursor_left(&runner->in) > 0; is_first = false) {
         enum err error = run_transaction(runner);
-        // A transaction that failed after others may succeed as the first of a new request.
+        // If a transaction other than the request's first fails, stop without reporting the error.
+        // It is resent as the first transaction of a new request, where it may succeed.
         if (error != ERR_OK && !is_first)
             break;
         if (error == ERR_RETRY || error == ERR_BUSY || runner->in.failed)

@@ -1,14 +1,17 @@
 // KEYS, SCAN and DBSIZE for scripts and MULTI. These versions run inside one transaction, so they
-// are subject to its limits. Otherwise clients get the Redis front's versions, which use pages.
+// are subject to its size limits. When a client sends these commands directly, front/resp handles
+// them instead and lists the keys in pages.
 //
-// A SCAN cursor is a slot number, and a reply holds whole slots.
+// A SCAN cursor is a hash slot number, and a reply holds all matching keys of each slot that it
+// covers.
 #include "core/command/scan_commands.h"
 
 #include "core/command/command.h"
 #include "core/command/glob.h"
 #include "core/txn/flush.h"
 
-// Matching a key can take the product of the two lengths. This limits the sum of those products.
+// Limits the pattern-matching work of one command. Matching one key costs up to (pattern length *
+// key length) steps, and this is the maximum total.
 #define MATCH_STEPS_MAX (UINT64_C(1) << 27)
 
 struct walk {
@@ -118,7 +121,8 @@ static void scan(struct call *call)
     if (!call_integer_in(call, 1, 0, SLOTS - 1, "invalid cursor", &slot) ||
         !read_scan_options(call, &walk))
         return;
-    // The cursor precedes the keys in the reply, but is known only after them.
+    // In a SCAN reply, the next cursor comes before the keys, but it is known only after listing
+    // them. The keys are therefore buffered separately.
     writer_init_nested(&found, call->out);
     listing.out = &found;
     walk.call = &listing;

@@ -1,5 +1,6 @@
-// The versions of DBSIZE and KEYS that run inside a transaction. The Redis front has its own rows
-// for these commands, and names these functions for the transactions that it runs itself.
+// The versions of DBSIZE and KEYS that run inside a transaction. They are exported because the
+// Redis server (front/resp) has its own command table entries for both, which refer to these
+// functions.
 #ifndef BRUSIO_CORE_COMMAND_SCAN_COMMANDS_H
 #define BRUSIO_CORE_COMMAND_SCAN_COMMANDS_H
 

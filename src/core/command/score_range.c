@@ -43,9 +43,10 @@ bool score_range_parse(struct call *call, enum range_kind kind, size_t min, size
            call_error(call, "min or max not valid string range item");
 }
 
-// Counts the members below `member`, and optionally that member itself. Redis defines ranges by
-// member only if all scores are equal. Otherwise this function searches by rank, which gives Redis'
-// result whenever the members are still in order.
+// Counts the members that sort before `member`, including `member` itself if `or_equal` is true.
+// Redis defines lexicographic ranges only for sets in which all scores are equal. If the scores
+// differ, this function does a binary search by rank, which matches Redis as long as the members
+// are still in lexicographic order.
 static uint64_t count_members_below(struct collection *set, struct slice member, bool or_equal)
 {
     struct tree *tree = sorted_set_tree(set);

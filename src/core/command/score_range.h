@@ -7,9 +7,9 @@
 enum range_kind { RANGE_BY_RANK, RANGE_BY_SCORE, RANGE_BY_MEMBER };
 
 struct range_bound {
-    int64_t index;       // RANGE_BY_RANK
-    uint64_t score;      // RANGE_BY_SCORE
-    struct slice member; // RANGE_BY_MEMBER; borrowed from the call's arguments
+    int64_t index;       // the bound for RANGE_BY_RANK
+    uint64_t score;      // the bound for RANGE_BY_SCORE
+    struct slice member; // the bound for RANGE_BY_MEMBER; points into the call's arguments
     int infinity;        // RANGE_BY_MEMBER: -1 for "-", 1 for "+", and otherwise 0
     bool is_exclusive;
 };

@@ -1,8 +1,9 @@
 // EVAL, EVALSHA and SCRIPT.
 //
 // A script runs at the primary, inside the transaction of its command, and only its writes are
-// replicated. The primary keeps compiled scripts in memory, and asks the gateway for help (through
-// call_attachment) only when it meets a script that is not there:
+// replicated. The primary keeps compiled scripts in memory. If a script is not in that cache, the
+// primary uses call_attachment to involve the gateway (the node that holds the client's
+// connection):
 //
 //   EVALSHA  The gateway fetches the body with SCRIPT SHOW and attaches it.
 //   EVAL     The gateway stores the body with SCRIPT KEEP, so that EVALSHA works on every node.
@@ -27,8 +28,8 @@ static bool check_size(struct call *call, struct slice body)
 
 // --- commands that a script issues
 
-// Returns whether the Redis front implements the command, because it concerns a connection or the
-// whole server.
+// Returns whether `name` is a command about a connection or the whole server. The Redis protocol
+// server (front/resp) implements those commands, so scripts cannot call them.
 static bool is_front_command(struct slice name)
 {
     static const char *const names[] = {
@@ -93,7 +94,8 @@ static bool read_key_count(struct call *call, size_t *out)
     return count >= 0 || call_error(call, "Number of keys can't be negative");
 }
 
-// A script with a shebang declares whether it writes, so it is refused before it starts.
+// A script that starts with a shebang line ("#!lua") declares whether it writes. If it does and
+// writing is not allowed, refuse the script before it starts.
 static bool check_flags(struct call *call, unsigned flags, bool is_read_only)
 {
     if ((flags & SCRIPT_HAS_SHEBANG) == 0 || (flags & SCRIPT_NO_WRITES) != 0)
@@ -112,7 +114,8 @@ static void run(struct call *call, const struct script_id *id, unsigned flags, s
     struct writer nested_out;
     struct call nested = *call;
     writer_init_nested(&nested_out, call->out);
-    if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX) // the script could not hold more
+    // A larger reply would not fit in the script's memory.
+    if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX)
         nested_out.bytes.max = SCRIPT_MEMORY_BYTES_MAX;
     nested.out = &nested_out;
     nested.origin =
@@ -130,10 +133,12 @@ static void run(struct call *call, const struct script_id *id, unsigned flags, s
     buf_release(&nested_out.bytes);
 }
 
-// Has the gateway store the body of an EVAL. Returns false if the transaction must run again.
+// Asks the node that holds the client's connection to store the script of an EVAL, so that EVALSHA
+// finds it later. Returns false if the transaction must run again after that.
 static bool ensure_stored(struct call *call, struct slice body)
 {
-    // The gateway would mistake a body that looks like a digest. Such a body does not compile.
+    // Skip a body that looks like a SHA-1 digest, because it would be taken as a request to fetch
+    // that script instead of storing it. Such a body does not compile anyway.
     struct sha1_hex digest;
     struct slice ignored;
     return body.length == 0 || sha1_hex_parse(body, &digest) ||

@@ -1,5 +1,5 @@
-// A script's record is named SYSTEM_SCRIPT, pool, digest. The record without a digest holds the
-// pool's number of scripts and their total size.
+// A stored script's key consists of SYSTEM_SCRIPT, its pool (EVAL or SCRIPT LOAD) and its SHA-1
+// digest. The key without a digest holds the number of scripts in the pool and their total size.
 #include "core/command/script_store.h"
 
 struct usage {
@@ -49,7 +49,8 @@ static bool take_name(void *first, struct slice name, const struct record *recor
     return false;
 }
 
-// Removes the first script at or after `digest`. Returns false if there is none.
+// Evicts the stored script with the lowest SHA-1 digest that is at least `digest`. Returns false if
+// there is none.
 static bool evict_from(struct txn *txn, unsigned pool, struct slice digest, struct usage *usage)
 {
     struct store_key start = name_of(txn, pool, digest);
@@ -98,7 +99,8 @@ void script_store_put(struct txn *txn, enum script_pool pool, const struct sha1_
     struct usage usage = read_usage(txn, &usage_name);
     usage.scripts++;
     usage.bytes += body.length;
-    // Digests are evenly distributed, so the new script's successor is a random choice.
+    // Evict scripts until the pool is within its limits. SHA-1 digests are evenly distributed, so
+    // evicting the script whose digest follows the new one amounts to random eviction.
     while (usage.scripts > limits[pool].scripts || usage.bytes > limits[pool].bytes)
         if (!evict_from(txn, pool, sha1_hex_slice(digest), &usage) &&
             !evict_from(txn, pool, slice_of_text("0"), &usage))

@@ -5,7 +5,8 @@
 enum {
     BUDGET_US_PER_LEASE_MS = 200,
     SHARE_US_PER_MS = 750,
-    // Scripts wait while their debt exceeds this part of the budget.
+    // Scripts may use only a share of the node's time. New scripts are delayed while the excess
+    // time used (`debt_us`) is more than 1/DEBT_DIVISOR of one transaction's time limit.
     DEBT_DIVISOR = 16,
     QUOTED_BYTES_MAX = 64
 };
@@ -33,17 +34,20 @@ static struct script_budget open_budget(const struct scripts *scripts, const str
                                   .used_steps = used_us * SCRIPT_STEPS_PER_US};
 }
 
-// Books the time that the engine has used. Returns whether it succeeded.
+// Records the time that a script has used, and fails the transaction if the script exceeded its
+// limits. Returns whether the script succeeded.
 static bool close_budget(struct scripts *scripts, struct call *call,
                          const struct script_budget *budget, enum script_outcome outcome)
 {
     uint64_t counted_us = (budget->used_steps + SCRIPT_STEPS_PER_US - 1) / SCRIPT_STEPS_PER_US;
     uint64_t used_us = counted_us > budget->used_us ? counted_us : budget->used_us;
-    // A library function may be charged in advance for far more work than the budget allows.
+    // Cap the recorded time just above the limit. A library function is charged before it runs, so
+    // the count may include far more work than was actually done.
     used_us = used_us <= budget->limit_us ? used_us : budget->limit_us + 1;
     scripts->debt_us += used_us - call->effects->script_us;
     call->effects->script_us = used_us;
-    // After SCRIPT_CANCELED the transaction already has an error of its own.
+    // Fail the transaction if the script exceeded its time or memory limit. A canceled script
+    // (SCRIPT_CANCELED) is excluded, because its transaction has already failed.
     if (call->txn->error == ERR_OK && (outcome > SCRIPT_FAILED || used_us > budget->limit_us)) {
         call->effects->is_stopped = true;
         txn_fail(call->txn, ERR_TOO_LARGE);
@@ -95,7 +99,7 @@ static bool refuse_word(struct call *call, const char *problem, struct slice wor
 
 static bool read_flags(struct call *call, struct slice list, unsigned *flags)
 {
-    // The flags with the value 0 concern Redis Cluster and stale replicas.
+    // Flags that map to 0 are accepted and ignored. They concern Redis Cluster and stale replicas.
     static const struct {
         const char *name;
         unsigned flag;

@@ -1,4 +1,4 @@
-// Compiles and runs scripts with the process's script engine, and rations their time.
+// Compiles and runs Lua scripts with the process's script engine, and limits their running time.
 //
 // Scripts run on the event loop, which must also renew the node's lease. Two limits protect it:
 //  1. The scripts of one transaction may take a fifth of the lease. A transaction that exceeds this
@@ -11,8 +11,8 @@
 #include "core/command/call.h"
 #include "port/script.h"
 
-// After SCRIPT FLUSH, the gateway publishes a message on this channel. Every node that receives it
-// calls scripts_forget.
+// After SCRIPT FLUSH, the node that received the command publishes a message on this pub/sub
+// channel. Every node that receives the message empties its cache of compiled scripts.
 #define SCRIPTS_FLUSH_CHANNEL "__brusio__:script-flush"
 
 // The flags of a script's first line, such as "#!lua flags=no-writes".
@@ -26,23 +26,27 @@ enum script_flag {
 struct scripts {
     struct script_engine engine; // borrowed
     uint32_t lease_ms;
-    uint64_t debt_us;   // the time that scripts have taken beyond their share
-    uint64_t repaid_ms; // UTC; when the debt was last reduced
+    // The time that scripts have used beyond their allowed share of the node's time.
+    uint64_t debt_us;
+    uint64_t repaid_ms; // the UTC time at which elapsed time was last subtracted from `debt_us`
 };
 
 // Empties the engine's cache.
 void scripts_forget(struct scripts *scripts);
 
-// Writes the error reply for a transaction whose scripts have exceeded their budget.
+// Writes the error reply for a transaction whose scripts have exceeded their time or memory limit.
 void scripts_write_stopped(const struct scripts *scripts, struct writer *out);
 
 // The next functions write the error reply or fail the transaction before they return false.
 
-// Checks that a script may start now, and names it on behalf of the caller.
+// Checks that a script may start now, and fails the transaction with ERR_BUSY if scripts have
+// recently used too much time. Sets `id` to the script's cache key: the caller's token and
+// `digest`.
 bool scripts_admit(struct scripts *scripts, struct call *call, const struct sha1_hex *digest,
                    struct script_id *id);
 
-// Returns whether the script is compiled, and its flags. Writes no reply.
+// Returns whether the script is in the cache of compiled scripts, and if so sets `flags`. Writes no
+// reply.
 bool scripts_find(const struct scripts *scripts, const struct script_id *id, unsigned *flags);
 // Compiles a script that scripts_find did not find.
 bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,

@@ -25,7 +25,8 @@ static void current_time(struct call *call)
     writer_integer_text(call->out, (int64_t)(now_ms % 1000 * 1000));
 }
 
-// The message is sent after the commit, so the number of subscribers is not known yet.
+// Implements PUBLISH inside a transaction. The message is sent only after the commit, so the reply
+// cannot report the real number of subscribers.
 static void publish(struct call *call)
 {
     if (!slice_begins(call_argument(call, 1), call->caller->prefix)) {

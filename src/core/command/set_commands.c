@@ -35,7 +35,8 @@ static int compare_integers(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-// The order of a set is unspecified, but applications have come to rely on that of small integers.
+// Writes the members of a set. A small set of integers is written in ascending order, because Redis
+// does so and applications rely on it.
 static void write_members(struct writer *out, struct slices *list)
 {
     bool is_sorted = list->count > 1 && list->count <= SORTED_INTEGERS_MAX;
@@ -259,8 +260,9 @@ static void intersect(struct operation *operation)
     }
 }
 
-// Loads the operands that are smaller than the first, and searches the others. Each operand thus
-// costs no more than the smaller of its own size and the size of the first.
+// Computes SDIFF. Sets that are smaller than the first set are loaded into a hash table. In larger
+// sets, each member of the first set is looked up instead. The cost per set is therefore the
+// smaller of its own size and the size of the first set.
 static void subtract(struct operation *operation)
 {
     struct slices excluded = {.seed = operation->result.seed};

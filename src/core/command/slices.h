@@ -4,7 +4,8 @@
 
 #include "base/slice.h"
 
-// A zeroed struct is an empty array. The limits of a transaction bound its size.
+// A zeroed struct is an empty array. The array has no size limit of its own, because a transaction
+// can read only a limited amount of data.
 struct slices {
     struct slice *items; // in the order in which they were added
     size_t count;

@@ -23,9 +23,9 @@ struct sort {
     struct call *call;
     bool is_descending;
     bool is_alphabetic;
-    bool keeps_order; // a BY pattern has no asterisk
+    bool keeps_order; // the BY pattern has no asterisk, which means "do not sort"
     size_t by;        // the position of the BY pattern among the arguments, or 0
-    size_t store;     // the position of the destination, or 0
+    size_t store;     // the position of the STORE key among the arguments, or 0
     int64_t offset;
     int64_t count; // negative for all elements
     struct slices get_patterns;
@@ -88,8 +88,9 @@ static bool look_up_field(struct sort *sort, struct slice field, struct slice *o
     return is_found;
 }
 
-// Evaluates "#", "prefix*suffix" or "prefix*suffix->field" for an element. `out` is valid until the
-// next lookup.
+// Resolves a BY or GET pattern of SORT for one element. "#" is the element itself. Otherwise the
+// element replaces the "*" to form a key, and an optional "->field" selects a hash field. `out` is
+// valid until the next lookup.
 static bool look_up(struct sort *sort, struct slice pattern, struct slice element,
                     struct slice *out)
 {
@@ -121,7 +122,7 @@ static bool look_up(struct sort *sort, struct slice pattern, struct slice elemen
 
 // --- sorting
 
-// Applies LIMIT.
+// Returns the range of sorted elements that the LIMIT option selects, out of `size` elements.
 static struct rank_range selected_range(const struct sort *sort, uint64_t size)
 {
     uint64_t first = sort->offset < 0 ? 0 : (uint64_t)sort->offset;

@@ -6,14 +6,14 @@
 // --- ZRANGE and its variants
 
 struct query {
-    size_t key; // the position of the source key
+    size_t key; // the position of the source key among the arguments
     enum range_kind kind;
     bool is_reversed;
-    bool is_general; // BYSCORE, BYLEX and REV are allowed
+    bool is_general; // the command accepts the options BYSCORE, BYLEX and REV
     bool stores;
     bool has_scores;
     int64_t offset;
-    int64_t limit; // negative if there is none
+    int64_t limit; // the count of the LIMIT option; negative if there is no limit
     struct score_range range;
 };
 
@@ -192,7 +192,8 @@ static void remove_range(struct call *call, enum range_kind kind, enum event eve
     if (!open_range(call, kind, &set, &ranks))
         return;
     if (ranks.count > 0 && ranks.count == tree_count(sorted_set_tree(&set))) {
-        // Replacing the set with an empty one takes constant time.
+        // The range covers the whole set. Replacing the set with an empty one takes constant time,
+        // unlike removing each member.
         collection_close(&set);
         collection_open_new(call->txn, call_argument(call, 1), VALUE_SORTED_SET, &set);
     } else {

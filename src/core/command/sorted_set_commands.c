@@ -13,11 +13,12 @@ struct addition {
     bool only_less;     // LT
     bool counts_updates;
     bool increments;
-    size_t first; // the position of the first score
+    size_t first; // the position of the first score among the arguments
     int64_t added;
     int64_t updated;
-    bool is_applied; // the conditions held for the last member
-    uint64_t score;  // of the last member
+    // The options NX, XX, GT and LT allowed the most recent member to be added or updated.
+    bool is_applied;
+    uint64_t score; // the score of the most recently processed member
 };
 
 static bool *option_at(struct call *call, size_t i, struct addition *addition)
@@ -51,7 +52,8 @@ static bool parse_addition(struct call *call, struct addition *out)
     return true;
 }
 
-// Returns false if an increment yields NaN.
+// Adds or updates one member for ZADD or ZINCRBY. Returns false if the incremented score would be
+// NaN.
 static bool add_member(struct collection *set, struct slice member, struct addition *addition)
 {
     uint64_t old;

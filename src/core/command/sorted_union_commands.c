@@ -19,7 +19,8 @@ enum aggregate { AGGREGATE_SUM, AGGREGATE_MIN, AGGREGATE_MAX };
 struct input {
     struct collection *set;
     uint64_t weight;
-    size_t position; // among the inputs, which makes sorting stable
+    // The input's position in the command, used as a tie-breaker so that sorting is stable.
+    size_t position;
 };
 
 struct scored {
@@ -34,7 +35,7 @@ struct combination {
     enum output output;
     enum aggregate aggregate;
     bool has_scores;
-    int64_t limit; // of ZINTERCARD; 0 if there is none
+    int64_t limit; // the LIMIT option of ZINTERCARD; 0 if there is none
     struct collection *sets;
     struct input *inputs;
     size_t input_count;
@@ -130,7 +131,8 @@ static bool parse(struct combination *combination)
 
 // --- combining
 
-// Counts one step. Returns false if the transaction has failed.
+// Counts one member read or lookup, and fails the transaction after STEPS_MAX of them. Returns
+// false if the transaction has failed.
 static bool take_step(struct combination *combination)
 {
     if (++combination->steps > STEPS_MAX)
@@ -245,7 +247,8 @@ static bool passes(struct combination *combination, struct scored *scored)
             return false;
         if (!is_found)
             continue;
-        // In Redis' intersection, a NaN makes a sum 0 and is neither a minimum nor a maximum.
+        // Multiplying a score by its weight can give NaN (infinity * 0). As in Redis' ZINTER, that
+        // makes a SUM 0, and is ignored by MIN and MAX.
         if (score_multiply(score, combination->inputs[i].weight, &score))
             aggregate(combination->aggregate, score, &scored->score);
         else if (combination->aggregate == AGGREGATE_SUM)
@@ -299,7 +302,8 @@ static void store_results(const struct combination *combination)
 
 static void compute(struct combination *combination)
 {
-    // Redis also aggregates from the smallest input to the largest, which affects rounding.
+    // Process the inputs from the smallest to the largest, as Redis does. The order affects how
+    // floating-point sums are rounded.
     if (combination->kind != DIFFERENCE)
         qsort(combination->inputs, combination->input_count, sizeof *combination->inputs,
               compare_sizes);

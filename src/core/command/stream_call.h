@@ -10,9 +10,10 @@
 
 #define STREAM_ID_TEXT_BYTES_MAX (20 + 1 + 20)
 
-// Parses "MS-SEQUENCE", or "MS", which gets the sequence number `default_sequence`.
+// Parses a stream ID of the form "MS-SEQUENCE" or "MS". The second form gets the sequence number
+// `default_sequence`.
 bool stream_id_parse(struct slice text, uint64_t default_sequence, struct stream_id *out);
-// Returns a slice of `text`.
+// Formats a stream ID as "MS-SEQUENCE". The result points into `text`.
 struct slice stream_id_format(struct stream_id id, char text[STREAM_ID_TEXT_BYTES_MAX]);
 
 bool call_invalid_id(struct call *call);
@@ -20,13 +21,15 @@ bool call_invalid_id(struct call *call);
 bool call_stream_id(struct call *call, size_t i, struct stream_id *out);
 // Checks that all arguments from `first` on are ids.
 bool call_check_ids(struct call *call, size_t first);
-// Parse an inclusive bound of a range from an id, "-", "+", or "(" and an id that is excluded.
+// These functions parse the start and the end of a range of stream IDs, as in XRANGE. The argument
+// is an ID, "-", "+", or "(ID" for an exclusive bound. The result is always inclusive.
 bool call_range_start(struct call *call, size_t i, struct stream_id *out);
 bool call_range_end(struct call *call, size_t i, struct stream_id *out);
 // Parses a COUNT option in which a negative number means 0.
 bool call_stream_count(struct call *call, size_t i, uint64_t *out);
 
-// Like call_open_collection.
+// Opens the stream whose key is argument `i`, or replies with WRONGTYPE. After a success, the
+// caller must close the stream.
 WARN_UNUSED bool call_open_stream(struct call *call, size_t i, struct stream *out);
 // Opens the stream in argument `key` and finds the group in argument `name`. After a success, the
 // caller must close the stream. `context` is appended to the error NOGROUP.
@@ -41,9 +44,9 @@ bool call_subcommand_error(struct call *call, const char *parent);
 uint64_t call_elapsed_ms(const struct call *call, uint64_t then_ms);
 
 void write_stream_id(struct writer *out, struct stream_id id);
-// Writes the id and the fields of the entry at a cursor in STREAM_ENTRIES.
+// Writes the ID and the fields of the stream entry that the cursor `at` points to.
 void write_stream_entry(struct writer *out, const struct tree_cursor *at);
-// Writes an array of the entries with these ranks.
+// Writes the stream entries at the positions in `range` as an array.
 void write_stream_entries(struct writer *out, struct stream *stream, struct rank_range range,
                           bool is_reversed);
 

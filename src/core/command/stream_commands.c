@@ -1,8 +1,9 @@
 // Commands that add, remove and list the entries of a stream.
 #include "core/command/stream_call.h"
 
-// With "~", Redis removes only whole nodes of 100 entries, and at most 100 nodes by default.
-// Trimming in the same steps lets most calls of XADD write only the last page.
+// With approximate trimming ("~"), Redis removes entries only in blocks of 100, and by default at
+// most 100 blocks. Using the same block size here means that most XADD calls trim nothing and write
+// only the stream's last page.
 enum { TRIM_STEP = 100, TRIM_DEFAULT_LIMIT = 100 * TRIM_STEP };
 
 enum trim_kind { TRIM_NONE, TRIM_BY_LENGTH, TRIM_BY_ID };
@@ -55,7 +56,7 @@ static bool check_trim(struct call *call, const struct trim *trim, bool is_requi
            call_error(call, "syntax error, LIMIT cannot be used without the special ~ option");
 }
 
-// Returns the number of entries that it removed.
+// Applies the MAXLEN or MINID option, and returns the number of entries removed.
 static uint64_t trim_stream(struct stream *stream, const struct trim *trim)
 {
     uint64_t length = stream_length(stream);
@@ -100,7 +101,7 @@ struct addition {
     bool must_exist;
     enum id_kind id_kind;
     struct stream_id id;
-    size_t first_field; // a position among the arguments
+    size_t first_field; // the position of the first field name among the arguments
 };
 
 static bool parse_new_id(struct call *call, size_t i, struct addition *addition)
@@ -137,7 +138,8 @@ static bool parse_addition(struct call *call, struct addition *out)
            call_error(call, "The ID specified in XADD must be greater than 0-0");
 }
 
-// Completes `addition->id`. Ids keep growing even if a new primary's clock is behind.
+// Generates the parts of an XADD ID that the client gave as "*", and checks that the ID is greater
+// than the stream's last one. IDs keep increasing even if the clock is behind after a failover.
 static bool choose_id(struct call *call, const struct stream *stream, struct addition *addition)
 {
     struct stream_id next = stream->last_id;

@@ -25,7 +25,7 @@ static void write_id_field(struct writer *out, const char *name, struct stream_i
     write_stream_id(out, id);
 }
 
-// Starts a map of `count` fields, the first of which is the name.
+// Starts a map reply with `count` fields, and writes its first field, "name".
 static void begin_named(struct writer *out, size_t count, struct slice name)
 {
     writer_map(out, count);

@@ -78,7 +78,7 @@ struct query {
     struct stream_id first;
     struct stream_id last;
     uint64_t count;
-    size_t consumer; // a position among the arguments, or 0
+    size_t consumer; // the position of the consumer's name among the arguments, or 0
 };
 
 static bool parse_query(struct call *call, struct query *query)
@@ -313,7 +313,8 @@ static struct stream_id claim_from(struct claim *claim, struct stream_id start, 
     struct writer deleted;
     size_t deleted_count = 0;
     writer_init_nested(&deleted, out);
-    // A claim invalidates the cursor, so each step finds its entry by rank.
+    // Claiming an entry modifies the tree and invalidates its cursors, so each iteration finds the
+    // next pending entry again by its position.
     for (uint64_t attempts = count * AUTOCLAIM_ATTEMPTS;
          attempts > 0 && claim->claimed + deleted_count < count && stream_span_first(&pending, &at);
          attempts--, pending.count--) {
@@ -339,7 +340,8 @@ static void xautoclaim(struct call *call)
     struct claim claim = {.call = call, .time_ms = call->txn->setting.now_ms, .retry_count = -1};
     struct stream_id start;
     int64_t count = AUTOCLAIM_DEFAULT_COUNT;
-    // The next id precedes the entries in the reply, but is known only after them.
+    // In the reply, the ID at which to continue comes before the claimed entries, but it is known
+    // only after claiming them. The entries are therefore buffered separately.
     struct writer entries;
     if (!parse_autoclaim(&claim, &start, &count) ||
         !call_open_group(call, 1, 2, "", &claim.stream, &claim.group))

@@ -15,14 +15,16 @@ enum { SEEN_INTERVAL_MS = 10000 };
 struct read {
     struct call *call;
     bool is_for_group;
-    size_t group; // the position of the group's name, which the consumer's follows; or 0
+    // The position of the group's name among the arguments, or 0 for XREAD; the consumer's name is
+    // the next argument.
+    size_t group;
     bool needs_no_ack;
-    uint64_t count; // per stream
+    uint64_t count; // the maximum number of entries to return per stream
     bool may_block;
     uint64_t timeout_ms;
     size_t first_key;
     size_t key_count;
-    size_t mark;        // where the reply starts
+    size_t mark;        // the offset in the output buffer at which the reply starts
     size_t streams;     // the number of streams in the reply
     uint64_t delivered; // the number of entries in the reply of XREADGROUP
 };
@@ -134,7 +136,8 @@ static bool open_source(const struct read *read, size_t key, struct stream *stre
                            group);
 }
 
-// Finds every error before the first stream is changed.
+// Validates all streams, groups and IDs in advance, so that the command cannot fail after it has
+// changed a stream.
 static bool check_sources(const struct read *read)
 {
     struct stream stream;
@@ -151,7 +154,8 @@ static bool check_sources(const struct read *read)
 
 // --- replies
 
-// The caller then writes the array of entries.
+// Starts one stream's part of the reply by writing its key. The caller then writes the array of
+// entries.
 static void begin_stream(struct read *read, size_t key)
 {
     if (read->call->out->version == RESP2)
@@ -171,7 +175,8 @@ static struct rank_range entries_after(struct stream *stream, struct stream_id i
 static void read_entries(struct read *read, size_t key, struct stream *stream)
 {
     struct stream_id id;
-    // "$" is not an id, and nothing can be newer than it yet.
+    // The ID "$" fails to parse. It asks only for future entries, so there is nothing to return
+    // yet.
     if (!stream_id_parse(call_argument(read->call, id_position(read, key)), 0, &id))
         return;
     struct rank_range range = entries_after(stream, id, read->count);
@@ -229,7 +234,7 @@ static void redeliver(struct read *read, const struct stream_group *group,
     writer_null_array(out);
 }
 
-// Delivers the consumer's pending entries from `first` on again.
+// Redelivers the consumer's pending (unacknowledged) entries, starting at the ID `first`.
 static void deliver_history(struct read *read, size_t key, const struct stream_group *group,
                             const struct stream_consumer *consumer, struct stream_id first)
 {
@@ -238,7 +243,8 @@ static void deliver_history(struct read *read, size_t key, const struct stream_g
     size_t count = 0;
     begin_stream(read, key);
     size_t mark = writer_mark(read->call->out);
-    // The cursor stays valid, because a redelivery does not change STREAM_CONSUMER_PENDING.
+    // The cursor stays valid during the loop, because a redelivery does not modify the tree that it
+    // iterates over (STREAM_CONSUMER_PENDING).
     for (bool more = stream_span_first(&pending, &at); more;
          more = count_delivery(read) && count < read->count && stream_span_next(&pending, &at)) {
         redeliver(read, group, consumer, stream_delivery_at(group, &at));
@@ -247,7 +253,8 @@ static void deliver_history(struct read *read, size_t key, const struct stream_g
     writer_array_at(read->call->out, mark, count);
 }
 
-// Returns whether it created the consumer.
+// Runs XREADGROUP on one stream. Creates the consumer if it does not exist, and returns true in
+// that case.
 static bool read_as_consumer(struct read *read, size_t key, struct stream_group *group)
 {
     struct call *call = read->call;
@@ -258,7 +265,8 @@ static bool read_as_consumer(struct read *read, size_t key, struct stream_group 
     bool is_new = !stream_consumer_find(group, name, &consumer);
     if (is_new)
         consumer = stream_consumer_new(group, name);
-    // As in Redis, the greatest id is another way to write ">".
+    // An explicit ID asks for the consumer's pending entries, and ">" asks for new entries. As in
+    // Redis, the largest possible ID is treated like ">".
     if (stream_id_parse(call_argument(call, id_position(read, key)), 0, &id) &&
         stream_id_increment(&id))
         deliver_history(read, key, group, &consumer, id);
@@ -274,7 +282,8 @@ static bool read_as_consumer(struct read *read, size_t key, struct stream_group 
 
 // --- blocking
 
-// "$" stands for the last id at the time of the first attempt, so later attempts use that id.
+// Blocks an XREAD. The ID "$" means the stream's last ID at the time of the first attempt, so it is
+// replaced with that ID in the command that is retried.
 static void block_with_resolved_ids(const struct read *read)
 {
     struct call *call = read->call;

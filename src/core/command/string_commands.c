@@ -96,7 +96,7 @@ struct set_options {
     bool returns_old;
     bool keeps_ttl;
     enum time_form form;
-    size_t time_at; // the position of the time among the arguments
+    size_t time_at; // the position of the expiry time among the arguments
 };
 
 static enum condition condition_at(const struct call *call, size_t i)

@@ -5,7 +5,8 @@
 
 enum { EMBEDDED_BYTES_MAX = 44 };
 
-// Returns true for a collection. The type of a later release fails the transaction.
+// Returns whether the key holds a collection. Fails the transaction if the key has an unknown type,
+// which a newer release may have written.
 static bool is_collection(struct txn *txn, const struct key *key)
 {
     if (key->type >= VALUE_TYPE_COUNT)

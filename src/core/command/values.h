@@ -1,6 +1,7 @@
 // Operations on the value of a key of any type, for RENAME, COPY, OBJECT and MEMORY.
 //
-// All keys have been opened with key_open. A source exists, and differs from its target.
+// The caller must have opened all keys with key_open. A `source` key must exist and must differ
+// from `target`.
 #ifndef BRUSIO_CORE_COMMAND_VALUES_H
 #define BRUSIO_CORE_COMMAND_VALUES_H
 

@@ -77,7 +77,7 @@ static bool has_key(const struct permit *permit, uint32_t keyspace, struct slice
     return permit_has_keyspace(permit, keyspace) && slice_begins(key, permit_prefix(permit));
 }
 
-// Whether every key of a transaction is within the token's scope.
+// Returns whether every key of a multi-key transaction is within the token's scope.
 static bool has_group(const struct permit *permit, const struct request *request)
 {
     struct cursor parts = cursor_of(request->value);
@@ -99,8 +99,8 @@ static bool is_inside(const struct permit *permit, struct request *request)
     case REQUEST_KEPT:
     case REQUEST_CANCEL:
         return true;
-    case REQUEST_FEED: // a watch narrows its own prefix
-    case REQUEST_RUN:  // the transaction view checks the prefix of each key
+    case REQUEST_FEED: // the handler of a watch restricts it to the token's key prefix
+    case REQUEST_RUN:  // each key is checked against the token's prefix when the commands run
         return permit_has_keyspace(permit, request->keyspace);
     case REQUEST_READ:
     case REQUEST_PUT:

@@ -18,9 +18,10 @@
 
 // A zeroed value describes an unauthenticated client, which has no role and no scope.
 struct access {
-    struct permit permit; // has an empty name for the root token
+    struct permit permit; // the token's name, role and scope; the name is empty for the root token
     uint64_t epoch;       // epoch of the last cluster map that contained the token
-    // Set for a personal token, which only the HTTP server accepts (front/http/server/personal.h).
+    // True if the client used a personal token, which gives one person access to some annotation
+    // channels. Only the HTTP server accepts such tokens (front/http/server/personal.h).
     bool is_personal;
     uint8_t person[ACCESS_PERSON_BYTES];
 };

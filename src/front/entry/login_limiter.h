@@ -18,7 +18,7 @@ struct sockaddr;
 // an address that collides with another one.
 struct login_limiter {
     uint64_t seed;
-    // per bucket: when its failed logins will have expired
+    // For each bucket of client addresses: the time at which its failed logins will have expired.
     uint64_t expiry_us[LOGIN_LIMITER_BUCKETS];
     uint64_t last[LOGIN_LIMITER_BUCKETS]; // per bucket: hash of the last wrong token
 };
@@ -28,8 +28,9 @@ uint64_t login_limiter_wait_us(const struct login_limiter *login_limiter,
                                const struct sockaddr *address, uint64_t now_us);
 void login_limiter_add(struct login_limiter *login_limiter, const struct sockaddr *address,
                        uint64_t now_us);
-// Like login_limiter_add, but ignores a repeat of the last wrong token. A misconfigured program
-// that keeps retrying therefore does not lock out other clients at its address.
+// Records a failed login like login_limiter_add, but does not count a repeat of the last wrong
+// token. A misconfigured program that keeps retrying therefore does not lock out other clients at
+// its address.
 void login_limiter_add_distinct(struct login_limiter *login_limiter, const struct sockaddr *address,
                                 struct slice given, uint64_t now_us);
 

@@ -20,7 +20,8 @@ struct refusals {
     uint64_t suppressed;
 };
 
-// `who` is the token's name, or NULL for an invalid token. `what` is the reason for the refusal.
+// Logs a refused request, subject to the rate limit. `who` is the token's name, or NULL for an
+// invalid token. `what` is the reason for the refusal.
 void refusals_log(struct refusals *refusals, uint64_t now_us, const struct sockaddr *address,
                   const char *who, const char *what);
 

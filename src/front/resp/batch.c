@@ -7,8 +7,10 @@
 #include <stdlib.h>
 
 enum {
-    REFUSED_US_MAX = 30 * 1000 * 1000, // an overloaded node is retried for this long
-    POLL_US_LEAST = 2000               // a blocked command is not submitted more often than this
+    // How long commands are retried while the node refuses them as overloaded.
+    REFUSED_US_MAX = 30 * 1000 * 1000,
+    // The minimum interval between retries of a blocking command, such as BLPOP.
+    POLL_US_LEAST = 2000
 };
 
 void batch_init(struct batch *batch)
@@ -78,7 +80,8 @@ void batch_add_multi(struct client *client, struct slice watches, struct slice c
     struct batch *batch = &client->batch;
     program_append_multi(&batch->program, watches, count);
     buf_append_slice(&batch->program, commands);
-    // Only the primary can tell that a watched key has stayed absent.
+    // Mark a transaction with watched keys as a write, so that it runs at the primary. Only the
+    // primary knows whether a watched key that is absent was created and deleted in the meantime.
     batch->flags = flags | (watches.length > 0 ? WRITES : 0);
     batch->finish = finish;
     batch->count = 1;
@@ -98,7 +101,9 @@ static struct cursor transactions_of(const struct batch *batch)
                               batch->program.length - batch->header_bytes));
 }
 
-// Drops the answered commands, and applies the replacement and the attachments.
+// Re-encodes the batch's request before it is submitted again. Commands that already have a reply
+// are dropped, a blocked command is replaced if the primary asked for that, and any script body
+// that the primary needs is added.
 static void rewrite_program(struct client *client)
 {
     struct batch *batch = &client->batch;
@@ -116,7 +121,7 @@ static void rewrite_program(struct client *client)
 
 // --- results
 
-// Counts the first unanswered transaction as answered.
+// Marks the batch's next transaction as answered, and resets the state that belonged to it.
 static void complete(struct client *client)
 {
     struct batch *batch = &client->batch;
@@ -195,7 +200,8 @@ static void keep_waiting(struct client *client, const struct result *result)
     batch->needs_rewrite |= result->retry.length > 0;
 }
 
-// Returns true if the client will submit the batch again after a pause.
+// Handles an "overloaded" reply. Returns true if the batch of commands will be submitted again
+// after a short delay.
 static bool retries_later(struct client *client)
 {
     struct batch *batch = &client->batch;
@@ -218,7 +224,8 @@ static void respond(struct client *client, unsigned place, const struct reply *r
         stats_on_batch_reply(client);
     if (reply->error == ERR_BUSY && retries_later(client))
         return;
-    // A canceled request has had no effect. One more request fetches the reply for a timeout.
+    // CLIENT UNBLOCK has canceled the blocked request, which therefore had no effect. The command
+    // is submitted once more to obtain the reply that it gives on a timeout.
     if (reply->error == ERR_TIMEOUT && batch->is_unblocked && batch->polled_us < batch->deadline_us)
         return;
     batch->refused_us = 0;
@@ -240,7 +247,7 @@ static void respond(struct client *client, unsigned place, const struct reply *r
 
 // --- submitting
 
-// Returns the slot of the first key in the program, or 0 if the program has no keys.
+// Returns the hash slot of the first key in the encoded commands, or 0 if they have no keys.
 static uint16_t first_slot(struct resp *resp, struct cursor in)
 {
     struct slice key = {0};
@@ -261,7 +268,8 @@ static uint16_t first_slot(struct resp *resp, struct cursor in)
     return 0;
 }
 
-// Limits the request to the blocked command, and lets it wait at the primary.
+// Prepares the retry of a blocking command, such as BLPOP. The request is shortened to that one
+// command, and may wait at the primary until the client's timeout.
 static void prepare_wait(struct client *client, struct request *request)
 {
     struct batch *batch = &client->batch;

@@ -5,8 +5,9 @@
 // the commands, the rest is submitted again. A client has at most one batch, and reads no further
 // commands until it has been answered. That slows clients down when the cluster is overloaded.
 //
-// A blocked command is submitted alone, again and again, until it has a result or its timeout has
-// passed. Only a reply from the primary ends the wait, so a timeout never hides a successful pop.
+// A blocking command that has to wait is submitted alone and repeatedly, until it has a result or
+// its timeout has passed. Only a reply from the primary ends the wait. A client is therefore never
+// told of a timeout when an element was in fact popped.
 #ifndef BRUSIO_FRONT_RESP_BATCH_H
 #define BRUSIO_FRONT_RESP_BATCH_H
 
@@ -20,8 +21,9 @@ struct client;
 
 enum batch_kind {
     BATCH_ANY_SLOT,
-    BATCH_ONE_SLOT, // the keys of all commands are in `slot`
-    BATCH_REMOTE    // one transaction, which runs on a remote view (remote.h)
+    BATCH_ONE_SLOT, // all keys of the batch's commands are in the hash slot `slot`
+    // One transaction, which runs on this node against fetched copies of its keys (remote.h).
+    BATCH_REMOTE
 };
 
 // Receives the result of a MULTI: RESULT_REPLIES, RESULT_CONFLICT, RESULT_FAILED or RESULT_STOPPED.
@@ -31,28 +33,35 @@ struct batch {
     enum batch_kind kind;
     uint32_t keyspace;
     uint16_t slot;
-    unsigned flags; // of all its commands
+    unsigned flags; // the combined flags of all commands in the batch
     struct buf program;
     size_t header_bytes;
     size_t count;         // transactions that have no reply yet
-    size_t answered;      // transactions at the start of `program` that have one
+    size_t answered;      // transactions at the start of `program` that already have a reply
     batch_finish *finish; // NULL unless the batch is a MULTI
-    bool is_measured;     // its commands have statistics of their own (stats.h)
-    bool is_stale;        // its writes must not be submitted (client.h)
-    uint64_t refused_us;  // since when the node has refused it as overloaded; 0 if it has not
+    bool is_measured;     // per-command statistics are recorded for this batch (stats.h)
+    // The batch's writes must be rejected, because of a process pause or an earlier failed write
+    // (client.h).
+    bool is_stale;
+    uint64_t refused_us; // when the node first refused this batch as overloaded; 0 if it has not
 
-    bool is_blocked;      // the first unanswered command waits for its keys
+    // The next command is a blocking one, such as BLPOP, and is waiting for a write to its keys.
+    bool is_blocked;
     bool is_unblocked;    // CLIENT UNBLOCK has ended the wait
-    bool fails_unblocked; // the command then replies with an error
-    uint64_t blocked_ms;  // since when, UTC
-    uint64_t deadline_us; // 0 if there is no timeout
-    uint64_t polled_us;   // when it was last submitted
+    bool fails_unblocked; // the unblocked command replies with an error (CLIENT UNBLOCK ... ERROR)
+    uint64_t blocked_ms;  // the UTC time at which the command started to block
+    uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
+    uint64_t polled_us;   // when the blocked command was last submitted
 
-    // The results of the last request that batch_continue has yet to act on.
+    // The fields below hold follow-up work from the last reply, which batch_continue still has to
+    // do.
     struct buf replacement; // the command to submit instead of the blocked one
-    struct buf missing;     // the name of the attachment that the primary needs
-    struct buf messages;    // to be published
-    struct buf attachments; // those that are sent with the first unanswered transaction
+    // The name of the data, such as a script's body, that the primary has asked for.
+    struct buf missing;
+    // Pub/sub messages that the commands produced and that are still to be published.
+    struct buf messages;
+    // Extra data, such as script bodies, to send with the next unanswered transaction.
+    struct buf attachments;
     bool needs_rewrite;
 };
 
@@ -62,7 +71,8 @@ void batch_release(struct batch *batch);
 size_t batch_held(const struct batch *batch);
 
 void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind);
-// Adds the client's current command.
+// Adds the client's current command to its batch, the pipelined commands that are submitted as one
+// request.
 void batch_add(struct client *client, const struct command *command);
 // Adds a MULTI of `count` encoded commands with the combined flags `flags`, as the only
 // transaction.
@@ -80,18 +90,20 @@ static inline bool batch_is_pending(const struct batch *batch)
     return batch->count > 0 || batch->messages.length > 0;
 }
 
-// Submits the unanswered commands. Call it while the batch is pending, no request is outstanding
-// and no attachment is missing.
+// Submits the client's batched commands that have no reply yet. Call it only when no request is
+// outstanding and the primary is not waiting for a script (`missing` is empty).
 void batch_continue(struct client *client);
 
-// Supplies the attachment named in `missing`. An empty value means that the gateway has none.
+// Supplies the data that the primary asked for in `batch->missing`, such as a script's body. An
+// empty value means that the data was not found.
 void batch_attach(struct batch *batch, struct slice value);
 
-// Withdraws the request of a blocked command.
+// Cancels the outstanding request of a blocking command, such as BLPOP.
 void batch_cancel(struct client *client);
 
-// Ends the wait of a blocked command as a timeout does, or with an error. A result that the primary
-// has already produced takes precedence. Returns false if the client is not blocked.
+// Implements CLIENT UNBLOCK: ends the wait of a blocking command as if it had timed out, or with an
+// error. If the primary has already produced a result, the client gets that result instead. Returns
+// false if the client is not blocked.
 bool batch_unblock(struct client *client, bool with_error);
 
 #endif

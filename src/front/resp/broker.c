@@ -8,7 +8,8 @@
 
 enum {
     TIMEOUT_US = 3 * 1000 * 1000,
-    // These limits keep the send queues and the other members' buffers (posts.h) from overflowing.
+    // Limits on the pub/sub requests in flight to other nodes. They keep this node's send queues
+    // and the other nodes' receive buffers (posts.h) from overflowing.
     IN_FLIGHT_MAX = 512,
     IN_FLIGHT_BYTES_MAX = 8 << 20,
     NAMES_BYTES_MAX = 256 << 20,
@@ -57,7 +58,8 @@ static void append_names(const struct table *topics, struct slice pattern, struc
     }
 }
 
-// Executes a query on this node. The caller releases the answer.
+// Executes a PUBLISH or PUBSUB request against this node's own subscribers. The caller releases the
+// returned buffer.
 static struct buf execute(const struct topics *topics, struct slice body)
 {
     struct cursor in = cursor_of(body);
@@ -110,7 +112,8 @@ static void take_answer(struct broker *broker, const struct post *post)
         struct query *query = LIST_ITEM(at, struct query, link);
         if (query->id != post->id || !node_set_has(query->awaited, post->from))
             continue;
-        // Redis Cluster clients expect the counts of one node, and add them up themselves.
+        // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
+        // counts of one node only, and adds them up itself.
         if (!query->client->finds_nodes)
             add_answer(query, post->text);
         query->awaited &= ~node_bit(post->from);
@@ -157,7 +160,8 @@ void query_begin(struct client *client, enum query_kind kind, query_finish *fini
     struct query *query = memory_new(sizeof *query);
     *query = (struct query){.client = client, .kind = kind, .finish = finish};
     list_init(&query->link);
-    buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1); // holds all messages of a script
+    // Large enough for all messages that one script can publish.
+    buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);
     buf_init(&query->names, NAMES_BYTES_MAX);
     buf_append_u8(&query->body, (uint8_t)kind);
     client->query = query;
@@ -197,7 +201,7 @@ void query_end(struct client *client)
     client->query = NULL;
 }
 
-// Executes the query on this node, and sends it to the other members.
+// Executes a PUBLISH or PUBSUB request on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
     struct broker *broker = &resp->broker;
@@ -227,7 +231,8 @@ static void send_query(struct resp *resp, struct query *query)
         query->awaited = mail.to & ~broker->unresponsive;
 }
 
-// While the client waits, the retry timer resumes it regularly to check the deadline.
+// The client is not woken by a timeout of its own. While it waits for the other nodes' answers, the
+// retry timer resumes it periodically, and this function checks the deadline.
 void query_continue(struct client *client)
 {
     struct resp *resp = client->resp;

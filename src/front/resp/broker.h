@@ -28,21 +28,24 @@ struct resp;
 
 enum query_kind { QUERY_PUBLISH, QUERY_NUMSUB, QUERY_CHANNELS, QUERY_PATTERNS };
 
-// Writes the reply to a complete query.
+// A callback that writes the client's reply once the nodes have answered a PUBLISH or PUBSUB
+// request.
 typedef void query_finish(struct client *client, const struct query *query);
 
 struct query {
     struct list link; // in broker->in_flight
     struct client *client;
     enum query_kind kind;
-    query_finish *finish; // NULL if the query has no reply
+    query_finish *finish; // writes the client's reply; NULL if the client expects none
     struct buf body;
-    size_t item_count; // the messages or channels in `body`
+    size_t item_count; // the number of messages or channels in `body`
     uint64_t id;       // 0 until the query has been sent
     uint64_t deadline_us;
     node_set awaited;
-    uint64_t *counts; // for each item, the sum of the answers; owned
-    struct buf names; // the length-prefixed names in all answers, with duplicates
+    // For each message or channel, the sum of the counts that the nodes reported; owned.
+    uint64_t *counts;
+    // The length-prefixed channel or pattern names that the nodes reported, including duplicates.
+    struct buf names;
 };
 
 struct broker {
@@ -50,33 +53,36 @@ struct broker {
     unsigned in_flight_count;
     size_t in_flight_bytes;
     uint64_t last_id;
-    uint64_t last_post; // sequence number of the last post (core/node/posts.h) that was handled
+    // The sequence number of the last pub/sub message (core/node/posts.h) that was handled.
+    uint64_t last_post;
     node_set unresponsive;
-    uint64_t epoch; // of the cluster map to which `unresponsive` applies
+    uint64_t epoch; // the cluster map epoch in which `unresponsive` was recorded
 };
 
-// Whether this node is a member of a cluster that supports queries. If it is not, a query covers
-// only this node.
+// Returns whether this node is a member of a cluster whose version supports acknowledged pub/sub
+// requests between nodes. If not, such requests cover only this node.
 bool broker_reaches_members(const struct resp *resp);
 
-// Handles the messages, queries and answers that have arrived, and delivers keyspace notifications.
+// Handles the pub/sub messages, requests and answers that have arrived from other nodes, and
+// delivers keyspace notifications.
 void broker_run(struct resp *resp);
 // Whether broker_run has work to do.
 bool broker_has_work(const struct resp *resp);
 
-// Creates the client's query. The client must not have one.
+// Starts a query, that is, a PUBLISH or PUBSUB request that goes to all cluster members. The client
+// must not already have one.
 void query_begin(struct client *client, enum query_kind kind, query_finish *finish);
-// Adds a message to a QUERY_PUBLISH.
+// Adds a message to a pending PUBLISH request (QUERY_PUBLISH).
 void query_add_message(struct query *query, struct slice channel, struct slice text);
-// Adds a channel or a pattern to a query of any other kind.
+// Adds a channel name or a pattern to a pending PUBSUB request.
 void query_add_name(struct query *query, struct slice name);
-// Whether further pipelined PUBLISH commands may join the query.
+// Returns whether more pipelined PUBLISH commands fit into this request to the other nodes.
 bool query_has_room(const struct query *query);
 
-// Sends the client's query, waits for the answers, or finishes the query. Call it while the client
-// has a query.
+// Advances the client's cluster-wide PUBLISH or PUBSUB request: sends it, waits for the nodes'
+// answers, or writes the reply. Call it repeatedly while `client->query` is set.
 void query_continue(struct client *client);
-// Frees the client's query, if there is one.
+// Frees the client's pending PUBLISH or PUBSUB request, if there is one.
 void query_end(struct client *client);
 
 #endif

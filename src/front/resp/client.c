@@ -106,9 +106,10 @@ void clients_look_for_pause(struct resp *resp)
         client_outdate(LIST_ITEM(at, struct client, link));
 }
 
-// Makes the writes behind a failed write stale (invariant 7). The rest of a long pipeline may still
-// be in transit, and the protocol does not mark its end. Such a connection is therefore closed. So
-// is a TLS connection with pending input, whose plaintext length is unknown.
+// After a write has failed, rejects the writes that were pipelined behind it, so that they cannot
+// take effect out of order (invariant 7). The rest of a long pipeline may still be in transit, and
+// the protocol does not mark its end, so such a connection is closed. A TLS connection with pending
+// input is closed too, because the plaintext length of that input is unknown.
 static void stop_pipeline(struct client *client)
 {
     size_t pending = pending_input(client);

@@ -1,10 +1,10 @@
 // The state of one Redis connection, and the functions with which commands use it.
 //
-// Commands on keys run in the command layer (batch.h). The front itself serves the commands about a
-// connection or a node. Their handlers either write the reply immediately, or submit requests with
-// client_ask. The replies from the node's host (host.h) go to the given callback, during that call
-// or later. The command is complete when all replies have arrived, unless client_then has scheduled
-// another step.
+// Commands on keys run in the command layer (batch.h). The Redis server code in this folder handles
+// the commands about a connection or a node itself. Their handlers either write the reply
+// immediately, or submit requests to the node with client_ask. Each reply goes to the given
+// callback, during that call or later. The command is complete when all replies have arrived,
+// unless client_then has scheduled another step.
 //
 // Invariants
 //  1. Commands take effect in arrival order, and pipelined replies keep their order.
@@ -26,18 +26,19 @@
 #include "front/resp/resp.h"
 #include "front/resp/topics.h"
 
-// The maximum number of requests that one client may have outstanding at the node's host (host.h).
+// The maximum number of concurrent requests that one client may have submitted to the node with
+// client_ask.
 #define CLIENT_ASKED_MAX 32u
 #define CLIENT_NAME_BYTES_MAX 64
-// A client with more unread push messages is disconnected.
+// A client whose unread push messages exceed this many bytes is disconnected.
 #define CLIENT_NEWS_BYTES_MAX (32u << 20)
 
 struct client;
 typedef void client_respond(struct client *client, unsigned place, const struct reply *reply);
 typedef void client_step(struct client *client);
 
-// The callback context of one request to the node's host (host.h). Its index in client->questions
-// is the `place` that is passed to the client_respond callback.
+// The callback context of one request submitted with client_ask. Its index in client->questions is
+// passed to the reply callback as `place`, and identifies the request.
 struct question {
     struct client *client;
 };
@@ -48,9 +49,11 @@ enum reply_mode { REPLY_ON, REPLY_OFF, REPLY_SKIP_NEXT, REPLY_SKIP };
 struct client {
     struct resp *resp; // the server's shared state; not owned
     struct list link;  // in resp->clients
-    struct list turn;  // in the run queue, resp->turns, or in resp->delayed
-    int socket;        // -1 after disconnecting
-    void *pipe;        // the TLS session (resp->pipes); NULL for plain TCP
+    // Link in the run queue (resp->turns) or in the list of clients waiting to retry
+    // (resp->delayed).
+    struct list turn;
+    int socket; // -1 after disconnecting
+    void *pipe; // the TLS session (resp->pipes); NULL for plain TCP
     uint64_t id;
     uint64_t since_us;
     uint64_t active_us;           // when the last command started
@@ -69,19 +72,24 @@ struct client {
     struct transaction *transaction; // owned; NULL outside a transaction
     bool ends_when_idle;             // close the connection when all input has been answered
     struct buf watched;              // the watched keys (watches.h)
-    unsigned failed_watches;         // WATCH commands that have not succeeded; EXEC then aborts
-    bool ends_after_command;         // the client has killed its own connection
+    // The number of WATCH commands that failed or are unfinished; EXEC aborts unless it is 0.
+    unsigned failed_watches;
+    bool ends_after_command; // the client has killed its own connection
     enum reply_mode reply_mode;
 
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
-    size_t stale; // bytes after `taken` received before the process resumed (invariant 6)
+    // Bytes of unprocessed input in which writes must be rejected, because they arrived before a
+    // process pause ended or behind a failed write (invariants 6 and 7).
+    size_t stale;
     struct command_reader reader;
     struct writer out;
-    size_t sent;     // bytes of `out` that have been sent
-    size_t fresh;    // offset in `out` of the replies that client_loop.c has not examined yet
+    size_t sent; // bytes of `out` that have been sent
+    // Offset in `out` of the replies to which statistics and CLIENT REPLY have not been applied
+    // yet.
+    size_t fresh;
     struct buf news; // push messages that wait for the current command to finish
-    size_t held;     // this client's share of resp->held_bytes
+    size_t held;     // the memory used by this client, as counted in resp->held_bytes
     bool readable;   // the socket may have data to read
     bool writable;   // the socket may accept more data
     bool hung_up;    // epoll has reported a hangup or error
@@ -92,12 +100,13 @@ struct client {
     struct list subscriptions;
     unsigned subscription_counts[TOPIC_KINDS];
     size_t subscribed_bytes; // memory used by the subscriptions
-    struct query *query;     // of the current PUBLISH or PUBSUB; owned, or NULL
+    // The cluster-wide request of the current PUBLISH or PUBSUB; owned, or NULL.
+    struct query *query;
 
     struct batch batch;
     struct meter meter;
     struct arguments arguments; // of the current command
-    bool under_way;             // the front is serving a command
+    bool under_way;             // the handler of a command has started and has not finished yet
     bool is_writing;            // the current command or batch has submitted a write
     bool get_has_waited;        // the last command was a GET that was not answered at once
     bool is_delayed;            // the client waits for the retry timer
@@ -152,8 +161,8 @@ bool client_argument_is(const struct client *client, size_t i, const char *word)
 void client_ask(struct client *client, unsigned place, const struct request *request,
                 client_respond *respond);
 
-// Like client_ask, for a request that the front makes on its own behalf. The token's scope does not
-// apply to it.
+// Like client_ask, but without checking the scope of the client's token. Use it for internal
+// requests that the server makes on its own behalf.
 void client_ask_unscoped(struct client *client, const struct request *request,
                          client_respond *respond);
 
@@ -165,16 +174,19 @@ void client_then(struct client *client, client_step *step);
 
 // Pauses the client for a few milliseconds, before it retries a request.
 void client_delay(struct client *client);
-// Ends that pause early.
+// Wakes a client that client_delay has paused, without waiting for the retry timer.
 void client_resume(struct client *client);
 
-// Returns the client's token as the command layer sees it. The result points into the client.
+// Returns the name, role and key prefix of the client's token, in the form that commands use. The
+// result points into `client`.
 struct caller client_caller(const struct client *client);
 
-// Runs a command that has a `serve` function or uses no data, with `client->arguments`.
+// Runs a command that needs no transaction, with the arguments in `client->arguments`. That is
+// either a command with a `serve` handler, such as CLIENT, or one that accesses no keys.
 void client_serve(struct client *client, const struct command *command);
 
-// Whether the front can run the command without a request to a keyspace.
+// Returns whether the Redis server can run the command directly, instead of sending it to a
+// keyspace's replicas as a transaction.
 static inline bool command_is_local(const struct command *command)
 {
     return command->serve != NULL || (command->flags & (PORTABLE | READS | WRITES)) == PORTABLE;

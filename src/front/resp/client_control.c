@@ -16,8 +16,8 @@ static bool may_control(const struct client *client, const struct client *other)
 
 enum client_type { TYPE_ANY, TYPE_NORMAL, TYPE_PUBSUB, TYPE_REPLICATION };
 
-// A connection must match all fields. The numbers match any connection if they are 0, and the
-// pointers if they are NULL.
+// The filter of CLIENT KILL. A connection must match all fields. A field that is 0 or NULL matches
+// any connection.
 struct filter {
     int64_t id;
     int64_t min_age_s;
@@ -127,7 +127,7 @@ static int64_t kill_matching(struct client *client, const struct filter *filter)
 void client_control_kill(struct client *client)
 {
     struct filter filter = {.skips_caller = true};
-    if (client_argument_count(client) == 3) { // the old form has only an address
+    if (client_argument_count(client) == 3) { // the old syntax, CLIENT KILL ip:port
         if (kill_matching(client, &(struct filter){.address = &client->arguments.items[2]}) > 0)
             writer_status(&client->out, "OK");
         else

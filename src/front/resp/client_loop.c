@@ -91,8 +91,8 @@ static void write_news(struct client *client)
     buf_release(&client->news);
 }
 
-// Counts the reply that the current command has written since the last call. Discards the new
-// replies if CLIENT REPLY has disabled them. Push messages are sent in any case.
+// Updates the statistics for the reply bytes written since the last call. Discards those replies if
+// CLIENT REPLY has turned replies off. Push messages are sent in any case.
 static void examine_replies(struct client *client)
 {
     const struct buf *out = &client->out.bytes;
@@ -140,7 +140,8 @@ static enum command_state read_command(struct client *client)
     return state;
 }
 
-// Adds the commands that have arrived to the batch or query, for as long as they can join it.
+// Adds further pipelined commands to the client's pending request (a batch of commands on keys, or
+// of PUBLISH commands), until one does not fit or cannot be combined with it.
 static void fill_batch(struct client *client)
 {
     while (client->query != NULL ? query_has_room(client->query) : batch_has_room(&client->batch)) {
@@ -151,7 +152,8 @@ static void fill_batch(struct client *client)
         if (state == COMMAND_PARTIAL)
             return;
         if (state == COMMAND_BROKEN || !dispatch_join(client)) {
-            command_reader_next(&client->reader); // the command is parsed again after the batch
+            // Reset the parser; this command is parsed again once the batch is done.
+            command_reader_next(&client->reader);
             return;
         }
         consume_command(client);
@@ -207,7 +209,8 @@ static bool advance(struct client *client)
         query_continue(client);
         return true;
     }
-    // A running command must be able to finish, because no input can be read until then.
+    // Pause a client with too many unread replies, but only between commands. No input can be read
+    // while a command is running, so that command must be allowed to finish.
     if (!client->under_way && is_paused(client))
         return !client->writable && client_receive(client);
     if (client->batch.count > 0 && client->batch.missing.length > 0)

@@ -22,7 +22,8 @@ static ssize_t write_some(struct client *client, const void *bytes, size_t lengt
                                 : send(client->socket, bytes, length, MSG_NOSIGNAL);
 }
 
-// Drops the consumed input. A large backlog is moved only after half of it has been consumed.
+// Removes the already processed bytes from the input buffer. To avoid repeated copying, this waits
+// until at least half of the buffer has been processed or the buffer is nearly full.
 static void compact_input(struct client *client)
 {
     if (client->taken < client->in.length - client->taken &&
@@ -73,7 +74,8 @@ void client_send(struct client *client)
         client->resp->sent_bytes += gone > 0 ? (size_t)gone : 0;
     }
     if (client->sent < bytes->length) {
-        // A client that reads slowly may never let the buffer become empty.
+        // Drop the sent bytes once they fill half of the buffer. With a slow client, the buffer
+        // might otherwise never become empty and would keep growing.
         if (client->sent > bytes->length / 2) {
             buf_consume(bytes, client->sent);
             client->sent = 0;

@@ -8,7 +8,8 @@
 #define CLIENT_INPUT_BYTES_MAX (COMMAND_BYTES_MAX + 2 * CLIENT_READ_BYTES_MAX)
 #define CLIENT_ADDRESS_BYTES 56
 
-// Appends to `in`, which may move. Returns false if no bytes were available or `in` is full.
+// Reads from the socket and appends to `client->in`, which may be reallocated. Returns false if no
+// bytes were available or the buffer is full.
 bool client_receive(struct client *client);
 
 // Sends as much of `out` as the socket accepts.

@@ -1,4 +1,4 @@
-// COMMAND, which describes the rows of the command tables to clients.
+// COMMAND and its subcommands, which describe the supported commands to clients.
 #include "core/command/help.h"
 #include "front/resp/client.h"
 
@@ -81,7 +81,8 @@ static const char *find_group(const struct command_family *families, const struc
     return NULL;
 }
 
-// The whole syntax is reported as the name of a single argument.
+// Writes one command's entry for COMMAND DOCS. Instead of describing each argument, it reports the
+// whole syntax string as the name of a single argument.
 static void write_doc(struct client *client, const struct command *command)
 {
     struct writer *out = &client->out;

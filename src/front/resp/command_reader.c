@@ -68,7 +68,8 @@ static enum command_state partial(struct command_reader *reader, size_t missing)
     return COMMAND_PARTIAL;
 }
 
-// Completes a command whose spans are offsets into `bytes`.
+// Finishes parsing a command: converts the recorded offset and length of each argument into a slice
+// of `bytes`.
 static enum command_state whole(struct command_reader *reader, const uint8_t *bytes)
 {
     for (size_t i = 0; i < reader->arguments.count; i++)
@@ -132,8 +133,8 @@ static enum command_state read_inline(struct command_reader *reader, struct slic
             return broken(reader, "unbalanced quotes in request");
         add_span(reader, (struct span){begin, reader->typed.length - begin});
     }
-    // If all words are empty, `typed` has no buffer. Point at the input line to avoid a NULL
-    // pointer.
+    // If every word of an inline command is empty, the buffer `typed` was never allocated. Use the
+    // input line as the base address instead, to avoid a NULL pointer.
     return whole(reader, reader->typed.bytes != NULL ? reader->typed.bytes : line.bytes);
 }
 

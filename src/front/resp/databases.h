@@ -5,14 +5,15 @@
 #include "host/host.h"
 #include "model/database.h"
 
-// Stands for the keyspace of a database that has none yet (new_database.h).
+// A placeholder keyspace ID for a database whose keyspace has not been created yet
+// (new_database.h).
 #define KEYSPACE_NOT_CREATED UINT32_MAX
 
 // INFO caches key counts only for databases below this number.
 #define DATABASES_COUNTED 128u
 
 struct database {
-    uint32_t number; // the lowest number that selects the keyspace
+    uint32_t number; // the lowest database number that selects this keyspace
     uint32_t keyspace;
     const char *name; // points into the cluster map
     bool is_here;     // this node can serve the keyspace
@@ -20,10 +21,15 @@ struct database {
 
 // How the commands on a keyspace are executed.
 enum keyspace_mode {
-    MODE_ONE_PRIMARY, // by REQUEST_RUN; a transaction may use any keys
-    MODE_SLOTS,       // by REQUEST_RUN; a transaction stays in one slot
-    MODE_UPGRADING,   // on a remote view (remote.h), because the cluster is below LEVEL_SHARDS
-    MODE_OPTIMISTIC   // on a remote view, without transactions
+    // As transactions on the keyspace's only primary; a transaction may use any keys.
+    MODE_ONE_PRIMARY,
+    // As transactions on each hash slot's primary; a transaction is limited to one slot.
+    MODE_SLOTS,
+    // On this node against fetched copies of the keys (remote.h), because an upgrade to cluster
+    // version LEVEL_SHARDS is not complete.
+    MODE_UPGRADING,
+    // On this node against fetched copies of the keys (remote.h); MULTI is not supported.
+    MODE_OPTIMISTIC
 };
 
 enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspace);

@@ -49,7 +49,8 @@ static enum role role_needed(const struct command *command)
     return (command->flags & (WRITES | PUBLISHES)) != 0 ? ROLE_WRITE : ROLE_READ;
 }
 
-// Checks all keys before the command starts, so that a refused command changes nothing.
+// Returns whether all keys of the command are within the token's scope. This is checked before the
+// command starts, so that a refused command changes nothing.
 static bool is_in_scope(const struct client *client, const struct command *command)
 {
     if (!permit_is_limited(&client->access.permit))
@@ -111,9 +112,10 @@ static void respond_get(struct client *client, unsigned place, const struct repl
         client_fail(client, reply->error);
 }
 
-// Submits a GET as a plain read, which a replica normally answers at once and without a
-// transaction. A pipelined GET starts a batch instead if the last one had to wait, or if the
-// client's last batch wrote. The remaining commands then share one wait.
+// Fast path for GET: submits it as a plain read, which a replica normally answers immediately and
+// without a transaction. A pipelined GET skips the fast path if the previous GET had to wait or the
+// client has just written. It is then batched with the commands after it, so that they all wait
+// only once.
 static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mode mode)
 {
     bool is_last = client->in.length == client->taken + client->reader.length;
@@ -132,7 +134,8 @@ static bool serve_get(struct client *client, uint32_t keyspace, enum keyspace_mo
     return true;
 }
 
-// Starts a command on keys. Returns true if it has become the first command of a batch.
+// Starts a command that accesses keys. Returns true if the command has opened a new batch, to which
+// further pipelined commands can be added.
 static bool start_on_keys(struct client *client, const struct command *command)
 {
     uint32_t keyspace = 0;
@@ -147,7 +150,8 @@ static bool start_on_keys(struct client *client, const struct command *command)
         return false;
     if (mode_is_remote(mode) && !remote_admit(client, command, keyspace))
         return false;
-    // A read of strings in several slots, such as LCS, fetches its keys one by one.
+    // A read-only string command with keys in several hash slots, such as LCS, cannot run as one
+    // transaction. It runs on this node instead, which fetches each key separately.
     bool is_remote =
         mode_is_remote(mode) || (spans_slots && (command->flags & (PORTABLE | WRITES)) == PORTABLE);
     batch_begin(client, keyspace,
@@ -190,7 +194,8 @@ static void note_refusal(struct client *client)
         client->failed_watches++;
 }
 
-// Returns true if the command has become the first command of a batch or of a query.
+// Starts or queues a command that has passed the permission checks. Returns true if it has opened a
+// new request to which further pipelined commands can be added.
 static bool start(struct client *client, const struct command *command)
 {
     if (client_queues(client) && (command->flags & IMMEDIATE) == 0)
@@ -201,7 +206,8 @@ static bool start(struct client *client, const struct command *command)
         client_serve(client, command);
     if (!pubsub_is_publishing(client))
         return false;
-    client->meter.current = NULL; // pubsub.c measures the whole query
+    // pubsub.c records the duration once for all combined PUBLISH commands.
+    client->meter.current = NULL;
     return true;
 }
 

@@ -4,12 +4,13 @@
 
 #include "front/resp/client.h"
 
-// Starts the command, or replies with an error. Returns true if the command has become the first of
-// a batch, which then has a copy of its arguments.
+// Starts the client's current command, or replies with an error. Returns true if the command has
+// opened a new batch (pipelined commands that are submitted together). The batch then has its own
+// copy of the arguments.
 bool dispatch_command(struct client *client);
 
-// Adds the command to the client's batch. Returns false, without any effect, if the command must
-// wait until the batch has been answered.
+// Adds the client's current command to its batch of pipelined commands. Returns false, without any
+// effect, if the command must wait until that batch has been answered.
 bool dispatch_join(struct client *client);
 
 #endif

@@ -1,4 +1,5 @@
-// MGET, EXISTS, TOUCH, DEL and UNLINK where one transaction cannot cover their keys.
+// Implements MGET, EXISTS, TOUCH, DEL and UNLINK for keys that cannot be handled in a single
+// transaction, such as keys with different primaries.
 //
 // Each key is a separate request, and up to CLIENT_ASKED_MAX requests run concurrently. The result
 // for each key is linearizable, but the command as a whole is not atomic.
@@ -7,7 +8,8 @@
 
 #include "front/resp/client.h"
 
-// Starts the client's current command and returns true, if it is one of these commands.
+// If the client's current command is MGET, EXISTS, TOUCH, DEL or UNLINK, starts it as one request
+// per key and returns true.
 bool each_key_serve(struct client *client, uint32_t keyspace);
 
 #endif

@@ -34,7 +34,8 @@ void empty_database_read(struct resp *resp, const struct request *request, host_
                          void *context)
 {
     struct reply reply = {.error = ERR_NOT_FOUND};
-    // A node without a lease may have missed the creation of the keyspace.
+    // A node that has lost its lease may be partitioned from the cluster, and the database may have
+    // been created meanwhile. Return an error instead of claiming that it is empty.
     if (!host_is_serving(resp->host))
         reply.error = ERR_CUT_OFF;
     else if (request->kind == REQUEST_LIST)

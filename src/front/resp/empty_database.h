@@ -1,10 +1,12 @@
-// Answers reads in a database below 16 that has no keyspace yet (model/database.h).
+// Databases 0 to 15 can always be selected, but a database's keyspace is created only on first use
+// (model/database.h). This module answers reads of such a database as if it were empty.
 #ifndef BRUSIO_FRONT_RESP_EMPTY_DATABASE_H
 #define BRUSIO_FRONT_RESP_EMPTY_DATABASE_H
 
 #include "front/resp/resp.h"
 
-// Answers a request that only reads, and whose keyspace is KEYSPACE_NOT_CREATED.
+// Answers a read-only request for a database whose keyspace has not been created yet, as if the
+// database were empty.
 void empty_database_read(struct resp *resp, const struct request *request, host_reply *respond,
                          void *context);
 

@@ -1,6 +1,7 @@
-// FLUSHDB and FLUSHALL. A keyspace with one primary is emptied atomically, by the FLUSHDB of the
-// command layer. In other keyspaces, and for a token with a key prefix, the keys are listed page by
-// page and deleted one by one. Keys that are written meanwhile may survive such a flush.
+// FLUSHDB and FLUSHALL. A keyspace with a single primary is emptied atomically, by the FLUSHDB in
+// core/command. In other keyspaces, and for a token that is limited to a key prefix, the keys are
+// listed page by page and deleted one by one. Keys that are written meanwhile may survive such a
+// flush.
 #include "base/check.h"
 #include "front/resp/client.h"
 

@@ -160,7 +160,8 @@ static void append_count(struct buf *out, const struct resp *resp, const struct 
                       lives.count == 0 ? 0 : lives.left_ms / lives.count);
 }
 
-// Finds a database, unless a lower number selects the same keyspace.
+// Looks up database `number`. Returns false if a lower number selects the same keyspace, so that
+// INFO lists each keyspace only once.
 static bool find_listed(const struct host *host, uint32_t number, struct database *out)
 {
     return database_find(host, number, out) && out->number == number;
@@ -224,8 +225,9 @@ static void answer(struct client *client)
     buf_release(&text);
 }
 
-// Updates the cached key counts of database `place` from one replica's counters. If that replica
-// has only some of the slots, the counts are extrapolated to all of them.
+// Updates the cached key counts of the database with the number `place` from one replica's
+// counters. If that replica stores only some of the hash slots, the counts are extrapolated to all
+// slots.
 static void take_counters(struct resp *resp, unsigned place, const struct counted *counted)
 {
     unsigned slots = SLOTS - slot_set_count(&counted->rest);
@@ -235,10 +237,10 @@ static void take_counters(struct resp *resp, unsigned place, const struct counte
     resp->expiring_counts[place] = counted->expiring * SLOTS / slots;
 }
 
-// Where there are no counters, this updates the cached key count of database `place` from the first
-// page of its key listing. If that page is the only one, its count is exact and replaces the cached
-// count. Otherwise its count is a lower bound, and can only raise the cached count. INFO requests
-// such a page only for the first CLIENT_ASKED_MAX databases.
+// For a database without key counters, updates the cached key count from the first page of a key
+// listing. `place` is the database number. If that page is the only one, its count is exact and
+// replaces the cached count. Otherwise its count is a lower bound, and can only raise the cached
+// count. INFO requests such a page only for the first CLIENT_ASKED_MAX databases.
 static void respond_keys(struct client *client, unsigned place, const struct reply *reply)
 {
     struct cursor in = cursor_of(reply->entries);

@@ -31,7 +31,8 @@ static void respond_change(struct client *client, unsigned place, const struct r
     creation->error = reply->error;
 }
 
-// The keyspace's id must not be one of the low database numbers, so those ids are skipped first.
+// Returns the next cluster map change that is needed to create database `number`. Keyspace IDs also
+// serve as database numbers, so the ID counter is first raised above the built-in database numbers.
 static struct change next_change(const struct cluster_map *map, uint32_t number)
 {
     if (map->next_keyspace_id < DATABASES_BUILT_IN)
@@ -54,7 +55,8 @@ static void refuse(struct client *client, enum err error)
                          : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
                          : error == ERR_NOT_YET   ? err_sentence(error)
                                                   : NULL;
-    client->is_writing = true; // the writes that were pipelined behind this one must fail too
+    // Treat this as a failed write, so that the writes pipelined behind it fail too.
+    client->is_writing = true;
     if (reason == NULL)
         client_fail(client, error == ERR_UNKNOWN ? ERR_RETRY : error);
     else

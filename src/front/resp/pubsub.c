@@ -100,7 +100,8 @@ static void handle_punsubscribe(struct client *client)
 
 // --- PUBLISH
 
-// Charges PUBLISH with the query's duration. A slow query is logged with its first message.
+// Adds the duration of a group of pipelined PUBLISH commands to the statistics. If they were slow
+// on average, the first of them is recorded in the slow log.
 static void measure_publish(struct client *client, const struct query *query)
 {
     const struct slowlog *slowlog = &client->resp->slowlog;
@@ -141,7 +142,9 @@ static struct request post_of(struct slice channel, struct slice text)
     return (struct request){.kind = REQUEST_POST, .key = channel, .value = text};
 }
 
-// Without queries, as during a rolling upgrade, the message is broadcast without acknowledgment.
+// Implements PUBLISH. Normally the other nodes acknowledge the message and report their number of
+// receivers. If the cluster does not support that, as during a rolling upgrade, the message is
+// broadcast without acknowledgment.
 static void handle_publish(struct client *client)
 {
     struct request post = post_of(client_argument(client, 1), client_argument(client, 2));
@@ -193,7 +196,8 @@ static int compare_names(const void *a, const void *b)
     return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-// Writes each distinct name in the answers that the client's token may use. Returns their number.
+// Writes the channel or pattern names that the nodes reported, omitting duplicates and names that
+// the client's token may not use. Returns the number of names written.
 static size_t write_names(const struct client *client, const struct query *query,
                           struct writer *out)
 {

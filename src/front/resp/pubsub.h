@@ -4,17 +4,19 @@
 
 #include "front/resp/client.h"
 
-// Whether the client has a query that further pipelined PUBLISH commands could join.
+// Returns whether the client has a pending PUBLISH request to which further pipelined PUBLISH
+// commands could be added.
 static inline bool pubsub_is_publishing(const struct client *client)
 {
     return client->query != NULL && client->query->kind == QUERY_PUBLISH;
 }
 
-// Adds the client's current command to its query, if that command is a valid PUBLISH.
+// If the client's current command is a valid PUBLISH, adds its message to the client's pending
+// PUBLISH request and returns true.
 bool pubsub_join(struct client *client, const struct command *command);
 
-// Publishes the messages of a script that has committed (struct call_effects). The client may have
-// a query afterwards.
+// Publishes the messages that a script queued, after its transaction has committed (struct
+// call_effects). This may start a request to the other nodes (`client->query`).
 void pubsub_publish_for_script(struct client *client, struct slice messages);
 
 #endif

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 enum {
-    PROMPT_ATTEMPTS = 3, // later attempts follow a pause
+    PROMPT_ATTEMPTS = 3, // attempts that are made without delay; later ones wait briefly first
     CONFLICTS_US_MAX = 30 * 1000 * 1000
 };
 
@@ -24,13 +24,13 @@ struct remote {
     bool watches_absent_key;
     struct remote_view view;
     size_t next; // the next key to read
-    size_t base; // the key of the outstanding read with the place 0
+    size_t base; // index of the first key in the current round of concurrent reads
     size_t read_bytes;
     enum err error;
-    struct writer results; // the reply, if the writes succeed
+    struct writer results; // the reply to send if the writes succeed
     unsigned attempts;
     uint64_t began_us;
-    uint64_t versions; // a hash of the versions that the last attempt read
+    uint64_t versions; // a hash of the key versions that the previous attempt read
 };
 
 // --- which commands can run
@@ -63,8 +63,9 @@ static bool is_blind(struct arguments arguments)
     return is_one_of(arguments.items[0], names) || is_set_without(arguments, options);
 }
 
-// Whether a write depends at most on the existence of its one key. Any other write could lose a
-// concurrent update in an optimistic keyspace.
+// Returns whether a write command is safe in an optimistic (eventually consistent) keyspace. It is
+// safe if it writes one key and depends at most on whether that key exists. Any other write could
+// lose a concurrent update.
 static bool suits_optimistic(struct arguments arguments)
 {
     static const char *const names[] = {"psetex", "restore", "setex", "setnx", NULL};
@@ -142,7 +143,8 @@ static void respond_edit(struct client *client, unsigned place, const struct rep
     finish(client, reply->error);
 }
 
-// Submits the command as a read-modify-write request. Returns false if it has no such form.
+// Submits APPEND, INCR, INCRBY, DECR or DECRBY as a single read-modify-write request. Returns false
+// for other commands and for invalid arguments.
 static bool submit_edit(struct client *client, uint32_t keyspace, struct arguments arguments)
 {
     static const char *const adding[] = {"incr", "incrby", NULL};
@@ -188,7 +190,7 @@ static void respond_commit(struct client *client, unsigned place, const struct r
     }
 }
 
-// Makes a request conditional on the state in which the key was read.
+// Makes a request conditional on the key being unchanged since it was read.
 static void guard(const struct remote *remote, const struct remote_key *key,
                   struct request *request)
 {
@@ -255,8 +257,8 @@ static void submit_group(struct client *client)
     buf_release(&parts);
 }
 
-// Returns whether the last attempt met a conflict although the keys are as it read them. A watched
-// key must then have been created and deleted again.
+// Returns whether a WATCH has failed. If an attempt conflicted although the keys still have the
+// same versions, a watched key that was absent must have been created and deleted again.
 static bool has_failed_watch(struct remote *remote)
 {
     uint64_t previous = remote->versions;
@@ -286,7 +288,9 @@ static void run_commands(struct client *client)
     struct result result;
     bool has_run = error == ERR_OK && result_next(&in, &result) &&
                    (result.kind == RESULT_REPLY || result.kind == RESULT_REPLIES);
-    // Several reads are one snapshot only if the primary confirms that the keys are unchanged.
+    // The keys were read separately. They form a consistent snapshot only if the primary confirms
+    // that none has changed, so such a transaction must go to the primary even if it writes
+    // nothing.
     bool needs_guards =
         (view->count > 1 && (remote->is_multi || remote->may_write)) || remote->watches_absent_key;
     if (view->writes.overflown)

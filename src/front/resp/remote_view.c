@@ -53,7 +53,8 @@ enum err remote_view_store(struct remote_view *view, size_t i, const struct repl
     key->exists = reply->error == ERR_OK;
     buf_clear(&key->value);
     if (!key_is_valid(key->text))
-        buf_append_counted(&key->value, key->text); // as in the record of a long key
+        // A long key's stored value starts with the full key.
+        buf_append_counted(&key->value, key->text);
     buf_append_slice(&key->value, reply->value);
     key->record = (struct record){.stamp = key->exists ? reply->stamp : (struct stamp){0},
                                   .expiry_ms = reply->expiry_ms,
@@ -64,7 +65,8 @@ enum err remote_view_store(struct remote_view *view, size_t i, const struct repl
 
 // --- the source
 
-// Long keys occur only in reads of a few keys, so a linear search finds them.
+// Finds a fetched key by its stored name. A long key is stored under a shortened name and needs a
+// linear search. That is cheap, because long keys occur only in commands that read few keys.
 static const struct remote_key *find(const struct remote_view *view, struct slice name)
 {
     const struct remote_key sought = {.text = store_key_name(name)};
@@ -104,14 +106,16 @@ static void collect_write(void *source, const struct txn_write *write)
     view->write_count++;
 }
 
-// Reads do not return flushed keys.
+// Reports that no FLUSHDB has happened. The keys were fetched with ordinary reads, which already
+// omit flushed keys.
 static struct stamp flushed(void *source)
 {
     (void)source;
     return (struct stamp){0};
 }
 
-// The primary checks the watermark of a watched key, when it receives the transaction's guards.
+// Always reports that a watched absent key is unchanged. The primary does the real check later,
+// when it receives the transaction's conditions.
 static bool is_quiet(void *source, struct slice key, uint64_t watermark)
 {
     (void)source;
@@ -122,10 +126,12 @@ static bool is_quiet(void *source, struct slice key, uint64_t watermark)
 
 void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rng, uint64_t now_ms)
 {
-    // PORTABLE commands neither scan nor take watermarks.
+    // The callbacks for scanning keys and for starting a WATCH are omitted, because the commands
+    // that may run here (flag PORTABLE) do not use them.
     static const struct txn_source_ops ops = {
         .get = get, .write = collect_write, .flushed = flushed, .is_quiet = is_quiet};
-    // Only a key's primary decides that it has expired (rule 40).
+    // Only a key's primary may decide that the key has expired (rule 40). If a fetched key looks
+    // expired by this node's clock, run the transaction at a time just before its expiry.
     for (size_t i = 0; i < view->count; i++) {
         uint64_t expiry_ms = view->keys[i].record.expiry_ms;
         if (view->keys[i].exists && expiry_ms != 0 && expiry_ms <= now_ms)

@@ -1,15 +1,16 @@
-// A source of records for a transaction (core/txn/txn.h) that holds copies of keys, which were read
-// from their replicas beforehand. It collects the transaction's writes as the parts of a
-// REQUEST_GROUP. Keys that were not added to the view appear absent.
+// A data source for a transaction (core/txn/txn.h) that holds copies of keys, which were fetched
+// from their replicas beforehand. Keys that were not fetched appear absent. The transaction's
+// writes are not applied, but collected so that they can be submitted as one atomic request
+// (REQUEST_GROUP).
 #ifndef BRUSIO_FRONT_RESP_REMOTE_VIEW_H
 #define BRUSIO_FRONT_RESP_REMOTE_VIEW_H
 
 #include "core/txn/txn.h"
 
 struct remote_key {
-    struct slice text; // borrowed
+    struct slice text; // the key's name; borrowed
     bool exists;
-    struct record record; // its value points into `value`
+    struct record record; // the fetched record, whose value points into the buffer `value`
     struct buf value;
 };
 
@@ -18,7 +19,8 @@ struct remote_view {
     struct remote_key *keys; // sorted and distinct after remote_view_sort
     size_t count;
     size_t capacity;
-    struct buf writes; // encoded parts (model/group.h)
+    // The collected writes, encoded as the parts of a REQUEST_GROUP (model/group.h).
+    struct buf writes;
     size_t write_count;
 };
 
@@ -32,7 +34,8 @@ void remote_view_sort(struct remote_view *view);
 WARN_UNUSED enum err remote_view_store(struct remote_view *view, size_t i,
                                        const struct reply *reply);
 
-// Starts a request on the view, and discards the writes of the previous one.
+// Starts a transaction on the fetched keys, and discards the writes collected in the previous
+// attempt.
 void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rng, uint64_t now_ms);
 
 #endif

@@ -38,7 +38,9 @@ struct throughput {
 struct resp_port {
     int listener; // -1 if the port is disabled
     uint16_t port;
-    unsigned stale_backlog; // connections left in the accept queue after a process pause
+    // The number of connections that were waiting in the accept queue when the process resumed from
+    // a pause; writes that they have already sent are rejected.
+    unsigned stale_backlog;
 };
 
 enum port_kind {
@@ -56,14 +58,15 @@ struct spares {
     unsigned count;
 };
 
-// Gives memory to a buffer that has none.
+// If `buf` has no memory allocated, gives it a buffer from the pool of spare buffers.
 void spares_borrow(struct spares *spares, struct buf *buf);
-// Empties a buffer and takes its memory.
+// Empties `buf` and moves its memory to the pool of spare buffers.
 void spares_return(struct spares *spares, struct buf *buf);
 
 #define SCAN_POSITIONS 256
 
-// Where a SCAN stopped inside a large slot (walk.c).
+// The key at which a SCAN call stopped inside a very large hash slot, so that the next call can
+// resume there (walk.c).
 struct scan_position {
     uint64_t id;
     size_t length;
@@ -80,8 +83,10 @@ struct resp {
     struct resp_port ports[PORT_KINDS];
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
-    struct command_context commands;       // its table also has the front's own commands
-    const struct command_family *families; // the front's own commands (tables.h)
+    // The command layer's state; its table also includes the commands in `families`.
+    struct command_context commands;
+    // The commands about connections and nodes, which this server implements itself (tables.h).
+    const struct command_family *families;
     // Scratch memory, which is used only within one function call.
     struct txn txn;
     struct writer discarded;
@@ -99,7 +104,8 @@ struct resp {
     size_t held_bytes; // memory used by all clients' input and unsent replies
     size_t held_bytes_max;
     struct spares spares;
-    uint64_t pauses; // the value of host_pauses at the last clients_look_for_pause
+    // The number of process pauses (host_pauses) that clients_look_for_pause has already handled.
+    uint64_t pauses;
 
     uint64_t run_us; // start of the current resp_server_run
     uint64_t began_us;
@@ -113,7 +119,8 @@ struct resp {
     struct slowlog slowlog;
     uint64_t key_counts[DATABASES_COUNTED]; // cached for INFO
     uint64_t expiring_counts[DATABASES_COUNTED];
-    struct scan_position scan_positions[SCAN_POSITIONS]; // by id; new ones overwrite old ones
+    // Saved SCAN positions, indexed by ID; new ones overwrite old ones.
+    struct scan_position scan_positions[SCAN_POSITIONS];
     uint64_t last_position_id;
 };
 
@@ -132,7 +139,7 @@ void resp_update_throughput(struct resp *resp);
 // contradicts it (core/gossip/clocks.h).
 uint64_t resp_utc_ms(const struct resp *resp);
 
-// Submits a request whose reply is of no interest.
+// Submits a request to the node and ignores the reply.
 void resp_send(struct resp *resp, const struct request *request);
 
 static inline bool resp_has_new_map(const struct resp *resp)

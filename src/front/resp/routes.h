@@ -15,8 +15,9 @@
 // the cluster map, and is valid until control returns to the event loop.
 struct routes {
     const struct host *host;
-    const struct cluster_map *map;       // never NULL
-    const struct map_keyspace *keyspace; // NULL if eventually consistent; this node then serves it
+    const struct cluster_map *map; // never NULL
+    // NULL for an optimistic (eventually consistent) keyspace, which this node serves itself.
+    const struct map_keyspace *keyspace;
     node_id self;
     node_set open;   // live members that have a Redis Cluster port
     node_set owners; // nodes that own at least one slot

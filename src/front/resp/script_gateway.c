@@ -46,7 +46,9 @@ static struct slice bulk_contents(struct slice reply)
     return slice_of(line_end + 1, reply.length >= start + 2 ? reply.length - start - 2 : 0);
 }
 
-// If the store is unavailable, EVALSHA replies NOSCRIPT and EVAL runs without storing its script.
+// Receives the result of fetching or storing a script's body, and passes it to the waiting command.
+// If the script store is unavailable, EVALSHA replies NOSCRIPT, and EVAL runs without storing its
+// script.
 static void respond_attachment(struct client *client, unsigned place, const struct reply *reply)
 {
     struct result result;
@@ -96,7 +98,8 @@ static void handle_script(struct client *client)
                      err_sentence(ERR_NOT_YET));
 }
 
-// A script ends within its budget, so no other command ever finds one running.
+// SCRIPT KILL never finds a running script. Scripts are stopped automatically at their time limit,
+// and the node runs no other command while one is executing.
 static void handle_kill(struct client *client)
 {
     writer_error(&client->out, "NOTBUSY No scripts in execution right now.");

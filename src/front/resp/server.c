@@ -30,7 +30,7 @@ enum {
 
 struct resp_server {
     struct resp resp;
-    // an epoll instance that watches the listeners, the timers and all clients
+    // An epoll instance that watches the listeners, the timers and all clients.
     int fd;
     int spare;           // a reserved descriptor, closed briefly to reject a client after EMFILE
     int handshake_timer; // a timerfd that fires every second while TLS handshakes are in progress

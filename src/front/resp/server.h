@@ -1,5 +1,5 @@
-// A node's Redis server. It translates RESP2 and RESP3 commands into requests to the node's host
-// (host.h), so any node can serve any key.
+// A node's Redis server. It translates RESP2 and RESP3 commands into requests that the node
+// executes or forwards (host.h), so any node can serve any key.
 //
 // It has no thread or event loop. The caller polls one file descriptor and calls resp_server_run.
 //

@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-// These have the same values as in Redis.
+// These defaults and limits of the slow log are the same as in Redis.
 enum {
     DEFAULT_THRESHOLD_US = 10000,
     DEFAULT_LENGTH_MAX = 128,
@@ -18,7 +18,8 @@ enum {
 
 struct entry {
     struct list link;
-    struct writer reply; // the entry as SLOWLOG GET returns it, which is equal in RESP2 and RESP3
+    // The entry encoded as SLOWLOG GET returns it; the encoding is the same in RESP2 and RESP3.
+    struct writer reply;
 };
 
 void slowlog_init(struct slowlog *slowlog)

@@ -62,7 +62,8 @@ void stats_count_reply(struct stats *stats, struct command_stats *command, struc
 {
     if (is_error(reply))
         command->failed++;
-    else if (command->is_lookup && reply.length > 0 && reply.bytes[0] != '+') // not QUEUED
+    // Skip the +QUEUED reply inside MULTI.
+    else if (command->is_lookup && reply.length > 0 && reply.bytes[0] != '+')
         count_lookups(stats, reply);
 }
 
@@ -74,7 +75,8 @@ void stats_end(struct client *client)
     uint64_t duration_us = stats_lap(client);
     client->meter.current = NULL;
     stats->total_us += duration_us;
-    // The arguments of the commands that are allowed before authentication may contain a token.
+    // Keep commands such as AUTH and HELLO, which are allowed before authentication, out of the
+    // slow log, because their arguments may contain a token.
     if (slowlog_is_slow(&client->resp->slowlog, duration_us) &&
         (stats->command->flags & NO_AUTH) == 0)
         slowlog_add(client, client->reader.arguments, duration_us);
@@ -118,7 +120,8 @@ uint64_t stats_expired_keys(const struct resp *resp)
 void stats_reset(struct resp *resp)
 {
     struct stats *stats = &resp->stats;
-    // The slots keep their commands, because running commands refer to them.
+    // Reset the counters, but leave each entry assigned to its command, because running commands
+    // hold pointers to these entries.
     for (struct command_stats *slot = stats->commands; slot < stats->commands + STATS_SLOTS; slot++)
         *slot = (struct command_stats){.command = slot->command, .is_lookup = slot->is_lookup};
     stats->hits = stats->misses = 0;

@@ -82,7 +82,7 @@ static bool has_subscribers(const struct topics *topics)
     return topics->tables[TOPIC_CHANNEL].count + topics->tables[TOPIC_PATTERN].count > 0;
 }
 
-// Whether the topic can receive keyspace notifications.
+// Returns whether a subscribed channel or pattern can receive keyspace notifications.
 static bool wants_notices(const struct topics *topics, const struct topic *topic)
 {
     return text_begins(topic_name(topic), NOTICE_START) ||
@@ -95,8 +95,9 @@ static bool needs_commits(const struct topics *topics)
            (topics->tables[TOPIC_PATTERN].count > 0 && topics->notices[0] != '\0');
 }
 
-// Makes the node's host (host.h) buffer the messages and the commits that the subscribers need.
-// Older commits are skipped. If the node has not started yet, topics_run calls this function again.
+// Tells the node to start buffering pub/sub messages, and committed writes for keyspace
+// notifications, once a subscriber needs them. Writes that were committed earlier are skipped. If
+// the node has not started yet, topics_run calls this function again.
 static void follow(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
@@ -122,8 +123,9 @@ bool topics_allow(const struct client *client, enum topic_kind kind, struct slic
            slice_begins(kind == TOPIC_PATTERN ? glob_prefix(name) : name, prefix);
 }
 
-// The listener's TCP_USER_TIMEOUT would reset a subscriber that does not read for a while. The
-// limit on its unread messages applies instead, and keepalive probes still detect a lost host.
+// Disables TCP_USER_TIMEOUT for a subscriber, because it would reset the connection if the client
+// stops reading for a while. The limit on unread messages applies instead, and keepalive probes
+// still detect a dead client.
 static void tolerate_pauses(const struct client *client)
 {
     unsigned none = 0;
@@ -213,8 +215,10 @@ unsigned topics_count_receivers(const struct topics *topics, struct slice channe
 
 enum delivery {
     DELIVER_MESSAGE,
-    DELIVER_ENABLED_NOTICE, // a notification that notify-keyspace-events enables
-    DELIVER_NOTICE          // any other notification; a pattern must start with "__key" to match it
+    // A keyspace notification that the setting notify-keyspace-events enables.
+    DELIVER_ENABLED_NOTICE,
+    // Any other keyspace notification; only patterns that start with "__key" match it.
+    DELIVER_NOTICE
 };
 
 // A client can change its token after it has subscribed, so each delivery checks the scope. Scoped
@@ -322,7 +326,8 @@ static void deliver_event(const struct topics *topics, uint32_t database,
 static void deliver_commit(const struct topics *topics, uint32_t database,
                            const struct commit *commit)
 {
-    // The events of writes that did not come from a Redis command.
+    // The keyspace events to report for writes that did not come from a Redis command, such as HTTP
+    // writes.
     static const uint8_t defaults[] = {[COMMIT_PUT] = EVENT_SET,
                                        [COMMIT_DELETE] = EVENT_DEL,
                                        [COMMIT_EXPIRED] = KEY_EVENT_EXPIRED,
@@ -366,7 +371,8 @@ void topics_run(struct resp *resp)
     const struct recent *commits = &host_strong(resp->host)->commits;
     while ((error = commits_after(commits, topics->delivered_commits, &commit)) == ERR_OK) {
         topics->delivered_commits++;
-        // The registry is not a database, and its keys must not appear in notifications.
+        // Skip keyspaces that are not Redis databases. The keys of the internal user registry must
+        // not appear in notifications.
         if (database_of_keyspace(resp->host, commit.keyspace, &database))
             deliver_commit(topics, database.number, &commit);
     }

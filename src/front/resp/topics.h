@@ -51,8 +51,10 @@ struct subscription {
 
 struct topics {
     struct table tables[TOPIC_KINDS];
-    size_t notice_topic_count;  // topics whose names start with "__key"
-    bool follows_commits;       // some topic can match a notification
+    // The number of subscribed channels and patterns whose names start with "__key".
+    size_t notice_topic_count;
+    // Committed writes are being tracked, because a subscription can match a keyspace notification.
+    bool follows_commits;
     uint64_t delivered_commits; // sequence number of the last commit that was delivered
     char notices[NOTICES_BYTES_MAX + 1];
 };
@@ -63,7 +65,7 @@ static inline const struct topic *topic_of_node(const struct table_node *node)
 }
 
 void topics_init(struct topics *topics);
-// All clients must have disconnected.
+// Frees the subscription tables. All clients must already have disconnected.
 void topics_release(struct topics *topics);
 
 // Whether the client's token may use the channel or pattern. A scoped token needs a key prefix, and

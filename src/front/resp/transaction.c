@@ -14,12 +14,12 @@ enum phase { QUEUEING, SUBMITTING, REPLYING };
 struct transaction {
     enum phase phase;
     bool is_broken;
-    size_t count;        // of all queued commands
-    struct buf commands; // the encoded commands on keys
+    size_t count;        // the total number of queued commands
+    struct buf commands; // the queued commands that access keys, encoded
     size_t command_count;
-    unsigned flags; // of the commands on keys
-    // For each command that the front serves: the number of commands on keys before it, and the
-    // encoded command.
+    unsigned flags; // the combined flags of the commands in `commands`
+    // The queued commands that run outside the transaction, such as INFO. Each is encoded after the
+    // number of key commands that precede it, so that the replies can be written in order.
     struct buf locals;
 
     // The progress of writing the replies.
@@ -88,8 +88,8 @@ static bool queue(struct client *client, const struct command *command)
         writer_error(&client->out, "ERR '%s' is not supported within a transaction", command->name);
         return false;
     }
-    // The front's FLUSHDB, DBSIZE and KEYS are not atomic with other commands, so the command
-    // layer's are used.
+    // Commands that access no data are queued separately and run after the commit. FLUSHDB, DBSIZE
+    // and KEYS are queued with the key commands, so that they are atomic with them.
     if (command_is_local(command) && (command->flags & (READS | WRITES)) == 0) {
         buf_append_varint(&transaction->locals, transaction->command_count);
         program_append_command(&transaction->locals, client->arguments);
@@ -124,7 +124,8 @@ static void start_replying(struct client *client, struct slice replies)
     writer_array(&client->out, transaction->count);
 }
 
-// Writes the replies up to the next command that the front serves, and starts that command.
+// Writes the replies of EXEC in order, up to the next queued command that runs outside the
+// transaction (such as INFO), and starts that command.
 static void continue_replying(struct client *client)
 {
     struct transaction *transaction = client->transaction;
@@ -142,7 +143,8 @@ static void continue_replying(struct client *client)
     client_serve(client, command_resolve(&resp->commands.table, client->arguments, &client->out));
 }
 
-// Ends EXEC unless the request has succeeded.
+// Handles the result of a request made for EXEC. If it failed or a watched key has changed, writes
+// the corresponding reply and ends the transaction.
 static void finish_check(struct client *client, const struct result *result)
 {
     if (result->kind == RESULT_REPLIES)
@@ -164,7 +166,8 @@ static void finish_commands(struct client *client, const struct result *result)
         finish_check(client, result);
 }
 
-// Submits the watches of a keyspace, with or without the queued commands.
+// Submits a request that checks the keys that the client watches in `keyspace`. If `with_commands`
+// is true, the request also runs the queued commands.
 static void submit(struct client *client, uint32_t keyspace, bool with_commands)
 {
     const struct transaction *transaction = client->transaction;

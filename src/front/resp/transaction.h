@@ -1,10 +1,11 @@
 // MULTI, EXEC and DISCARD.
 //
-// EXEC submits the queued commands on keys as one transaction (batch.h). If that commits, the front
-// serves the other queued commands, such as INFO and PUBLISH, while it writes the replies in order.
+// EXEC submits the queued commands that access keys as one transaction (batch.h). If that commits,
+// the other queued commands, such as INFO and PUBLISH, run afterwards while the replies are written
+// in order.
 //
 // A transaction covers one keyspace. Keys that the client watches in other databases are checked
-// just before it, each database by a request of its own.
+// just before the transaction runs, with one request per database.
 #ifndef BRUSIO_FRONT_RESP_TRANSACTION_H
 #define BRUSIO_FRONT_RESP_TRANSACTION_H
 

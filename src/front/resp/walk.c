@@ -22,21 +22,23 @@ enum { COUNT_STANDARD = 10, FOUND_BYTES_MAX = 64 << 20 };
 #define POSITION_IDS (UINT64_C(1) << 39)
 
 struct walk {
-    bool is_scan; // SCAN: reply as soon as a page of keys ends beyond slot `from`
-    bool counts;  // DBSIZE: count the keys without returning them
+    // The command is SCAN, which replies once it has listed at least the whole hash slot `from`.
+    bool is_scan;
+    bool counts; // DBSIZE: count the keys without returning them
     struct slice pattern;
     uint16_t from; // the first slot to list
     struct list_cursor cursor;
     uint8_t cursor_bytes[LONG_NAME_BYTES];
     uint32_t limit;
-    uint8_t only_type;         // as in struct request
-    size_t listed;             // the sum of the limits of all pages so far
-    bool resumes;              // SCAN started inside slot `from`
-    struct slot_set uncounted; // DBSIZE: the slots whose counters are still missing
+    // 1 + the type of the keys to list (the TYPE option), or 0 for all types.
+    uint8_t only_type;
+    size_t listed;             // the total number of keys requested in all pages so far
+    bool resumes;              // this SCAN call resumed in the middle of the hash slot `from`
+    struct slot_set uncounted; // for DBSIZE: the hash slots whose key counts have not arrived yet
     uint64_t count;
     struct writer found;
-    // The slot of the most recently listed key. `count_before` and `length_before` save `count` and
-    // the length of `found` as they were when that slot began.
+    // The hash slot of the most recently listed key. `count_before` and `length_before` record the
+    // size of the reply before that slot, so that an incomplete slot can be removed from the reply.
     uint16_t last_slot;
     uint64_t count_before;
     size_t length_before;
@@ -64,10 +66,12 @@ static void take_key(struct walk *walk, struct slice key)
         writer_bytes(&walk->found, key);
 }
 
-// Remembers the position inside a slot, and returns its id.
+// Saves the key at which SCAN stopped in the middle of a hash slot. Returns an ID for that
+// position, which becomes part of the cursor.
 static uint64_t remember_position(struct resp *resp, const struct list_cursor *cursor)
 {
-    // The first id is taken from the clock, so that other processes are unlikely to use it.
+    // Derive the first ID from the clock, so that a cursor from another node or process is unlikely
+    // to match a position saved here.
     if (resp->last_position_id == 0)
         resp->last_position_id = hash64(cursor->key, resp->run_us);
     uint64_t id = ++resp->last_position_id % (POSITION_IDS - 1) + 1;
@@ -219,8 +223,8 @@ static void handle_dbsize(struct client *client)
     ask_counters(client);
 }
 
-// Returns false if no key can have the type that argument `i` names. Where keys can only be
-// strings, the listing needs no filter.
+// Applies the TYPE option in argument `i`. Returns false if no key can have that type. A keyspace
+// that supports only strings needs no type filter.
 static bool take_type(const struct client *client, size_t i, struct walk *walk)
 {
     const struct cluster_map *map = host_map(client->resp->host);

@@ -54,7 +54,7 @@ void watches_take(struct client *client, uint32_t keyspace, struct buf *out)
 struct watching {
     uint32_t keyspace;
     size_t next; // the next argument to read
-    size_t base; // the argument of the outstanding request with the place 0
+    size_t base; // index of the first argument in the current round of concurrent reads
     enum err error;
 };
 

@@ -11,7 +11,8 @@ void watches_clear(struct client *client);
 // Finds a keyspace other than `keyspace` in which the client watches keys.
 bool watches_find_other(const struct client *client, uint32_t keyspace, uint32_t *other);
 
-// Moves the watches of one keyspace to `out`, encoded as in a program.
+// Removes the client's watched keys in `keyspace`, and appends them to `out` in the encoding that
+// EXEC sends (core/command/program.h).
 void watches_take(struct client *client, uint32_t keyspace, struct buf *out);
 
 #endif

@@ -62,8 +62,8 @@ struct event_log {
     uint32_t lease_ms;
     node_set voters;
     struct shares shares;
-    // The number of slot replicas that live nodes still have to copy, and the peak of that number
-    // since it was last 0.
+    // The number of slot replicas whose data still has to be copied to live nodes, and the peak of
+    // that number since it was last 0. Together they give the progress of the copying.
     uint64_t moves_left;
     uint64_t moves_most;
     uint64_t last; // the number of the newest event

@@ -122,8 +122,8 @@ void time_series_record(struct time_series *time_series, const struct time_serie
         time_series->step = step - TIME_SERIES_STEPS;
     while (time_series->step < step)
         clear_step(time_series, ++time_series->step);
-    // If a sampling interval (step) was missed, as in a process pause, the counter differences span
-    // several steps. No sample is recorded in that case.
+    // If a whole sampling interval was missed, as in a process pause, the counter differences would
+    // cover several intervals. No sample is recorded in that case.
     if (!missed)
         add(time_series, state, now_us);
     time_series->sampled_us = now_us;

@@ -39,7 +39,8 @@ struct time_series {
     uint64_t step; // number of the newest sampling interval: the time divided by its length
     uint64_t sampled_us;
     struct request_stats before; // the counters at `sampled_us`
-    // Indexed by step modulo TIME_SERIES_STEPS. A missing sample is NAN.
+    // A ring buffer, indexed by the sampling interval's number modulo TIME_SERIES_STEPS. A missing
+    // sample is NAN.
     double samples[TIME_SERIES_STEPS][METRIC_COUNT];
 };
 

@@ -28,7 +28,7 @@ struct join {
     struct invitation_link link;
     struct cluster cluster;
     char data[FILE_PATH_BYTES_MAX];
-    char token[FILE_PATH_BYTES_MAX]; // the token's file
+    char token[FILE_PATH_BYTES_MAX]; // the path of the token file
     char log[FILE_PATH_BYTES_MAX];
     bool is_loopback;
     json_t *channels; // the names of the channels that the peer has
@@ -150,7 +150,8 @@ static enum err write_token(const struct join *join, struct errmsg *detail)
                        : e;
 }
 
-// A peer keeps its ports, so that bookmarks and other guests' contacts stay valid.
+// Chooses the ports of the guest node. An existing node keeps its previous ports, so that browser
+// bookmarks and the addresses that other guests have stored stay valid.
 static enum err choose_ports(struct join *join, struct port_reservation *reservation,
                              struct errmsg *detail)
 {
@@ -215,7 +216,8 @@ static enum err report_exit(const struct join *join, struct errmsg *detail)
     return ERR_IO;
 }
 
-// Replaces `join->channels`. Returns an error if the peer does not answer yet.
+// Fetches the guest node's list of channels into `join->channels`. Returns an error if the node
+// does not answer yet.
 static enum err list_channels(struct join *join, struct client *client)
 {
     json_t *reply = NULL;
@@ -232,7 +234,8 @@ static enum err list_channels(struct join *join, struct client *client)
     return e == ERR_NETWORK || e == ERR_TIMEOUT ? e : ERR_OK;
 }
 
-// Waits until the peer answers. After a new invitation, also waits briefly for the first channel.
+// Waits until the newly started guest node answers requests. It then waits briefly for the node's
+// first channel to arrive from the cluster.
 static enum err await_peer(struct join *join, struct errmsg *detail)
 {
     const struct process *process = &join->cluster.file.nodes[0].process;
@@ -259,7 +262,8 @@ static enum err await_peer(struct join *join, struct errmsg *detail)
                : errmsg_set(detail, ERR_TIMEOUT, "the peer does not answer; see %.400s", join->log);
 }
 
-// A running peer is restarted after an invitation, because it must read the new credentials.
+// Starts the guest node. If it is already running and an invitation was just redeemed, it is
+// restarted, because it must read the new credentials.
 static enum err start_peer(struct join *join, struct errmsg *detail)
 {
     const struct process *process = &join->cluster.file.nodes[0].process;
@@ -281,7 +285,8 @@ static enum err start_peer(struct join *join, struct errmsg *detail)
 
 // --- output
 
-// On a terminal, the address signs the browser in. Anywhere else, the token could end up in a log.
+// Prints the result of `brusio join`. The printed URL includes the sign-in token only if the output
+// is a terminal, because redirected output could end up in a log.
 static void print_text(const struct join *join, const char *url)
 {
     const char *directory = join->cluster.directory;

@@ -9,7 +9,7 @@
 
 _Static_assert(INVITATION_LINK_SECRET_BYTES == GUEST_SECRET_BYTES, "a link has the whole secret");
 
-// `out` points into `bytes`.
+// Reads and decodes the guest credentials file at `path`. `out` points into the buffer `bytes`.
 static enum err load(const char *path, struct buf *bytes, struct guest_credentials *out,
                      struct errmsg *detail)
 {
@@ -50,14 +50,17 @@ static bool is_loopback(struct slice addresses)
            text_begins(addresses, "localhost:");
 }
 
-// Another member may succeed where one is unreachable, cut off or overloaded.
+// Returns whether this result makes it pointless to try the next address in the invitation. After
+// other errors, such as an unreachable or overloaded node, another node may still succeed.
 static bool is_final(enum err error)
 {
     return error == ERR_OK || error == ERR_NOT_FOUND || error == ERR_INVALID ||
            error == ERR_TOO_LARGE;
 }
 
-// `out` points into `reply`. The error is that of the first address, or else the final one.
+// Sends the request to redeem the invitation to each address in the link, until one gives a
+// definitive answer. If none does, returns the error from the first address. `out` points into
+// `reply`.
 static enum err apply(const struct invitation_link *link, struct slice application,
                       struct buf *reply, struct guest_admission *out, struct errmsg *detail)
 {

@@ -4,8 +4,9 @@
 
 #include "cli/client/invitation_link.h"
 
-// The device key is stored before the invitation is used, so the command can be repeated if the
-// reply is lost. A device that has already joined this cluster keeps its key and its person, who
+// Redeems the invitation `link` and stores the credentials in `data_directory`. The device's key is
+// stored before the invitation is used, so the command can be repeated if the reply is lost. A
+// device that has already joined this cluster keeps its key and its user identity, and that user
 // gains the invitation's channels. Returns ERR_FOREIGN if the device belongs to another cluster.
 WARN_UNUSED enum err join_enroll(const char *data_directory, const struct invitation_link *link,
                                  struct slice name, struct errmsg *detail);

@@ -5,7 +5,8 @@
 #include "adapter/guest/guest_enrollment.h"
 #include "registry/registry.h"
 
-// Strangers can send applications, so only this many may wait in the registry's queue.
+// Unauthenticated clients can send requests to redeem an invitation, so at most this many such
+// requests may be queued at a time.
 #define GUEST_APPLICATIONS_MAX 16u
 
 struct guest_admissions {
@@ -15,8 +16,9 @@ struct guest_admissions {
     unsigned pending;
 };
 
-// Answers the application, now or when the registry has decided, and then closes the connection.
-// `admissions` and its network must stay valid until the registry is closed.
+// Handles a guest device's request to redeem an invitation. It replies immediately or after the
+// user registry has processed the request, and then closes the connection. `admissions` and its
+// network must stay valid until the registry is closed.
 void guest_admissions_take(struct guest_admissions *admissions, uint64_t connection,
                            struct slice message);
 

@@ -15,7 +15,8 @@ enum { PORT_BYTES_MAX = 8 };
 
 static const char port_file[] = "guest.port";
 
-// Reads the file into `bytes` if that buffer is empty, and otherwise replaces the file with it.
+// If `bytes` is empty, reads the file `name` into it. Otherwise replaces the file with the contents
+// of `bytes`.
 static enum err transfer(const char *directory, const char *name, struct buf *bytes)
 {
     struct file_os os = {.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
@@ -71,7 +72,8 @@ void guest_files_write_port(const char *directory, uint16_t port)
 
 enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail)
 {
-    // The voter store holds the cluster's ID. It is moved last, so an interrupted move is noticed.
+    // The store "voter" holds the ID of the old cluster. It is moved last, so that after an
+    // interrupted move the next start still sees the old ID and repeats the move.
     static const char *const stores[] = {"data", "voter"};
     char aside[PATH_MAX];
     char from[PATH_MAX];

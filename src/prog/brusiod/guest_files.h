@@ -10,12 +10,14 @@ WARN_UNUSED enum err guest_files_read_credentials(const char *directory, struct 
                                                   struct guest_credentials *out,
                                                   struct errmsg *detail);
 
-// A guest port that the operating system has chosen is stored, so that the address in invitations
-// and in other guests' contacts stays valid. Returns 0 if no port is stored.
+// These functions read and save the guest listener's port number, when the operating system has
+// chosen it. Reusing that port after a restart keeps the addresses in invitations and on other
+// guests valid. guest_files_read_port returns 0 if no port is saved.
 uint16_t guest_files_read_port(const char *directory);
 void guest_files_write_port(const char *directory, uint16_t port);
 
-// Moves the closed stores into a new subdirectory, so that the next start creates empty ones.
+// Moves the node's data stores, which must be closed, into a new subdirectory. The next start then
+// creates empty stores.
 WARN_UNUSED enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail);
 
 #endif

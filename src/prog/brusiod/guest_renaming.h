@@ -5,7 +5,8 @@
 #include "port/guest_net.h"
 #include "registry/registry.h"
 
-// Only this many names may wait in the registry's queue. A guest repeats a refused request later.
+// At most this many requests to change a guest's display name may be queued at a time. A guest
+// repeats a refused request later.
 #define GUEST_RENAMINGS_MAX 16u
 
 struct guest_renamings {
@@ -14,8 +15,9 @@ struct guest_renamings {
     unsigned pending;
 };
 
-// Returns false if `message` is not a guest's RENAME. Otherwise answers it, now or when the
-// registry has decided. `renamings` and its network must stay valid until the registry is closed.
+// Handles a guest's request to change its display name (RENAME), and returns false for any other
+// message. It replies immediately or after the user registry has processed the request. `renamings`
+// and its network must stay valid until the registry is closed.
 bool guest_renamings_take(struct guest_renamings *renamings, uint64_t connection,
                           const struct guest_identity *identity, struct slice message);
 

@@ -15,7 +15,8 @@
 #include <stdlib.h>
 
 enum {
-    LOOKUP_US = 250 * 1000, // how often a member looks for the certificate authority
+    // How often a member checks whether the certificate authority for guests has been created.
+    LOOKUP_US = 250 * 1000,
     RETRY_US = 10 * 1000 * 1000,
     LINK_ADDRESSES_MAX = 3
 };
@@ -25,12 +26,15 @@ struct guest_service {
     struct uv_loop_s *loop;
     struct host *host;
     struct clock_os *timer;
-    uint64_t wake_us; // what `timer` is set to
+    uint64_t wake_us; // the time at which `timer` fires
     struct guest_config config;
-    struct buf file; // a guest's credentials point into it
+    // The contents of a guest's credentials file; the decoded credentials point into it.
+    struct buf file;
     struct guest_credentials credentials;
-    struct guest_admissions admissions; // of a member
-    struct guest_renamings renamings;   // of a member
+    // Handles requests to redeem invitations; used only on a cluster member.
+    struct guest_admissions admissions;
+    // Handles guests' display name changes; used only on a cluster member.
+    struct guest_renamings renamings;
     struct guest_tcp *tcp;
     struct guest_host *guests; // NULL until the port is open
     struct guest_net_events events;
@@ -47,7 +51,8 @@ static uint64_t now_us(const struct guest_service *service)
 
 // --- events
 
-// The timer only ends the loop's sleep. The turn that follows does the work.
+// The timer only wakes the event loop. The work is done by guest_service_turn in the same loop
+// iteration.
 static void on_timer(void *context)
 {
     struct guest_service *service = context;
@@ -100,12 +105,14 @@ static enum err listen_on(struct guest_service *service, struct net_address *add
     enum err error = guest_tcp_listen(service->tcp, text, &address->port, detail);
     if (error == ERR_OK || strcmp(address->host, "::") != 0)
         return error;
-    // The machine may have no IPv6.
+    // Listening on the IPv6 wildcard address failed, perhaps because the machine has no IPv6. Fall
+    // back to IPv4.
     snprintf(text, sizeof text, "0.0.0.0:%u", address->port);
     return guest_tcp_listen(service->tcp, text, &address->port, detail);
 }
 
-// Port 0 stands for the port that the operating system chose at an earlier start.
+// Starts listening on the guest port. If the configured port is 0, it first tries the port that the
+// operating system chose at an earlier start, and otherwise gets and saves a new one.
 static enum err open_listener(struct guest_service *service, struct net_address *address,
                               struct errmsg *detail)
 {

@@ -1,8 +1,8 @@
-// The daemon's guest port.
+// The daemon's guest port: the TLS listener for guests, which are peers without the cluster key.
 //
-// A member opens the port once the registry has a certificate authority, which is after the first
-// invitation or person has been created. A guest opens it at the start, and does all its
-// replication through it. A roaming peer has no guest port.
+// A cluster member opens the port once the cluster has a certificate authority, which is created
+// with the first invitation or person. A guest opens the port at startup, and does all its
+// replication through it. A roaming peer (a non-member that has the cluster key) has no guest port.
 #ifndef BRUSIO_PROG_BRUSIOD_GUEST_SERVICE_H
 #define BRUSIO_PROG_BRUSIOD_GUEST_SERVICE_H
 
@@ -13,22 +13,27 @@ struct guest_service;
 struct registry;
 struct uv_loop_s;
 
-// Borrows the options and the loop. On a guest, reads the credentials. `*out` is set even after an
-// error. The functions that end the service accept NULL.
+// Creates the service that runs the guest port. It borrows `options` and `loop`. On a guest node,
+// it also reads the credentials file. `*out` is set even after an error. guest_service_close and
+// guest_service_free accept NULL.
 WARN_UNUSED enum err guest_service_new(const struct daemon_options *options, struct uv_loop_s *loop,
                                        struct guest_service **out, struct errmsg *detail);
-// Must be called after the registry has been closed, and before the loop ends.
+// Closes the guest port. Call it after the user registry has been closed, and before the event loop
+// ends.
 void guest_service_close(struct guest_service *service);
 void guest_service_free(struct guest_service *service);
 
-// On a guest, adjusts the configuration of its node. `config` then borrows from the service.
+// If this daemon runs as a guest, adjusts the node's configuration accordingly. `config` then
+// points into `service`.
 void guest_service_configure_node(struct guest_service *service, struct node_config *config);
 
-// Borrows the host and the registry.
+// Starts the service that runs the guest port. `host` and `registry` are borrowed, and must stay
+// valid while the service runs.
 WARN_UNUSED enum err guest_service_start(struct guest_service *service, struct host *host,
                                          struct registry *registry, struct errmsg *detail);
 
-// Must be called in each turn of the event loop, before host_turn_end.
+// Does the guest port's pending work. Call it in every iteration of the event loop, before
+// host_turn_end.
 void guest_service_turn(struct guest_service *service);
 
 // Appends the guest addresses for an invitation link, separated by commas. This member's own

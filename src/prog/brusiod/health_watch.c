@@ -20,8 +20,9 @@ static void log_disks(struct health_watch *watch, const struct health *health)
     }
 }
 
-// A link is logged when two checks in a row find it broken, because a crashed node looks like a
-// broken link until all reports about it have arrived.
+// Logs the links between nodes that have broken or recovered. A link must be broken in two
+// consecutive checks, because a crashed node looks like a broken link until all reports about it
+// have arrived.
 static void log_links(struct health_watch *watch, const struct health *health,
                       const struct cluster_map *map, node_id id)
 {

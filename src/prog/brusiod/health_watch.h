@@ -1,5 +1,5 @@
 // Logs when a member's disk becomes slow or a link between two members breaks, and when the fault
-// ends. These faults are logged even if no node can be excluded because of them.
+// ends. These faults are logged even if the cluster cannot take the affected node out of service.
 #ifndef BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 #define BRUSIO_PROG_BRUSIOD_HEALTH_WATCH_H
 
@@ -7,8 +7,9 @@
 
 struct health_watch {
     uint64_t check_ms;   // time of the next check
-    node_set slow_disks; // as logged
-    // By node id: the broken links to nodes with higher ids, as last seen and as logged.
+    node_set slow_disks; // the nodes whose slow disk has been logged
+    // For each node ID: the nodes with higher IDs to which its link is broken. `seen_links` is the
+    // result of the last check, and `logged_links` is what has been logged.
     node_set seen_links[NODES_MAX + 1];
     node_set logged_links[NODES_MAX + 1];
 };

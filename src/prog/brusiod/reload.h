@@ -10,7 +10,8 @@
 #include "front/http/server.h"
 #include "front/resp/server.h"
 
-// `running` holds the options that the daemon started with. `redis` may be NULL.
+// Reloads the settings and applies those that can change at run time. `running` holds the options
+// that the daemon started with. `redis` may be NULL.
 void reload(const struct daemon_options *running, struct host *host, struct http_server *http,
             struct resp_server *redis);
 

@@ -135,7 +135,8 @@ static void warn_if_misspelled(const struct settings_table *table, const char *v
 {
     char names[OPTIONS_MAX][NAME_BYTES_MAX];
     struct nearest nearest = nearest_to(slice_of(variable, strcspn(variable, "=")));
-    // allow at most 2 edits; the variables' long common prefix would inflate the default limit
+    // Suggest a name only if it is at most 2 edits away. The default limit grows with the name's
+    // length, which the variables' long common prefix would inflate.
     nearest.slips = 3;
     for (size_t i = 0; i <= table->shared_count; i++) {
         size_t option = i < table->shared_count ? i : table->config;

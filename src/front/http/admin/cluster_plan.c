@@ -10,7 +10,7 @@
 enum { TEXT_BYTES_MAX = 2048 };
 
 struct plan {
-    struct change change; // CHANGE_NONE stands for adding a node
+    struct change change; // the change to evaluate; CHANGE_NONE stands for adding a node
     const struct cluster_map *map;
     struct dry_run dry_run;
 };

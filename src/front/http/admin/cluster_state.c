@@ -297,7 +297,8 @@ static void append_live_nodes(struct buf *out, const struct cluster_map *map)
     }
 }
 
-// A guest does not know the state of the members, or the strong keyspaces.
+// Returns the health summary for a guest (a peer without the cluster key). A guest knows neither
+// the members' states nor the strong keyspaces.
 static const char *guest_sentence(const struct view *view)
 {
     return view->status.cut_off_us == 0
@@ -344,8 +345,8 @@ static const char *overall_state(const struct view *view, const struct tolerance
     return healthy ? "healthy" : "degraded";
 }
 
-// Returns the progress of the slot copies that are running between nodes, or JSON null if there
-// are none.
+// Returns the progress of the data that is being copied to new replicas, or JSON null if nothing is
+// being copied.
 static json_t *progress_json(const struct event_log *event_log)
 {
     if (event_log->moves_left == 0)
@@ -366,8 +367,8 @@ json_t *cluster_state_to_json(const struct front *front)
     const struct map_keyspace *worst;
     struct tolerance tolerance = {0};
     json_t *answer = exchange_success();
-    // An edge replica is not a cluster member and contacts only a few members. Silence from the
-    // other members is therefore not a fault.
+    // A roaming peer (a node that is not a cluster member, such as a laptop) contacts only a few
+    // members. Do not report the other members as unreachable.
     if (view.status.roams)
         view.status.unheard = 0;
     json_t *nodes = json_array();

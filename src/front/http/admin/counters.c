@@ -1,6 +1,6 @@
-// Reads and raises two counters in the cluster map: the epoch and the next keyspace id. A restore
-// raises them so that the new cluster does not reissue old versions, and keyspaces keep their ids
-// (rule 48).
+// Reads and raises two counters in the cluster map: the epoch and the next keyspace ID. Restoring a
+// backup raises both. Key versions contain the epoch, so the new cluster then never reuses a
+// version from the old one. Restored keyspaces can also keep their IDs (rule 48).
 #include "base/log.h"
 #include "front/http/server/fields.h"
 #include "front/http/server/handlers.h"

@@ -25,7 +25,8 @@ struct subscriber {
     struct event_run run;
     uint64_t last_sent;
     bool lagged;
-    uint64_t roles; // personal_hash_roles at the start of the stream or at the last "lagged" event
+    // A hash of the person's channel roles, taken when the stream started or last sent "lagged".
+    uint64_t roles;
 };
 
 static bool must_reload(const struct exchange *exchange)
@@ -37,7 +38,8 @@ static bool must_reload(const struct exchange *exchange)
 static void append_cluster_state(struct exchange *exchange)
 {
     if (exchange->access.is_personal)
-        buf_append_u8(stream_out(exchange), '\n'); // ends the event, so that its id takes effect
+        // A blank line ends the event; the client receives only the event ID.
+        buf_append_u8(stream_out(exchange), '\n');
     else
         cluster_publisher_append(exchange->front, stream_out(exchange));
 }

@@ -21,8 +21,8 @@ void node_health_put(json_t *object, const struct health *health, const struct c
     members_put_number(object, "protocol_version", node->level);
     members_put(object, "down_reason", string_or_null(reasons[node->down_reason]));
     members_put(object, "slow_disk", json_boolean(is_slow));
-    // The latency of a healthy disk is left out. It changes with every report, and each change
-    // would be sent to all clients of the event stream.
+    // Report the disk latency only if the disk is slow. The latency changes with every health
+    // report, and each change would be sent to all clients of the event stream.
     members_put(object, "disk_latency_seconds",
                 is_slow ? json_real((double)report->disk_latency_us / 1e6) : json_null());
     members_put(object, "broken_links", nodes_to_json(health_broken_links(health, map, node->id)));

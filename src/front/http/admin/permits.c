@@ -257,7 +257,8 @@ void handle_token_make(struct exchange *exchange)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
     else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
-        // Importing a token requires cluster version LEVEL_RESTORES or later (rule 48).
+        // Importing a token is refused until all members run a release that supports it (cluster
+        // version LEVEL_RESTORES, rule 48).
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
     else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);

@@ -9,13 +9,14 @@
 
 #define PLACEMENT_WAIT_MS 5000u
 
-// Calls `respond` when no live replica of the keyspace in `exchange->change` is still copying, or
-// after PLACEMENT_WAIT_MS. With the query argument wait=false, calls it at once. Uses
-// `exchange->work`. If the keyspace is deleted meanwhile, answers 404 instead.
+// Calls `respond` when no live replica of the keyspace in `exchange->change` is still copying data,
+// or after PLACEMENT_WAIT_MS. With the query argument wait=false, it calls `respond` immediately.
+// If the keyspace is deleted meanwhile, it responds with 404 instead. The wait's state is kept in
+// `exchange->work`.
 void placement_wait(struct exchange *exchange, exchange_step *respond);
 
-// Adds "moves_left" to `answer`: the number of slot copies that are not in sync yet. If there are
-// any, appends a warning to `message`.
+// Adds the field "moves_left" to `answer`: the number of slot replicas that have not finished
+// copying their data. If there are any, appends a warning to `message`.
 void placement_report_move(const struct map_keyspace *keyspace, json_t *answer,
                            struct buf *message);
 

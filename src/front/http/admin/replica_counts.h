@@ -12,7 +12,8 @@
 uint8_t replica_counts_factor_default(const struct cluster_map *map,
                                       const struct keyspace *keyspace);
 
-// Sets the JSON fields "copies" and "copies_held".
+// Sets the JSON fields "copies" (the desired number of replicas) and "copies_held" (the number of
+// in-sync replicas).
 void replica_counts_put(json_t *object, const struct map_keyspace *keyspace);
 
 // Appends a clause such as "each key has 3 copies".

@@ -20,8 +20,10 @@ struct work {
     struct cursor in; // the entries of the body that have not been submitted
     uint64_t now_ms;
     uint64_t written;
-    uint64_t unfinished; // the submitted chunks that are not the last of their collection
-    bool writing;        // write_more is running, so a reply must not call it again
+    // The number of submitted entries that are a chunk of a large collection, but not its last
+    // chunk.
+    uint64_t unfinished;
+    bool writing;        // write_more is running, so a reply callback must not call it recursively
     struct reply failed; // the reply to the first failed write; ERR_OK if none
 };
 

@@ -4,8 +4,8 @@
 
 #include "front/http/server/exchange.h"
 
-// A cursor of a sorted listing is this byte followed by a position. A cursor of a listing by slot
-// starts with a lower byte.
+// The first byte of a cursor for a sorted key listing; the position follows it. The cursor of a
+// listing in hash slot order starts with a lower byte, so the two can be told apart.
 #define SORTED_CURSOR_TAG 0x80
 
 // Returns whether the request has a query parameter that only a sorted listing supports.

@@ -80,7 +80,8 @@ static void respond_read(struct exchange *exchange, const struct reply *reply)
         offload_answer(exchange, reply, render);
 }
 
-// Offloading can fail with "busy", which must not be the response to a committed write.
+// Responds to a transaction that writes. The JSON is rendered here instead of on the worker thread,
+// because the worker can fail with "busy", and a committed write must not be reported as failed.
 static void respond_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error != ERR_OK)
@@ -111,7 +112,8 @@ static bool find_keyspace(struct exchange *exchange, const json_t *body, uint32_
     return true;
 }
 
-// The route admits the role "read", because a transaction may consist of reads only.
+// Submits the transaction. The route itself requires only the role "read", so a transaction that
+// writes is checked for the role "write" here.
 static void submit(struct exchange *exchange, const struct request *request)
 {
     const struct access *access = &exchange->access;

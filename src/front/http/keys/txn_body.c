@@ -19,7 +19,8 @@ struct parser {
 typedef enum err item_reader(struct parser *parser, const json_t *item,
                              struct conditional_step *step, struct errmsg *problem);
 
-// Reads the member `name`, or decodes the member `name`_base64 into `room`.
+// Reads the JSON field `name`. If the request has `name`_base64 instead, decodes that field into
+// the buffer `room`.
 static enum err read_bytes(const json_t *item, const char *name, struct buf *room,
                            struct slice *out, struct errmsg *problem)
 {

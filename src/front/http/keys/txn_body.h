@@ -1,4 +1,4 @@
-// Translates the JSON body of POST /v1/txn into a conditional transaction
+// Translates the JSON body of POST /v1/txn into an encoded if-then-else transaction
 // (core/command/conditional.h).
 #ifndef BRUSIO_FRONT_HTTP_KEYS_TXN_BODY_H
 #define BRUSIO_FRONT_HTTP_KEYS_TXN_BODY_H
@@ -16,8 +16,9 @@ struct txn_limits {
     size_t value_bytes_max;
 };
 
-// Appends the steps to `out`. Returns ERR_INVALID or ERR_TOO_LARGE with a `problem`, or
-// ERR_FORBIDDEN if a key is outside the token's scope.
+// Encodes the conditions and operations in the JSON body of POST /v1/txn, and appends them to
+// `out`. Returns ERR_INVALID or ERR_TOO_LARGE with a message in `problem`, or ERR_FORBIDDEN if a
+// key is outside the token's scope.
 WARN_UNUSED enum err txn_body_encode(const json_t *body, const struct txn_limits *limits,
                                      struct buf *out, struct errmsg *problem);
 

@@ -24,7 +24,7 @@ struct work {
     struct cursor unread; // cursor over the keys not yet read
     struct buf response;  // the number of keys read, in one byte, and then the entries
     uint64_t deadline_us;
-    bool in_loop; // read_more is running, so a reply must not call it again
+    bool in_loop; // read_more is running, so a reply callback must not call it recursively
 };
 
 static void end_work(void *context)

@@ -34,8 +34,9 @@
 
 enum {
     PAGE_KEYS = 200,
-    // After this many commits without an event, the client gets a new id. Its last id would
-    // otherwise drop out of the change feed while only other keys are written.
+    // After this many commits that do not concern the client, send it a new event ID anyway.
+    // Otherwise its last ID would become too old for the change feed, and it could not resume after
+    // reconnecting.
     SKIPPED_MAX = 1024
 };
 
@@ -43,23 +44,29 @@ struct watch {
     uint32_t keyspace;
     size_t prefix_bytes;
     uint8_t prefix[KEY_BYTES_MAX];
-    uint64_t skipped; // commits that were examined since the last id was sent
+    uint64_t skipped; // commits that were examined since the client was last sent an event ID
 
     struct event_run run;
     uint64_t position; // the number of the last local commit that was examined
 
-    bool polls; // the changes come from `sources` instead of the local change feed
+    // Changes are polled from the primaries in `sources` instead of read from this node's change
+    // feed.
+    bool polls;
     struct watch_sources sources;
     unsigned next_source;
-    bool is_starting; // the current round of polls only collects the sources' positions
+    // The primaries are being polled only for their current change feed positions, before the key
+    // listing starts.
+    bool is_starting;
 
     bool must_reset;         // a new listing of all watched keys must start
     bool is_listing;         // a listing of the watched keys is in progress
     struct store_key cursor; // the listing continues after this store key
     bool is_last_page;
-    bool has_page;        // `page` is kept until the feeds have been read to their ends
-    struct buf page;      // list entries
-    struct cursor unsent; // the rest of `page`
+    // `page` holds a page of the key listing; it is kept until the watch has caught up with the
+    // changes.
+    bool has_page;
+    struct buf page;      // the encoded entries of the current page of the key listing
+    struct cursor unsent; // the entries of `page` that have not been sent yet
 };
 
 static const struct recent *commits_of(const struct exchange *exchange)
@@ -112,7 +119,8 @@ static struct slice prefix_of(const struct watch *watch)
     return slice_of(watch->prefix, watch->prefix_bytes);
 }
 
-// Compares store keys, because a long key is listed in the order of its shortened name.
+// Returns whether the key listing has already passed `key`. It compares keys in their stored form,
+// because a long key is stored, and therefore listed, under a shortened name.
 static bool is_before_cursor(const struct watch *watch, struct slice key)
 {
     struct store_key name;
@@ -167,7 +175,8 @@ static void start_listing(struct exchange *exchange)
     buf_append_slice(stream_out(exchange), slice_of_text("event: reset\ndata: {}\n\n"));
 }
 
-// Sends a page in parts, because the events of long keys can exceed the stream's buffer.
+// Sends the current page of the key listing as events. It sends only part of the page per call,
+// because the events for long keys can exceed the stream's buffer.
 static void send_page(struct exchange *exchange)
 {
     struct watch *watch = exchange->work;
@@ -211,7 +220,8 @@ static void ask_page(struct exchange *exchange)
     exchange_ask(exchange, &request, respond_page);
 }
 
-// Called when the watch has read the change feeds to their ends.
+// Called when the watch has processed all changes committed so far. If the key listing is complete,
+// sends the "current" event.
 static void on_caught_up(struct exchange *exchange)
 {
     struct watch *watch = exchange->work;
@@ -290,7 +300,8 @@ static void respond_poll(struct exchange *exchange, const struct reply *reply)
     }
     if (page.layout != watch->sources.layout || page.state == FEED_HAS_GAP) {
         watch->must_reset = true;
-        stream_pause(exchange); // lets a new cluster map reach all nodes
+        // Wait, so that a new cluster map can reach all nodes before the watch restarts.
+        stream_pause(exchange);
         return;
     }
     for (uint64_t position; feed_page_next(&page, &commit, &position);) {
@@ -345,7 +356,8 @@ static void reset(struct exchange *exchange)
         start_listing(exchange);
         return;
     }
-    // The listing starts when all positions are known, so that no change falls between the two.
+    // First collect each primary's current position in its change feed, and only then list the
+    // keys. Every write is then either in the listing or in a feed after that position.
     watch->must_reset = false;
     watch->is_starting = true;
     find_sources(exchange);
@@ -382,8 +394,8 @@ static void begin_stream(struct exchange *exchange)
         send_id(exchange);
 }
 
-// Collects the sources' positions before the response starts. A client that has received the status
-// line therefore sees every later write.
+// Receives one primary's current position in its change feed. The HTTP response starts only when
+// all positions are known, so a client that has received the status line sees every later write.
 static void respond_position(struct exchange *exchange, const struct reply *reply)
 {
     struct watch *watch = exchange->work;

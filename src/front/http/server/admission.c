@@ -58,7 +58,8 @@ static enum role needed_role(const struct exchange *exchange)
     return route->reader != ROLE_NONE ? route->reader : ROLE_READ;
 }
 
-// Admits a personal token, and reads its person for the handler.
+// Checks that the route accepts personal tokens and that the token is still valid. Also loads the
+// token's owner into `exchange->person` for the handler.
 static bool admits_person(struct exchange *exchange)
 {
     if (!exchange->route->personal) {

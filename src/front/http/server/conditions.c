@@ -104,7 +104,8 @@ struct checked_write {
     struct request request;
     exchange_respond *respond;
     unsigned tries;
-    uint8_t key[]; // the request's key, which the handler does not keep
+    // A copy of the request's key, because the handler's copy does not outlive the call.
+    uint8_t key[];
 };
 
 static void read_key(struct exchange *exchange);

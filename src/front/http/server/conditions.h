@@ -5,8 +5,9 @@
 // Weak tags, and tags that are not in this server's format, never satisfy If-Match. A read compares
 // the tag of the requested representation (raw or JSON), while a write accepts the tag of either.
 //
-// If one compare-and-set cannot express the preconditions, the write reads the key, evaluates them,
-// and then does a compare-and-set on that version. It retries if the key changed in between.
+// Some preconditions cannot be expressed as a single compare-and-set. For those, the write reads
+// the key, evaluates the preconditions, and then does a compare-and-set on the version that it
+// read. It retries if the key changed in between.
 #ifndef BRUSIO_FRONT_HTTP_SERVER_CONDITIONS_H
 #define BRUSIO_FRONT_HTTP_SERVER_CONDITIONS_H
 
@@ -20,9 +21,10 @@ bool conditions_take(struct exchange *exchange);
 // matches. Responds with 412 and returns false if If-Match fails.
 bool conditions_check_read(struct exchange *exchange, struct stamp stamp, uint64_t form);
 
-// Submits a put or delete under the request's preconditions. `request` must have no condition yet.
-// Returns true if the key must be read first. The request's value must then stay valid until the
-// exchange ends, so the HTTP body is not freed early.
+// Submits a put or delete, subject to the request's If-Match and If-None-Match headers. `request`
+// must have no condition yet. Returns true if the key must be read first to evaluate the headers.
+// In that case the caller must keep the value valid until the HTTP request ends, and must not free
+// the body early.
 bool conditions_ask(struct exchange *exchange, const struct request *request,
                     exchange_respond *respond);
 

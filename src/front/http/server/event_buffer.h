@@ -21,9 +21,12 @@
 
 // What an event is about. It determines who may receive the event.
 struct event_topic {
-    const char *name;                          // the event's type; a string literal
-    char channel[KEYSPACE_NAME_BYTES_MAX + 1]; // the field "channel" of its data, or empty
-    uint8_t audience[EVENT_AUDIENCE_BYTES];    // only the reporter (reporter.h) interprets it
+    const char *name; // the event's type; a string literal
+    // The value of the field "channel" in the event's data, or empty.
+    char channel[KEYSPACE_NAME_BYTES_MAX + 1];
+    // Who may receive the event; only the application that published it (reporter.h) interprets
+    // these bytes.
+    uint8_t audience[EVENT_AUDIENCE_BYTES];
 };
 
 // A zeroed value is empty. Free it with event_buffer_release.

@@ -22,7 +22,8 @@ void event_id_append(struct buf *out, const struct event_run *run, uint64_t numb
 // `told` to `last`.
 bool event_id_read(struct slice text, const struct event_run *run, uint64_t last, uint64_t *told);
 
-// Applies event_id_read to the request's Last-Event-ID header.
+// Finds where a reconnecting client resumes its event stream, by passing the request's
+// Last-Event-ID header to event_id_read.
 bool event_id_resume(const struct exchange *exchange, const struct event_run *run, uint64_t last,
                      uint64_t *told);
 

@@ -14,9 +14,9 @@
 
 #include "front/http/server/exchange.h"
 
-// Returns true if a body of `bytes` is admitted from the queue now. Otherwise it suspends the
-// connection. The HTTP library repeats its callback once the request has been admitted or has timed
-// out.
+// Admission control for a large request body. Returns true if a body of `bytes` may proceed now.
+// Otherwise it queues the request and suspends the connection. The HTTP library calls the request's
+// callback again once the request has been admitted or has timed out.
 WARN_UNUSED bool intake_pass(struct exchange *exchange, enum intake_stage kind, size_t bytes);
 
 // Reduces the request's memory reservation to `bytes` once the body's actual size is known.

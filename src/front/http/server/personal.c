@@ -11,7 +11,8 @@
 #include <stdio.h>
 
 #define TOKEN_START ACCESS_TOKEN_START "person_"
-// No named token begins with this character.
+// The prefix that marks a personal token's identifier in cookies and feed URLs. It cannot be
+// confused with a named token, because no token name starts with this character.
 #define HANDLE_START "_"
 
 enum { ID_DIGITS = 2 * PERSON_ID_BYTES, CREDENTIAL_DIGITS = 16, SETTINGS_PREFIX_BYTES_MAX = 64 };
@@ -60,7 +61,8 @@ struct access personal_access_of(const struct front *front, const uint8_t person
     return access;
 }
 
-// Reads a person and returns the token with the id `credential` in `*token`.
+// Loads a person from the user registry, and sets `*token` to that person's token with the ID
+// `credential`.
 static enum err read_token(const struct front *front, const uint8_t id[PERSON_ID_BYTES],
                            uint64_t credential, struct person *person,
                            const struct credential **token)
@@ -163,8 +165,9 @@ static enum channel_role role_of_person(const struct gossip *gossip, const struc
     return grant->role;
 }
 
-// A peer that is not a member cannot moderate. If its author is a person, as on a guest's device,
-// that person's grant decides whether the members accept its notes.
+// Returns this node's role in a channel when the node is not a cluster member. Such a node can
+// never moderate. It can write, unless its signing key belongs to a registered person (as on a
+// guest's device) who has no write permission for the channel.
 static enum channel_role role_of_roaming_peer(const struct gossip *gossip, struct slice channel)
 {
     struct replica *control = control_find(gossip, channel);

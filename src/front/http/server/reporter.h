@@ -16,7 +16,8 @@ struct reporter {
     void *(*begin)(struct front *front); // returns the state that is passed to the other callbacks
     bool (*is_due)(const void *report);
     void (*run)(void *report); // publishes a batch of new events
-    // replies from the node's host (host.h) may still arrive after this call
+    // Called once when the server closes. Replies to requests that the application submitted
+    // earlier may still arrive afterwards.
     void (*end)(void *report);
     // Returns whether the client of a stream may receive one of the application's events.
     bool (*is_visible)(const struct exchange *exchange, const struct event_topic *topic);

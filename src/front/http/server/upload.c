@@ -21,12 +21,15 @@ static void hand_over_piece(struct exchange *exchange)
 
 size_t upload_take(struct exchange *exchange, struct slice bytes)
 {
-    // A piece is handed over only when more bytes follow, so that the last piece is never empty.
+    // Pass a full piece of the body to the handler only when more bytes have arrived after it. The
+    // final piece is therefore never empty.
     if (!exchange_is_answered(exchange) && exchange->body.length >= UPLOAD_PIECE_BYTES)
         hand_over_piece(exchange);
     if (exchange->suspended)
         return 0;
-    // A piece that timed out has resumed the connection without restarting the client's timeout.
+    // If processing the previous piece of the body timed out, the connection was resumed but is
+    // still in the "working" state. Switch it back to receiving, which restarts the client's
+    // timeout.
     if (exchange->caller->state == CALLER_WORKING)
         caller_enter(exchange->caller, CALLER_RECEIVING);
     if (!exchange_is_answered(exchange))
