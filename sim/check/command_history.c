@@ -11,8 +11,10 @@ enum outcome { UNKNOWN, REFUSED, COMMITTED };
 struct entry {
     struct command_transaction transaction;
     enum outcome outcome;
-    uint32_t position_at_start; // the highest position that any client knew when it was sent
-    // If it is committed:
+    // The greatest length of the journal (the log of committed writes) that any reply had reported
+    // when this transaction was sent.
+    uint32_t position_at_start;
+    // If the transaction committed: the journal length and the replies that it returned.
     uint32_t position;
     struct buf replies;
 };
@@ -21,7 +23,7 @@ struct command_history {
     struct entry *entries;
     uint32_t count;
     uint32_t capacity;
-    uint32_t position; // the highest one in any reply
+    uint32_t position; // the greatest journal length that any reply has reported
 };
 
 struct command_history *command_history_new(void)
@@ -71,14 +73,15 @@ void command_history_commit(struct command_history *history, uint32_t number, ui
 
 struct replay {
     const struct command_history *history;
-    uint32_t length;     // of the journal, in entries
-    uint32_t *positions; // of each transaction in the journal, from 1; 0 if it is not there
-    struct command_model *states; // the keys after each prefix of the journal, by its length
+    uint32_t length;     // number of entries in the journal, the log of committed writes
+    uint32_t *positions; // by transaction: its position in the journal, from 1; 0 if it is absent
+    struct command_model *states; // `states[n]`: the model's keys after the first n writes
     struct buf expected;
     struct errmsg *anomaly;
 };
 
-// Runs a transaction on the model, and leaves its predicted replies in `replay->expected`.
+// Runs a transaction on the naive model of Redis, and leaves its predicted replies in
+// `replay->expected`.
 static void predict(struct replay *replay, const struct entry *entry, struct command_model *model)
 {
     buf_clear(&replay->expected);

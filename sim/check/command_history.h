@@ -12,11 +12,11 @@
 #include "base/err.h"
 #include "sim/check/command_model.h"
 
-// A journal entry is the number of a transaction, in big-endian order.
+// Each transaction that writes appends its own number, in big-endian order, to the journal key.
 enum { COMMAND_JOURNAL_ENTRY_BYTES = 4, COMMAND_STEPS_MAX = 4 };
 
 struct command_transaction {
-    bool writes; // it appends to the journal
+    bool writes; // whether the transaction writes, and so appends its number to the journal key
     unsigned step_count;
     struct model_step steps[COMMAND_STEPS_MAX];
 };
@@ -27,21 +27,22 @@ struct command_history;
 struct command_history *command_history_new(void);
 void command_history_free(struct command_history *history);
 
-// The next three functions must be called in the order in which the events occur.
+// Call the begin, refuse and commit functions in the order in which the events occur, because the
+// checker takes that order as real time.
 
 // Records that a transaction was sent, and returns its number. Numbers count up from 0. The outcome
-// is unknown until one of the next two functions records it.
+// is unknown until command_history_refuse or command_history_commit records it.
 uint32_t command_history_begin(struct command_history *history,
                                const struct command_transaction *transaction);
-// Records an error that promises that the transaction had no effect.
+// Records that transaction `number` failed with an error that guarantees that it had no effect.
 void command_history_refuse(struct command_history *history, uint32_t number);
-// Records a reply. `position` is the number of entries in the journal after the transaction.
-// `replies` has the format of the model's predictions, and is copied.
+// Records that transaction `number` committed. `position` is the number of writes in the journal
+// key after the transaction. `replies` is flat text, as command_model.h describes, and is copied.
 void command_history_commit(struct command_history *history, uint32_t number, uint32_t position,
                             struct slice replies);
 
-// Checks the history against the final value of the journal. Returns ERR_MISMATCH and describes the
-// first anomaly if there is one.
+// Checks the history against the final value of the journal key, which lists all committed writes
+// in order. Returns ERR_MISMATCH and describes the first anomaly if there is one.
 WARN_UNUSED enum err command_history_check(const struct command_history *history,
                                            struct slice journal, struct errmsg *anomaly);
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-// These numbers also appear in the commands of model_operations.
+// These values must match the literal numbers in the Redis commands of the table model_operations.
 enum { LIST_LENGTH_MAX = 20, STREAM_LENGTH_MAX = 12, LARGE_STRING_BYTES = 6000 };
 
 struct model_call {
@@ -292,7 +292,8 @@ static void flushdb(const struct model_call *call)
 static const char transfer_script[] = "redis.call('decrby', KEYS[1], ARGV[1]) "
                                       "return redis.call('incrby', KEYS[2], ARGV[1])";
 
-// The checker needs the journal, so this script writes it back after the flush.
+// Runs FLUSHDB but preserves the journal key, from which the checker learns the order of all
+// writes.
 static const char flush_script[] = "local journal = redis.call('get', KEYS[1]) or '' "
                                    "redis.call('flushdb') "
                                    "return redis.call('set', KEYS[1], journal)";

@@ -7,21 +7,23 @@
 
 #include "base/buf.h"
 
-// The key to which every transaction that writes appends its number (command_history.h). Its hash
-// tag selects the slot at which the simulator aims its faults.
+// The key to which every transaction that writes appends its number (command_history.h). The hash
+// tag puts it in the slot of "key-0", whose replicas the simulator's faults target.
 #define COMMAND_JOURNAL_KEY "{key-0}journal"
 
 enum {
-    MODEL_KEYS = 4,        // keys in each family
-    MODEL_TAGGED_KEYS = 2, // the first keys of a family are in the journal's slot
+    MODEL_KEYS = 4, // number of keys of each data type (enum model_family)
+    // This many keys of each data type are in the same hash slot as COMMAND_JOURNAL_KEY.
+    MODEL_TAGGED_KEYS = 2,
     MODEL_KEY_BYTES = 32,
-    MODEL_FIELD_FIRST = 10, // fields have two digits, so numeric order equals byte order
+    // Field names are two-digit numbers, so that they sort the same as numbers and as strings.
+    MODEL_FIELD_FIRST = 10,
     MODEL_FIELDS = 16,
     MODEL_STEP_FIELDS = 3,
     MODEL_ITEMS_MAX = 24
 };
 
-// A key always holds the type of its family.
+// The groups of keys that the workload uses. All keys of a group always hold the same data type.
 enum model_family {
     FAMILY_COUNTER,
     FAMILY_LARGE_STRING,
@@ -52,8 +54,8 @@ struct model_call;
 enum model_access {
     MODEL_READS, // the operation returns the whole value of its key
     MODEL_WRITES,
-    MODEL_FLUSHES, // it needs a keyspace with a single primary
-    MODEL_BLOCKS   // it cannot be part of a MULTI
+    MODEL_FLUSHES, // the operation runs FLUSHDB, which is atomic only with a single primary
+    MODEL_BLOCKS   // the operation is a blocking pop, which cannot be part of a MULTI
 };
 
 struct model_operation {
@@ -71,15 +73,16 @@ struct model_step {
     const struct model_operation *operation;
     enum model_family family;
     unsigned key;
-    unsigned other;                     // differs from `key`
-    unsigned fields[MODEL_STEP_FIELDS]; // distinct, and below MODEL_FIELDS
-    unsigned value;                     // not 0
+    unsigned other;                     // index of a second key, never equal to `key`
+    unsigned fields[MODEL_STEP_FIELDS]; // distinct field indexes, each below MODEL_FIELDS
+    unsigned value;                     // the value to write; never 0
 };
 
 extern const struct model_operation model_operations[];
 extern const unsigned model_operation_count;
 
-// Returns the first operation of a family that has the given access. One must exist.
+// Returns the first entry of model_operations for the given data type and kind of access. Such an
+// entry must exist.
 const struct model_operation *model_operation_find(enum model_family family,
                                                    enum model_access access);
 

@@ -61,8 +61,8 @@ void epidemic_witness_on_loss(struct epidemic_court *court, uint32_t peer)
     struct epidemic_witness *witness = court->witness_of(court->context, peer);
     for (uint32_t i = 0; i < court->oracle->count; i++) {
         struct oracle_operation *operation = court->oracle->list[i];
-        // An operation that was acknowledged to a client was on some disk, even if no check has
-        // seen it there yet.
+        // An operation that was acknowledged to a client was durable on some peer's disk, even if
+        // the simulator has not observed it there yet.
         bool had = operation->writer == peer || operation->acknowledged ||
                    knowledge_has(&witness->known_durable, operation->dot);
         if (had && !is_kept_elsewhere(court, peer, operation->dot))

@@ -21,11 +21,12 @@ struct epidemic_witness {
     // Versions that were seen to be superseded at this peer, and so must never reappear.
     struct epidemic_marks marks;
     struct epidemic_marks marks_durable; // `marks` when the peer's store was last fully durable
-    // like `marks`, for stable reads since the peer last started
+    // The versions that must not reappear in stable reads (reads of primary-confirmed writes only),
+    // collected since the peer last started.
     struct epidemic_marks marks_stable;
     struct knowledge stable;         // primary-confirmed operations at the last check
     struct knowledge stable_durable; // `stable` when the peer's store was last fully durable
-    // applied operations when the peer's store was last fully durable
+    // The operations that the peer had applied when all of its writes were last durable.
     struct knowledge known_durable;
 };
 

@@ -29,7 +29,7 @@ struct serial_transaction {
     uint32_t first_operation;
     uint32_t last_operation;
     uint32_t commits_before; // how many transactions were acknowledged before this one began
-    uint32_t commit_rank;    // if acknowledged: how many were acknowledged before this one
+    uint32_t commit_rank;    // if acknowledged: how many transactions were acknowledged earlier
     uint64_t begin_us;
     uint64_t end_us;
 };

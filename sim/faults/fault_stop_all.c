@@ -7,8 +7,8 @@
 enum {
     MILLISECOND_US = 1000,
     LOOK_US = 5 * MILLISECOND_US,
-    LEAVE_US_MAX =
-        1000 * MILLISECOND_US // the daemon exits after this time, even without a handover
+    // Like the daemon, a node exits after this time even if no other node has taken over.
+    LEAVE_US_MAX = 1000 * MILLISECOND_US
 };
 
 static uint32_t bit_of(const struct sim_node *node)

@@ -12,8 +12,8 @@ struct act {
     uint32_t person;
     uint64_t device;
     struct guest_machine *target;
-    struct replica *notes;  // the target's replica
-    struct replica *source; // the replica of a random machine, from which the forger copies
+    struct replica *notes;  // the target machine's replica of the channel
+    struct replica *source; // a random member's replica, from which genuine data is copied
     struct guest_probe probe;
     struct buf operations;
     uint8_t key[GUEST_WORLD_KEY_BYTES];
@@ -30,7 +30,8 @@ static struct dot own_dot(struct act *act)
                         .sequence = 1 + rng_below(act->rng, 12)};
 }
 
-// Returns the last known dot of a random origin, or one of the forger's own if there is none.
+// Returns the dot (writer ID and sequence number) of the newest operation of a random writer in
+// `set`. If `set` is empty, returns a random dot with one of the faulty guest's own writer IDs.
 static struct dot last_dot(struct act *act, const struct knowledge *set)
 {
     if (set->count == 0)
@@ -53,7 +54,8 @@ static void add(struct act *act, struct operation operation, struct slice value,
                                  &act->world->persons[signer].secret);
 }
 
-// Sends the collected operations, and the source's stability record, which is genuine.
+// Uploads the forged operations in `act->operations` to the target. The message also carries a
+// genuine, signed list of stable operations, copied from a member.
 static void push(struct act *act, uint64_t space, struct slice claim)
 {
     struct guest_message reply;
@@ -73,7 +75,8 @@ static void push_notes(struct act *act)
 
 // --- forgeries
 
-// Gives different machines different operations under one of its own dots.
+// Sends a random operation under one of a few dots (writer ID and sequence number) of the faulty
+// guest. Repeated calls give different machines different operations with the same dot.
 static void send_own_twin(struct act *act)
 {
     struct operation operation = note_of(act, act->person, own_dot(act));
@@ -98,7 +101,7 @@ static void steal_stable_dot(struct act *act)
     push_notes(act);
 }
 
-// Person 0 was never invited.
+// Sends a note that is signed by person 0, who was never invited to the channel.
 static void invent_author(struct act *act)
 {
     struct dot dot = {.origin = origin_of_person(act->person, rng_u64(act->rng)), .sequence = 1};
@@ -141,7 +144,8 @@ static void claim_dots(struct act *act)
     knowledge_release(&dots);
 }
 
-// Relays a genuine operation without its value.
+// Relays another author's genuine put without its value. The target must not store it, because it
+// would hide the note.
 static void strip_value(struct act *act)
 {
     struct knowledge missing = {0};
@@ -196,7 +200,8 @@ static void forge_control_record(struct act *act)
                               act->target->endpoint.host);
 }
 
-// The world checks the replies for private data.
+// Requests a channel or keyspace that the guest may not read. The replies are not checked here,
+// because guest_world.c scans every message for private data.
 static void read_private_space(struct act *act)
 {
     uint64_t space = act->world->private_spaces[rng_below(act->rng, GUEST_PRIVATE_COUNT)];

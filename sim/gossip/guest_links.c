@@ -7,7 +7,7 @@
 struct end {
     struct guest_endpoint *endpoint; // NULL if this end has closed
     uint64_t id;
-    uint64_t last_us; // when the last packet to this end arrives
+    uint64_t last_us; // arrival time of the last packet sent to this end of the connection
 };
 
 struct link {
@@ -15,7 +15,7 @@ struct link {
     struct end ends[2]; // the client, then the server
     struct guest_endpoint *endpoints[2];
     bool is_broken;
-    uint32_t packets; // in flight
+    uint32_t packets; // number of packets in flight on this connection
 };
 
 enum packet_kind { PACKET_OPEN, PACKET_MESSAGE, PACKET_CLOSE };
@@ -158,7 +158,8 @@ static void connect_to(void *self, uint64_t id, const char *address)
     post(links, link, 1, PACKET_OPEN, slice_of(NULL, 0));
 }
 
-// Returns the connection, or NULL if this end has closed. `*side` becomes the index of this end.
+// Returns the endpoint's connection `id`, or NULL if the endpoint has closed it. Sets `*side` to 0
+// if the endpoint is the client, and to 1 if it is the server.
 static struct link *find(const struct guest_endpoint *endpoint, uint64_t id, unsigned *side)
 {
     const struct list *links = &endpoint->links->links;

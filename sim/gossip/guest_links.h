@@ -1,5 +1,6 @@
-// The guest port (port/guest_net.h) in virtual time: ordered connections between endpoints whose
-// identities are taken as proven. Partitions and stopped processes break the connections.
+// Simulates the network over which guests (untrusted peers) connect (port/guest_net.h). Connections
+// deliver messages in order, in virtual time. There is no TLS: each endpoint's identity is trusted.
+// Partitions and stopped processes break the connections.
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_LINKS_H
 #define BRUSIO_SIM_GOSSIP_GUEST_LINKS_H
 
@@ -17,8 +18,8 @@ struct guest_endpoint {
     struct guest_links *links;
     char host[16];
     struct guest_identity identity;
-    struct guest_net_events events; // `opened` is NULL while the process is down
-    uint32_t side;                  // only endpoints on the same side reach each other
+    struct guest_net_events events; // the callback `opened` is NULL while the process is down
+    uint32_t side;                  // side of a network partition; other sides are unreachable
 };
 
 struct guest_links {
@@ -30,7 +31,7 @@ struct guest_links {
     struct list links;
     struct list packets;
     uint64_t last_id;
-    uint64_t bytes; // of all messages sent
+    uint64_t bytes; // total size of all messages sent
     // Called for each message before it is delivered. May be NULL.
     void (*watch)(void *context, const struct guest_endpoint *to, struct slice message);
     void *context;
@@ -39,11 +40,12 @@ struct guest_links {
 void guest_links_init(struct guest_links *links, struct timeline *timeline, uint64_t seed);
 void guest_links_release(struct guest_links *links);
 
-// Borrows the endpoint, which is reached at its host and GUEST_ENDPOINT_PORT.
+// Adds an endpoint to the simulated network, which borrows it. Other endpoints connect to it by its
+// host name and GUEST_ENDPOINT_PORT.
 void guest_links_add(struct guest_links *links, struct guest_endpoint *endpoint);
 struct guest_net guest_links_port(struct guest_endpoint *endpoint);
 
-// Breaks the connections of endpoints that are down or on different sides.
+// Breaks the connections of endpoints that are down or on different sides of a partition.
 void guest_links_update(struct guest_links *links);
 
 #endif

@@ -1,5 +1,5 @@
-// One simulated machine that runs a member or a guest: the daemon's own host and guest host, on
-// simulated stores, a simulated clock and the simulated networks.
+// One simulated machine that runs a cluster member or a guest (an untrusted peer). It runs the
+// daemon's real code (host/host.h, host/guest_host.h) on simulated stores, clocks and networks.
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 #define BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 
@@ -12,7 +12,7 @@
 // Must not be moved after guest_machine_init.
 struct guest_machine {
     struct timeline *timeline;
-    struct net_sim *net; // between members
+    struct net_sim *net; // the network between cluster members, which guests do not use
     struct rng rng;
     // The caller fills in both configurations before the first start.
     struct node_config node_config;
@@ -25,8 +25,8 @@ struct guest_machine {
     struct host *host; // NULL while the process is down
     struct guest_host *guests;
     struct guest_net_events guest_events;
-    uint64_t turn; // the event that ends the current turn
-    uint64_t wake; // the event at which the guest host needs a turn
+    uint64_t turn; // the timeline event that ends the current event loop iteration
+    uint64_t wake; // the timeline event for the next timer of the guest protocol
     uint64_t wake_us;
 };
 
@@ -35,7 +35,7 @@ void guest_machine_init(struct guest_machine *machine, const char *name, struct 
                         struct guest_links *links, uint64_t seed);
 void guest_machine_release(struct guest_machine *machine);
 
-// Each of these two does nothing if the process is already in that state.
+// Starting a running machine, or crashing a stopped one, does nothing.
 void guest_machine_start(struct guest_machine *machine);
 void guest_machine_crash(struct guest_machine *machine);
 
@@ -44,12 +44,12 @@ void guest_machine_crash(struct guest_machine *machine);
 enum err guest_machine_ask(struct guest_machine *machine, const struct request *request,
                            host_reply *on_reply, void *context);
 
-// Returns the replica of a channel in the named family, or NULL if there is none or the process is
-// down. The pointer is borrowed until the simulation continues.
+// Returns the machine's replica of `channel` in the keyspace named `family`, or NULL if there is
+// none or the process is down. The pointer is borrowed until the simulation continues.
 struct replica *guest_machine_replica(const struct guest_machine *machine, const char *family,
                                       const char *channel);
 
-// Returns the ID of the named family, or 0 if the machine does not know it.
+// Returns the ID of the keyspace named `family`, or 0 if the machine does not know it.
 uint32_t guest_machine_family(const struct guest_machine *machine, const char *family);
 
 #endif

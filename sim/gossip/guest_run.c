@@ -11,7 +11,7 @@
 enum {
     ACTIONS = 200,
     NOTES = 4,
-    WRITERS = 3, // persons 1 to 3; person 1 has two devices
+    WRITERS = 3, // persons 1 to 3 write notes; person 1 has two guest devices
     READER = 4,
     FAULTY = 5,
     SIDES = 3,
@@ -23,7 +23,7 @@ struct run {
     struct guest_world world;
     struct guest_oracle oracle;
     struct guest_machine *forger;
-    struct guest_machine *copied; // the guest whose stores are in `data` and `voter`, or NULL
+    struct guest_machine *copied; // the guest whose disk was copied to `data` and `voter`, or NULL
     struct pairs data[STORE_TABLE_COUNT];
     struct pairs voter[STORE_TABLE_COUNT];
     bool trace;
@@ -96,7 +96,8 @@ static void release_copy(struct run *run)
     run->copied = NULL;
 }
 
-// Copies a guest's disk, or puts the copy back once that loses none of the guest's writes.
+// Saves a copy of a guest's disk if no copy exists. Otherwise rolls that guest back to the copy,
+// but only after all members have its writes, so that the rollback loses none of them.
 static void copy_or_restore(struct run *run, struct guest_machine *machine)
 {
     struct guest_machine *copied = run->copied;
@@ -152,7 +153,7 @@ static void act(struct run *run)
         printf("%12" PRIu64 " %s: %s\n", timeline_now_us(world->timeline), machine->endpoint.host,
                action->name);
     action->run(run, machine);
-    // Short gaps let an action meet a transfer that the previous one started.
+    // Some pauses are short, so that the next action overlaps a transfer that this one started.
     guest_world_run(world, draw(run, draw(run, 3) == 0 ? 30000 : 600000));
     guest_oracle_check(&run->oracle);
 }

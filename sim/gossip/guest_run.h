@@ -1,8 +1,8 @@
-// One simulated run with members, honest guests and a faulty guest.
+// One simulated run with cluster members, honest guests (untrusted peers) and one faulty guest.
 //
-// People write at members and at their devices, amid partitions, crashes, restored disks, bans and
-// forgeries. The faulty guest is then revoked, the faults end, and the honest machines must
-// converge. Two runs with the same seed are identical.
+// People write notes at members and at their guest devices, while the run injects partitions,
+// crashes, disk rollbacks, bans and forged messages. The faulty guest is then revoked, the faults
+// end, and the honest machines must converge. Two runs with the same seed are identical.
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_RUN_H
 #define BRUSIO_SIM_GOSSIP_GUEST_RUN_H
 
@@ -16,7 +16,7 @@ struct guest_run_result {
     uint64_t events;
 };
 
-// `trace` prints every action.
+// Runs the simulation for one seed. If `trace` is true, prints every action.
 void guest_run(uint64_t seed, bool trace, struct guest_run_result *out);
 
 #endif

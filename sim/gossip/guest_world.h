@@ -1,10 +1,11 @@
-// A simulated cluster of three members with guests, in virtual time.
+// A simulated cluster of three members with guests (untrusted peers), in virtual time.
 //
-// The world writes control records directly, in place of the registry. Its functions are
-// synchronous: each runs the simulation until its request has been answered.
+// The simulation has no registry of people, so it writes grants and bans (control records)
+// directly. The functions below are synchronous: each runs the simulation until its request has
+// been answered.
 //
-// Everything that a guest must not learn contains GUEST_WORLD_SECRET. The world checks every
-// message on the guest port for that text and for the IDs of the private spaces.
+// Everything that a guest must not learn contains the text GUEST_WORLD_SECRET. Every message on the
+// guest port is checked for that text and for the IDs of the private channels and keyspaces.
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_WORLD_H
 #define BRUSIO_SIM_GOSSIP_GUEST_WORLD_H
 
@@ -16,7 +17,7 @@
 #define GUEST_WORLD_PERSONS 6u
 #define GUEST_WORLD_SECRET "private"
 #define GUEST_WORLD_CHANNEL "films"
-// Only person 1 may learn anything about this channel.
+// Only the guests of person 1 have access to this channel. No other guest may learn that it exists.
 #define GUEST_WORLD_PRIVATE_CHANNEL GUEST_WORLD_SECRET "-diary"
 #define GUEST_WORLD_PRIVATE_KEYSPACE GUEST_WORLD_SECRET "-keyspace"
 #define GUEST_WORLD_KEY_BYTES CONTROL_NOTE_BYTES
@@ -44,14 +45,14 @@ struct guest_world {
     struct guest_limits limits;
     struct signing_secret authority;
     struct signing_secret control;
-    uint64_t sequence;                                       // of the last control record
-    struct guest_person persons[GUEST_WORLD_PERSONS + 1];    // by number
+    uint64_t sequence;                                       // number of the last control record
+    struct guest_person persons[GUEST_WORLD_PERSONS + 1];    // indexed by person number
     struct guest_machine machines[GUEST_WORLD_MACHINES_MAX]; // the members come first
     uint32_t machine_count;
     uint64_t private_spaces[GUEST_PRIVATE_COUNT];
-    // A client that sends whatever the caller chooses (guest_probe.h).
+    // The network endpoint of the test client that sends arbitrary messages (guest_probe.h).
     struct guest_endpoint probe;
-    char violation[256]; // the first one; empty if there is none
+    char violation[256]; // describes the first failed check; empty if none has failed
 };
 
 // Starts the members and creates the keyspaces and the private data.
@@ -65,10 +66,12 @@ void guest_world_violation(struct guest_world *world, const char *format, ...)
 // Moves a machine to one side of a partition. Side 0 is where all machines start.
 void guest_world_set_side(struct guest_world *world, struct guest_machine *machine, uint32_t side);
 
-// Adds a stopped guest device of a person. The device has no access yet.
+// Adds a machine that runs a guest peer for `person`. It is not started yet, and has no access to
+// any channel.
 struct guest_machine *guest_world_add_guest(struct guest_world *world, uint32_t person);
 
-// These publish control records at a member. They return false if no member is running.
+// These functions change a person's or device's access by writing a control record at a member.
+// They return false if no member is running.
 bool guest_world_grant(struct guest_world *world, const char *channel, uint32_t person,
                        enum channel_role role);
 bool guest_world_set_device(struct guest_world *world, const char *channel,
@@ -76,7 +79,7 @@ bool guest_world_set_device(struct guest_world *world, const char *channel,
 bool guest_world_set_ban(struct guest_world *world, const char *channel, uint32_t person,
                          bool active);
 
-// Returns the key of one of a person's notes, which points into `bytes`.
+// Builds the key of the person's note number `note` in `bytes`, and returns a slice of it.
 struct slice guest_world_key(const struct guest_world *world, uint32_t person, uint8_t note,
                              uint8_t bytes[GUEST_WORLD_KEY_BYTES]);
 

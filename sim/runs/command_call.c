@@ -8,9 +8,9 @@
 
 enum { ARGUMENTS_MAX = MODEL_FIELDS + 2, TEXT_BYTES_MAX = 1 << 16 };
 
-// A blocking pop cannot be part of a MULTI, so its journal entry is the next transaction of the
-// same request. A pop succeeds on a full disk, where APPEND would fail, so this script appends the
-// entry.
+// Records a blocking pop in the journal key, which lists the order of all writes. A blocking pop
+// cannot be part of a MULTI, so it is recorded by the next transaction of the same request. A pop
+// succeeds on a full disk, where a plain APPEND would fail, so this script uses `allow-oom`.
 static const char journal_script[] = "#!lua flags=allow-oom\n"
                                      "return redis.call('append', KEYS[1], ARGV[1])";
 
@@ -50,7 +50,8 @@ static void add_key(struct encoder *encoder, enum model_family family, unsigned 
     add_word(encoder, name);
 }
 
-// The empty attachment tells the primary that the gateway has stored the script.
+// Adds a Lua script as an argument of the current command. It also attaches an empty value under
+// the script's text, which tells the primary that the script is already in the script cache.
 static void add_script(struct encoder *encoder, const char *script)
 {
     buf_append(&encoder->words, script, strlen(script) + 1);
@@ -75,7 +76,8 @@ static void end_command(struct encoder *encoder, struct slice last)
     buf_append_u8(&encoder->trace, ';');
 }
 
-// Adds one word of an operation's commands, and replaces it if it is a placeholder.
+// Adds one word of a command template. A placeholder such as KEY is replaced by the step's
+// argument.
 static void expand(struct encoder *encoder, const struct model_step *step, const char *word)
 {
     if (strcmp(word, ";") == 0)
@@ -108,7 +110,8 @@ static void add_step(struct encoder *encoder, const struct model_step *step)
     free(text);
 }
 
-// Adds the command that returns the journal's length, after appending `number` if there is a write.
+// Adds a command that returns the length of the journal key, which lists the order of all writes.
+// If the transaction writes, the command first appends the transaction's `number` to that key.
 static void add_journal_command(struct encoder *encoder,
                                 const struct command_transaction *transaction, uint32_t number)
 {
@@ -167,8 +170,9 @@ static void encode(const struct command_call *call, struct buf *program)
 
 // --- the reply
 
-// Appends one RESP2 reply in the format of the model's predictions. Every string that the workload
-// reads is a single word, so it does not matter which line holds it.
+// Converts one RESP2 reply to space-separated words, the format in which command_model.h predicts
+// replies. No string in the workload contains spaces or line breaks, so the reply can be converted
+// line by line.
 static void flatten(struct slice reply, struct buf *out)
 {
     struct cursor in = cursor_of(reply);
@@ -182,7 +186,8 @@ static void flatten(struct slice reply, struct buf *out)
             buf_append_format(out, "%s", text[1] == '-' ? "nil " : "");
             continue;
         }
-        // Only the first line can be an error. In other lines, a minus is the sign of a number.
+        // Skip the RESP type byte. A leading minus marks an error only on the reply's first line.
+        // On other lines, it is the sign of a number.
         size_t start = text[0] == ':' || (is_first && (text[0] == '+' || text[0] == '-'));
         size_t length = 0;
         while (text[start + length] != ' ' && text[start + length] != '\r')
@@ -192,7 +197,8 @@ static void flatten(struct slice reply, struct buf *out)
 }
 
 // Reads the results of one transaction. Returns false if the transaction did not run. Otherwise,
-// appends the replies of its steps, and sets `last` to the reply of the journal's command.
+// appends the replies of its commands to `replies`, and sets `last` to the final reply, the length
+// of the journal key.
 static bool read_results(const struct command_transaction *transaction, struct cursor *in,
                          struct buf *replies, struct slice *last)
 {
@@ -212,7 +218,7 @@ static bool read_results(const struct command_transaction *transaction, struct c
     return true;
 }
 
-// Records the transactions that ran, and returns their number.
+// Records the pipeline's committed transactions in the history, and returns how many there are.
 static unsigned record_commits(const struct command_call *call, struct slice results)
 {
     struct cursor in = cursor_of(results);
@@ -262,7 +268,8 @@ static void on_reply(void *context, const struct reply *reply)
         outcomes[is_known ? COVERAGE_OUTCOME_REFUSED : COVERAGE_OUTCOME_UNKNOWN]++;
     }
     outcomes[COVERAGE_OUTCOME_DONE] += committed;
-    // The first watched slot is the journal's. Faults must not destroy all of its copies.
+    // A client has now seen data in the journal key's slot (tracked slot 0). Tell the simulator, so
+    // that its faults do not destroy all copies of that data.
     if (committed > 0)
         cluster_sim_told(call->cluster, 0);
     call->on_end(call->context, committed);

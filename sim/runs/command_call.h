@@ -1,4 +1,4 @@
-// Sends a pipeline of Redis transactions to a node as one REQUEST_RUN, as the Redis front does, and
+// Sends a pipeline of Redis transactions to a node as one REQUEST_RUN, as front/resp does, and
 // records the outcome of each transaction in a history.
 #ifndef BRUSIO_SIM_RUNS_COMMAND_CALL_H
 #define BRUSIO_SIM_RUNS_COMMAND_CALL_H
@@ -11,14 +11,17 @@ enum { COMMAND_PIPELINE_MAX = 3 };
 struct command_call {
     struct cluster_sim *cluster;
     struct command_history *history;
-    // Each is sent as a MULTI. A blocking step must be the only step of the first transaction.
+    // Each transaction is sent as a MULTI. A blocking pop is allowed only as the sole command of
+    // the first transaction.
     struct command_transaction transactions[COMMAND_PIPELINE_MAX];
     unsigned transaction_count;
-    uint32_t wait_ms; // how long a blocking step may wait
-    // Receives the number of transactions that are known to have committed. It may free the call.
+    uint32_t wait_ms; // how long a blocking pop may wait for an element
+    // Called when the request ends, with the number of transactions that are known to have
+    // committed. The callback may free this struct.
     void (*on_end)(void *context, unsigned committed);
     void *context;
-    uint32_t first_number; // of the first transaction in the history; set by command_call_send
+    // The number that the history gave to this call's first transaction. Set by command_call_send.
+    uint32_t first_number;
 };
 
 // The call must stay valid until `on_end` runs, which can happen before this function returns.

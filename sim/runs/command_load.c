@@ -14,7 +14,9 @@ enum {
     THINK_US_MAX = 300,
     VALUE_MAX = 99,
     SHORT_WAIT_MS_MAX = 20,
-    FLUSH_ONE_IN = 8, // of the flushes that are drawn, so that collections have time to grow
+    // Only one in this many randomly chosen FLUSHDBs is sent, so that collections have time to
+    // grow.
+    FLUSH_ONE_IN = 8,
     FINAL_ATTEMPTS_MAX = 20,
     FINAL_PAUSE_US = 100 * 1000
 };
@@ -70,7 +72,8 @@ static bool has_one_primary(const struct command_load *load)
     return keyspace_has_one_primary(&cluster_sim_map(load->cluster)->keyspaces[0].keyspace);
 }
 
-// Draws the arguments of an operation. It uses only the first `key_count` keys of its family.
+// Chooses random arguments for an operation, using only the first `key_count` keys of its data
+// type.
 static struct model_step draw_step(struct command_load *load,
                                    const struct model_operation *operation, unsigned key_count)
 {
@@ -114,7 +117,8 @@ static struct command_transaction draw_transaction(struct command_load *load, bo
     return transaction;
 }
 
-// Returns a transaction of one operation, on a key in the journal's slot.
+// Returns a random transaction of one operation. Its key is in the same hash slot as the journal
+// key, which every transaction also uses.
 static struct command_transaction draw_single(struct command_load *load, enum model_family family,
                                               enum model_access access)
 {
@@ -288,7 +292,8 @@ static void request_key(struct command_load *load, enum request_kind kind, const
     cluster_sim_violation(load->cluster, "%s is unavailable after the faults have ended", key);
 }
 
-// A transaction includes the journal, so it can read other slots only with a single primary.
+// Reads the workload's keys through `node`. Every transaction also reads the journal key, so keys
+// in other hash slots are read only if the keyspace has a single primary.
 static void read_everything(struct command_load *load, struct sim_node *node)
 {
     _Static_assert((int)MODEL_KEYS <= (int)COMMAND_STEPS_MAX, "one transaction reads a family");

@@ -5,7 +5,7 @@
 // them just before a fault.
 //
 // While the keyspace has a single primary, transactions span slots. Otherwise they use only the
-// keys that share the journal's hash tag.
+// keys in the hash slot of the journal key, which records the order of all writes.
 #ifndef BRUSIO_SIM_RUNS_COMMAND_LOAD_H
 #define BRUSIO_SIM_RUNS_COMMAND_LOAD_H
 

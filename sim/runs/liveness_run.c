@@ -12,7 +12,8 @@ enum {
     FAULT_US = 30 * SECOND_US,
     RECOVERY_US_MAX = 60 * SECOND_US,
     WRITE_US_MAX = 300 * 1000,
-    REPAIR_DELAY_MS = 20 * 1000, // shorter than the fault, so that the run includes a repair
+    // Shorter than the fault, so that the cluster re-replicates the affected node's data.
+    REPAIR_DELAY_MS = 20 * 1000,
     SLOW_SYNC_US = 500 * 1000,
     ZONES = 3,
     KEYS = 8,
@@ -82,7 +83,8 @@ static void form_cluster(struct run *run)
     cluster->repair_delay_ms = REPAIR_DELAY_MS;
     cluster->replication_factor = REPLICATION_FACTOR_DEFAULT;
     cluster->primaries = rng_one_in(&run->rng, 2) ? PRIMARIES_ONE : PRIMARIES_SPREAD;
-    // Several broken links can cut off all replicas of a key unless every node has one.
+    // Several broken links could make all replicas of a key unreachable, so with that fault every
+    // node stores every key.
     bool is_full = run->fault == SEVERAL_LINKS || rng_one_in(&run->rng, 2);
     cluster->strategy = is_full ? STRATEGY_FULL : STRATEGY_CONSISTENT;
     if (run->fault == ZONE_LOSS) {
@@ -96,7 +98,7 @@ static void form_cluster(struct run *run)
     }
     await_whole_cluster(run, "the cluster did not form");
     for (uint64_t end_us = now_us(run) + 3 * SECOND_US; now_us(run) < end_us;)
-        step(run); // new members become voters
+        step(run); // give the new members time to become voters
 }
 
 // --- the fault
@@ -113,7 +115,8 @@ static void break_link(struct run *run, unsigned from, unsigned to)
                       true);
 }
 
-// Breaks random links, except those between `hub` and a quorum of voters.
+// Breaks random links, except those between the node `hub` and a quorum of voters, so that one node
+// can always reach a quorum.
 static void break_several_links(struct run *run, unsigned hub)
 {
     struct cluster_sim *cluster = &run->cluster;
@@ -191,8 +194,9 @@ static void on_reply(void *context, const struct reply *reply)
     cluster_sim_trace(&run->cluster, "a write at node %u took %" PRIu64 " ms: %s",
                       writer->node->index + 1, (now_us(run) - writer->sent_us) / 1000,
                       err_name(reply->error));
-    // A write that was sent to an unreachable primary ends with a timeout. Other writes through the
-    // same node do not wait for it.
+    // For a failed write, count the disruption only until the write was sent. A write to an
+    // unreachable primary fails only after a timeout, but it does not delay the node's other
+    // writes.
     uint64_t us = reply->error == ERR_OK ? now_us(run) : writer->sent_us;
     run->disturbed_us = us > run->disturbed_us ? us : run->disturbed_us;
 }
@@ -216,7 +220,8 @@ static void write_everywhere(struct run *run)
     }
 }
 
-// The final checks expect only the workload's keys in the stores.
+// Deletes the keys that this file's clients wrote, because the final checks expect the stores to
+// contain only the keys of the main workload.
 static void delete_written_keys(struct run *run)
 {
     for (unsigned i = 0; i < run->cluster.node_count; i++)

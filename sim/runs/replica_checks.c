@@ -14,7 +14,7 @@ struct node_records {
     const struct tail *tail;
     const struct map_keyspace *keyspace;
     node_id self;
-    txn_visit *visit; // of the current scan
+    txn_visit *visit; // the callback of the scan in progress
     void *context;
 };
 
@@ -45,7 +45,8 @@ static enum err replica_scan(void *source, struct slice first, struct slice end,
     return tail_scan(replica->tail, first, end, visit_own, replica);
 }
 
-// Flushed collections must stay well formed until they are removed, so the check ignores flushes.
+// Reports that FLUSHDB has never run, so that the check also covers the collections that a flush
+// has hidden. They must stay well formed until they are removed.
 static struct stamp never_flushed(void *source)
 {
     (void)source;
@@ -73,8 +74,9 @@ static bool add_to_digest(void *context, struct slice name, const struct record 
     return true;
 }
 
-// Compares a replica with those before it. `digests` has the digest of each slot for which `is_set`
-// is true, and receives those of the replica's other slots.
+// Compares a replica's records with those of the replicas checked earlier, and returns a
+// description of the mismatch or NULL. If `is_set[slot]` is true, `digests[slot]` is an earlier
+// replica's digest of that slot. This replica's digests are added to both arrays.
 static const char *compare_records(struct node_records *replica, uint64_t *digests, bool *is_set)
 {
     uint64_t *own = memory_zeroed(SLOTS, sizeof *own);
@@ -98,7 +100,8 @@ static const char *compare_records(struct node_records *replica, uint64_t *diges
     return violation;
 }
 
-// Returns NULL, or the first violation and the index of its node.
+// Checks every node's records. Returns NULL if all are valid. Otherwise returns a description of
+// the first problem, and sets `*index` to the node that has it.
 static const char *find_violation(const struct cluster_sim *cluster, unsigned *index)
 {
     uint64_t *digests = memory_zeroed(SLOTS, sizeof *digests);

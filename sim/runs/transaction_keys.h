@@ -36,12 +36,12 @@ struct transaction_key {
     unsigned write_count;    // writes that were sent, whatever their outcome
     bool expires;            // the key was created with a TTL
     bool is_deleted;         // a delete was sent
-    uint32_t overwrite;      // the element of the overwrite that was sent; 0: none
+    uint32_t overwrite;      // unique number of the overwrite that was sent; 0: none
 };
 
 struct transaction_write {
     enum transaction_write_kind kind;
-    uint32_t element; // unique, and not 0
+    uint32_t element; // a unique, nonzero number that identifies the write
     uint32_t padding_bytes;
     uint64_t ttl_ms; // for TRANSACTION_CREATE; 0: the key does not expire
 };
