@@ -74,22 +74,6 @@ static void read_everything(struct workload_sim *workload)
     }
 }
 
-static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_node *node,
-                        uint64_t end_us)
-{
-    struct timeline *timeline = workload->cluster->timeline;
-    while (node->state == SIM_NODE_RUNS && timeline_now_us(timeline) < end_us) {
-        int answered = 0;
-        workload_read(workload, key, node, &answered);
-        for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
-            run_for(workload, LOOK_US);
-        if (answered == 1)
-            return true;
-        run_for(workload, LOOK_US);
-    }
-    return node->state != SIM_NODE_RUNS;
-}
-
 // A new node knows one other node, and cannot join while that node is down.
 static bool may_be_unable_to_join(const struct sim_node *node)
 {
@@ -99,13 +83,28 @@ static bool may_be_unable_to_join(const struct sim_node *node)
     return is_any_down && node->epoch_seen == 0;
 }
 
+static bool can_be_read(struct workload_sim *workload, unsigned key, struct sim_node *node,
+                        uint64_t end_us)
+{
+    struct timeline *timeline = workload->cluster->timeline;
+    while (node->state == SIM_NODE_RUNS && timeline_now_us(timeline) < end_us) {
+        int answered = 0;
+        workload_read(workload, key, node, &answered);
+        for (int looks = 0; answered == 0 && looks < READ_LOOKS; looks++)
+            run_for(workload, LOOK_US);
+        if (answered == 1 || may_be_unable_to_join(node))
+            return true;
+        run_for(workload, LOOK_US);
+    }
+    return node->state != SIM_NODE_RUNS;
+}
+
 bool end_checks_serves(struct workload_sim *workload, uint64_t us_max)
 {
     uint64_t end_us = timeline_now_us(workload->cluster->timeline) + us_max;
     for (unsigned key = 0; key < workload->key_count; key++)
         for (unsigned i = 0; i < workload->cluster->node_count; i++)
-            if (!may_be_unable_to_join(&workload->cluster->nodes[i]) &&
-                !can_be_read(workload, key, &workload->cluster->nodes[i], end_us))
+            if (!can_be_read(workload, key, &workload->cluster->nodes[i], end_us))
                 return false;
     return true;
 }
