@@ -212,7 +212,8 @@ node_set map_step_relied_on(const struct cluster_map *base, const struct cluster
         relied_on |= after != NULL ? staying(before, after, live) : 0;
     }
     relied_on &= live & cluster_map_live(next);
-    // Rule 36: a cluster whose only voter has just died could never change its map again.
+    // Rule 36: voters that have just died could leave the cluster without a quorum for good.
+    relied_on |= next->voters & ~base->voters;
     if (next->voters != base->voters && node_set_count(next->voters) == 1)
         relied_on |= next->voters;
     return relied_on & ~restarted(base, next);

@@ -428,6 +428,13 @@ TEST_WITH(test_map_step__relies_on_those_that_stay, open_pair, close_pair)
     assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
 }
 
+TEST_WITH(test_map_step__relies_on_a_new_voter, open_pair, close_pair)
+{
+    struct pair *pair = *state;
+    pair->next.voters = node_bit(1) | node_bit(3) | node_bit(4);
+    assert_relies_on(pair, node_bit(4));
+}
+
 TEST_WITH(test_map_step__relies_on_a_node_that_becomes_the_only_voter, open_pair, close_pair)
 {
     struct pair *pair = *state;
