@@ -108,10 +108,11 @@ static enum err add_credential(struct draft *draft, struct person *person,
     if (known != NULL)
         return ERR_OK;
     if (person->credential_count == PERSON_CREDENTIALS_MAX)
-        return errmsg_set(detail, ERR_TOO_LARGE,
-                          "cannot add a token or device: the limit is %u per person, including "
-                          "revoked devices; revoke a token first",
-                          PERSON_CREDENTIALS_MAX);
+        return errmsg_set(
+            detail, ERR_TOO_LARGE,
+            "cannot add a token or device: the limit is %u per person; revoke a token "
+            "first (revoked devices still count toward the limit)",
+            PERSON_CREDENTIALS_MAX);
     struct credential *added = &person->credentials[person->credential_count++];
     *added = *credential;
     added->created_ms = draft->now_ms;
@@ -293,15 +294,19 @@ static enum err get_invited_person(struct draft *draft, struct redemption *redem
         return start_invited_person(draft, redemption, invitation, detail);
     if (owner != NULL && invitation->has_person &&
         memcmp(owner, invitation->person, PERSON_ID_BYTES) != 0)
-        return errmsg_set(detail, ERR_DENIED,
-                          "the invitation is for another person: sign out, or use a new device");
+        return errmsg_set(
+            detail, ERR_DENIED,
+            "the invitation is for someone other than the owner of this token or device: "
+            "sign out, or use a new device");
     enum err error = get_person(draft, owner != NULL ? owner : invitation->person, person, detail);
     if (error != ERR_OK)
         return error;
     if (invitation->has_person && invitation->revocations != person->revocations)
         return refuse_invitation(detail);
     if (owner != NULL && person_credential(person, redemption->credential.id) == NULL)
-        return errmsg_set(detail, ERR_DENIED, "the token has been revoked: sign out first");
+        return errmsg_set(detail, ERR_DENIED,
+                          "the token that you are signed in with has been revoked: sign out, then "
+                          "accept the invitation");
     return end_outdated_grants(draft, person, detail);
 }
 

@@ -288,10 +288,12 @@ static void finish(struct registry *registry, enum err error, const struct errms
     registry->job_count--;
     registry->phase = PHASE_START;
     if (detail == NULL && error != ERR_OK)
-        errmsg_set(&standard, error, "cannot use the registry of people: %s",
-                   error == ERR_TOO_LARGE ? "it needs a strong and an optimistic keyspace, and the "
-                                            "cluster has reached its limit; delete a keyspace"
-                                          : err_sentence(error));
+        errmsg_set(
+            &standard, error, "cannot use the registry of people: %s",
+            error == ERR_TOO_LARGE
+                ? "its two keyspaces (one strong, one optimistic) cannot be created, because "
+                  "the cluster has reached its keyspace limit; delete a keyspace"
+                : err_sentence(error));
     job->done(job->context, error, detail != NULL ? detail : &standard);
     free(job);
 }

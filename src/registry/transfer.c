@@ -126,8 +126,10 @@ enum err change_restore(struct draft *draft, void *argument, struct errmsg *deta
         if (!draft_get(draft, &key, &stored))
             buf_append_slice(draft_put(draft, &key, 0), value);
         else if (!slice_equal(stored, value))
-            return errmsg_set(detail, ERR_EXISTS,
-                              "the cluster already has its own people or moderation records");
+            return errmsg_set(
+                detail, ERR_EXISTS,
+                "cannot restore people and moderation records: the cluster already has "
+                "different ones");
     }
     raise_count(draft, highest);
     return ERR_OK;

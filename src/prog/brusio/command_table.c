@@ -475,7 +475,7 @@ static const struct command optimistic[] = {
      .run = peers_command},
     {.name = "stability",
      .operands = "NAME",
-     .summary = "show which writes the primary has confirmed",
+     .summary = "count an optimistic keyspace's confirmed writes",
      .detail = "Shows the counts of the first endpoint that answers. An operation (a write) is\n"
                "'tentative' until the keyspace's primary confirms it, and is then 'stable'.\n"
                "After the retention period, a stable operation is 'below the horizon': if it\n"
@@ -489,8 +489,8 @@ static const struct command optimistic[] = {
     {.name = "subscribe",
      .operands = "NAME",
      .summary = "replicate a keyspace or channel to a node",
-     .detail = "The node that subscribes is the first endpoint that answers. Cluster members\n"
-               "already store every optimistic keyspace, and every channel that they learn of.",
+     .detail = "Applies to the node that this command connects to. Cluster members already\n"
+               "store every optimistic keyspace, and every channel that they learn of.",
      .examples = "brusio subscribe carts",
      .options = OPTIONS_OF_CLIENT,
      .words_min = 1,

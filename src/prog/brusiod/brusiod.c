@@ -255,11 +255,11 @@ static void end_suspicion(struct daemon *daemon)
         return;
     unsigned alone = count_slots_alone(daemon);
     if (alone > 0)
-        log_line(
-            LOG_WARNING,
-            "no replica of %u slots is known to have every write, so this node's data is used: "
-            "writes acknowledged in the last second before the power loss may be lost",
-            alone);
+        log_line(LOG_WARNING,
+                 "%u slots have no replica that is known to have every write, so they use "
+                 "this node's data: "
+                 "writes acknowledged in the last second before the power loss may be lost",
+                 alone);
     enum err error = store_logged_trust(daemon->data);
     if (error != ERR_OK)
         log_line(LOG_WARNING, "cannot clear the store's unclean-shutdown flag: %s",
@@ -551,10 +551,10 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                  "after a power loss, this node's store may be missing acknowledged writes; %s",
                  options->trust_store
                      ? "its data is used anyway (--trust-store)"
-                     : "the node will serve requests once complete replicas are available, or once "
-                       "all nodes that lost power are back, in which case the newest data is used. "
-                       "If some are permanently lost, restart the node that has the newest data "
-                       "with --trust-store");
+                     : "the node will serve requests once replicas that have every write are "
+                       "available. If there are none, it waits for all nodes that lost power, and "
+                       "the newest data among them is used. If some of those nodes are permanently "
+                       "lost, restart the node that has the newest data with --trust-store");
     }
     struct host_ports ports = {.data = store_logged_port(daemon->data),
                                .voter = store_lmdb_port(daemon->voter),

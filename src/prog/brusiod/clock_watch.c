@@ -14,11 +14,11 @@ static const char *put_apart(const struct clocks_view *view, char text[LINE_BYTE
     uint64_t apart_s = (uint64_t)(view->ahead_ms < 0 ? -view->ahead_ms : view->ahead_ms) / 1000;
     const char *way = view->ahead_ms < 0 ? "behind" : "ahead of";
     if (view->is_outvoted)
-        snprintf(
-            text, LINE_BYTES,
-            "the system clock is %" PRIu64
-            " s %s most other nodes (%u compared), so keys expire by those nodes' clocks: " ADVICE,
-            apart_s, way, view->others);
+        snprintf(text, LINE_BYTES,
+                 "the system clock is %" PRIu64
+                 " s %s most other nodes (%u compared), so their clocks decide when keys "
+                 "expire: " ADVICE,
+                 apart_s, way, view->others);
     else
         snprintf(text, LINE_BYTES,
                  "the system clock is %" PRIu64

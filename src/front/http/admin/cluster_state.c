@@ -226,7 +226,7 @@ static json_t *optimistic_json(const struct cluster_map *map,
     unsigned may_fail = available > 0 ? available - 1 : 0;
     struct buf reason;
     buf_init(&reason, TEXT_BYTES_MAX);
-    buf_append_format(&reason, "every member stores a copy, and %u of %u are available; ",
+    buf_append_format(&reason, "every member stores a copy, and %u of %u members are available; ",
                       available, copies);
     append_failures(&reason, "the keyspace", may_fail);
     json_t *object = json_object();

@@ -88,10 +88,9 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
 {
     struct exposition family;
     struct tolerance tolerances[KEYSPACES_MAX];
-    exposition_begin(
-        &family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
-        "Further node failures that the keyspace can tolerate. A voter in a drill (a simulated "
-        "failure) still counts toward the quorum.");
+    exposition_begin(&family, out, "brusio_nodes_that_may_fail", EXPOSITION_GAUGE,
+                     "Number of additional node failures that the keyspace can tolerate. A node "
+                     "whose failure is only simulated (a drill) keeps its vote in the quorum.");
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
         tolerance_of(map, &map->keyspaces[i], &tolerances[i]);

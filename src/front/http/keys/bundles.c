@@ -101,8 +101,8 @@ static void respond_first_piece(struct exchange *exchange, const struct reply *r
                                                 .is_complete = is_complete};
     if (reply->error == ERR_NOT_FOUND) {
         exchange_fail(exchange, 404, "not_found",
-                      "this node does not know which writes the peer in \"since\" already has; see "
-                      "/v1/peers, or use since=all");
+                      "cannot export only the writes that the peer named by \"since\" lacks: this "
+                      "node does not know which writes it has; see /v1/peers, or use since=all");
         return;
     }
     if (reply->error != ERR_OK) {
@@ -172,8 +172,8 @@ static void respond_import(struct exchange *exchange, const struct reply *reply)
             counts->closed
                 ? "the bundle was imported completely"
                 : "the bundle was imported, but some writes were rejected or earlier writes "
-                  "are missing; sync with a peer, also import an older bundle, or import with "
-                  "an admin token"));
+                  "are missing; to get them, sync with a peer, import an earlier bundle, or "
+                  "repeat the import with an admin token"));
     members_put_number(answer, "operations", counts->operations);
     members_put_number(answer, "news", counts->news);
     members_put(answer, "closed", json_boolean(counts->closed));

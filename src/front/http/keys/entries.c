@@ -10,7 +10,9 @@ static void respond_page(struct exchange *exchange, const struct reply *reply)
     if (reply->error == ERR_OK)
         exchange_bytes(exchange, 200, "application/octet-stream", reply->value);
     else if (reply->error == ERR_MISMATCH)
-        exchange_fail(exchange, 412, "mismatch", "the key has changed since its first page");
+        exchange_fail(exchange, 412, "mismatch",
+                      "the key was modified after the first page of its value was read; start "
+                      "again without a cursor");
     else if (reply->error == ERR_INVALID)
         exchange_fail(exchange, 400, "invalid",
                       "invalid cursor; pass the cursor that the previous page returned");
@@ -28,8 +30,8 @@ void handle_entries(struct exchange *exchange)
         return;
     if (named.strong == NULL || in.failed || key.length > LONG_KEY_BYTES_MAX) {
         exchange_fail(exchange, 400, "invalid",
-                      "the keyspace must be strong, and the body must start with a "
-                      "length-prefixed key of at most %u KiB",
+                      "this request requires a strong keyspace, and a body that starts with the "
+                      "key's length followed by the key (at most %u KiB)",
                       LONG_KEY_BYTES_MAX >> 10);
     } else if (!access_has_key(&exchange->access, named.strong->keyspace.id, key)) {
         exchange_log_refusal(exchange, access_name(&exchange->access), REFUSAL_OUT_OF_SCOPE);

@@ -100,11 +100,11 @@ static bool is_well_formed(struct exchange *exchange, bool is_strong)
         good = is_strong ? entry.type < VALUE_TYPE_COUNT : is_plain(&entry);
     if (good && !in.failed)
         return true;
-    exchange_fail(
-        exchange, 400, "invalid",
-        "the body must contain entries in the format that /v1/snapshots returns; "
-        "only strong keyspaces accept collections, empty keys and keys of more than %d bytes",
-        KEY_BYTES_MAX);
+    exchange_fail(exchange, 400, "invalid",
+                  "the body is not in the entry format that /v1/snapshots returns, or it has "
+                  "an entry that only a strong keyspace accepts: a collection, an empty key, "
+                  "or a key of more than %d bytes",
+                  KEY_BYTES_MAX);
     return false;
 }
 

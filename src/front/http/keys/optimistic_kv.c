@@ -186,17 +186,16 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 static void fail_write(struct exchange *exchange, const struct reply *reply)
 {
     if (reply->error == ERR_DENIED)
-        exchange_fail(
-            exchange, 403, "denied",
-            "this keyspace is signed, so the key must start with the fingerprint of this node's "
-            "author (its signing key)");
+        exchange_fail(exchange, 403, "denied",
+                      "writes to this keyspace are signed, so this node can write only keys that "
+                      "start with the fingerprint of its own signing key");
     else if (reply->error == ERR_INVALID)
         exchange_fail(exchange, 400, "invalid",
                       "the key or the value is not valid for this keyspace");
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
-                      "the value is too large, or the write would replace too many conflicting "
-                      "versions");
+                      "the value is too large, or the key has more conflicting versions than one "
+                      "write can replace");
     else
         exchange_fail_reply(exchange, reply);
 }

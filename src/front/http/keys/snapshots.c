@@ -180,8 +180,8 @@ void handle_snapshot_read(struct exchange *exchange)
                       "pages must be read in order; only the latest page can be read again");
     } else if (error == ERR_FULL) {
         exchange_fail(exchange, 409, "overrun",
-                      "the snapshot was dropped because more than %u MiB of unread values "
-                      "were overwritten; start a new one and read it faster",
+                      "the snapshot was dropped because clients overwrote more than %u MiB of its "
+                      "values before they were read; start a new snapshot and read it faster",
                       (unsigned)(SNAPSHOT_BYTES_MAX >> 20));
     } else if (error != ERR_OK) {
         exchange_fail_reply(exchange, &(struct reply){.error = error});

@@ -64,8 +64,9 @@ static void fail_transaction(struct exchange *exchange, const struct reply *repl
                       "use a keyspace with one primary");
     else if (reply->error == ERR_TOO_LARGE)
         exchange_fail(exchange, 413, "too_large",
-                      "the transaction is too large, and nothing was done: it may write %u MiB and "
-                      "return %u MiB, or return %u MiB with an Idempotency-Key",
+                      "the transaction is too large, and nothing was done: the limits are %u MiB "
+                      "of writes and %u MiB of results (%u MiB of results if it has an "
+                      "Idempotency-Key)",
                       TXN_WRITTEN_BYTES_MAX >> 20, CONDITIONAL_REPLY_BYTES_MAX >> 20,
                       VALUE_BYTES_MAX >> 20);
     else

@@ -106,10 +106,11 @@ static bool has_scope(struct exchange *exchange)
     if (keyspace != NULL && access_has_all_of(access, keyspace->id))
         return true;
     exchange_log_refusal(exchange, access_name(access), REFUSAL_OUT_OF_SCOPE);
-    exchange_fail(exchange, 403, "forbidden",
-                  "this request requires a token for %s%s, but \"%s\" has a narrower scope",
-                  route->tells_all ? "all keyspaces" : "all of the keyspace ",
-                  route->tells_all ? "" : route->keyspace, access_name(access));
+    exchange_fail(
+        exchange, 403, "forbidden",
+        "this request requires a token for %s%s, but the token \"%s\" has a narrower scope",
+        route->tells_all ? "all keyspaces" : "all of the keyspace ",
+        route->tells_all ? "" : route->keyspace, access_name(access));
     return false;
 }
 

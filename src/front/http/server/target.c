@@ -253,8 +253,8 @@ bool target_after(struct exchange *exchange, struct stamp *out)
     struct slice text = exchange_argument(exchange, "after");
     if (text.bytes == NULL || (stamp_parse(text, out) == ERR_OK && !stamp_is_zero(*out)))
         return true;
-    exchange_fail(
-        exchange, 400, "invalid",
-        "the parameter \"after\" must be the \"version\" of the last conflict that was shown");
+    exchange_fail(exchange, 400, "invalid",
+                  "the parameter \"after\" must be the \"version\" of the last conflict on the "
+                  "previous page");
     return false;
 }
