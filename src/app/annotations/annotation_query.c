@@ -60,7 +60,7 @@ static enum err set_answered(struct annotation_query *query, struct slice value,
     if (annotation_author_parse(value, query->answered) == ERR_OK)
         return ERR_OK;
     return errmsg_set(problem, ERR_INVALID,
-                      "answers_to must be an author, 32 hexadecimal digits in lower case");
+                      "answers_to must be an author id: 32 hexadecimal digits in lower case");
 }
 
 static enum err set_since(struct annotation_query *query, struct slice value,

@@ -41,8 +41,9 @@ static void warn(const struct contents *contents)
     for (size_t i = 0; i < contents->count; i++)
         if (contents->items[i].is_omitted)
             fprintf(stderr,
-                    "brusio: not included: the contents of signed keyspace '%s', because a restore "
-                    "cannot sign for their authors; save them with 'brusio bundle export'\n",
+                    "brusio: not included: the contents of signed keyspace '%s', because a "
+                    "restore cannot recreate the authors' signatures; save the contents with "
+                    "'brusio bundle export'\n",
                     contents->items[i].name);
     if (!contents->one_moment)
         fprintf(stderr, "brusio: a node was unreachable, so the snapshots of different nodes may "

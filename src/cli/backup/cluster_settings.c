@@ -137,8 +137,8 @@ static enum err restore_epoch(struct restore *restore, const json_t *current, st
     if (!cluster_settings_is_refusal(error))
         return error;
     omissions_add(restore->omissions,
-                  "the epoch (the counter that key versions start with), so new versions and "
-                  "fencing numbers may repeat earlier ones: %s",
+                  "the cluster's epoch (the first part of each key version), so new versions "
+                  "and lock fencing numbers may repeat earlier ones: %s",
                   detail->text);
     return ERR_OK;
 }
@@ -166,8 +166,8 @@ static const char *restore_token(struct client *client, const json_t *token, boo
     // Skip the API token while the epoch is below EPOCH_MARGIN. A later restore would treat the
     // cluster as new and add the token again, even if it had been revoked.
     if (epoch_at(client) < EPOCH_MARGIN)
-        return "the cluster's epoch could not be raised, so a later restore could undo a "
-               "revocation of the token";
+        return "cannot mark the cluster as restored (by raising its epoch), so a later "
+               "restore could bring the token back after you revoke it";
     return client_ask_json(client, METHOD_POST, "/v1/tokens", token, NULL, why) == ERR_OK
                ? NULL
                : why->text;

@@ -114,9 +114,10 @@ static enum exit_code finish(const struct dump *dump, const char *verb, enum err
         output_json(object);
     } else {
         if (dump->may_be_stale)
-            fprintf(stderr,
-                    "brusio: warning: could not confirm that all members agree on this keyspace; "
-                    "recent writes at other nodes may be missing\n");
+            fprintf(
+                stderr,
+                "brusio: warning: could not confirm that this keyspace is in sync on all members; "
+                "recent writes at other nodes may be missing\n");
         fprintf(dump->file == stdout ? stderr : stdout, "%s %" PRIu64 " key%s\n", verb, dump->done,
                 dump->done == 1 ? "" : "s");
     }
@@ -267,10 +268,11 @@ static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
         struct slice key = slice_of(json_object_iter_key(at), json_object_iter_key_len(at));
         enum err error = export_pages(dump, &dump->session->client, key, true, detail);
         if (error == ERR_MISMATCH)
-            return errmsg_set(detail, ERR_RETRY,
-                              "the large collection \"%.*s\" changed during the export; stop its "
-                              "writers, or use a token that has the role admin and no scope",
-                              (int)utf8_prefix(key, SHOWN_KEY_BYTES), name_of(key));
+            return errmsg_set(
+                detail, ERR_RETRY,
+                "the large collection \"%.*s\" changed during the export; pause writes to "
+                "it, or use an unrestricted admin token, which can export from a snapshot",
+                (int)utf8_prefix(key, SHOWN_KEY_BYTES), name_of(key));
         if (error != ERR_OK)
             return error;
     }

@@ -229,8 +229,9 @@ enum err restore_entries(struct restore *restore, struct errmsg *detail)
         error = delete_extra_keys(&writer, detail);
     if (writer.signed_local > 0)
         omissions_add(restore->omissions,
-                      "%" PRIu64 " signed items that other authors wrote in this cluster: only "
-                      "their authors can write them again",
+                      "%" PRIu64
+                      " signed items (such as annotations) by other authors in this cluster: "
+                      "only their authors can sign them again",
                       writer.signed_local);
     json_decref(writer.signed_batch);
     free(writer.key_hashes);

@@ -79,7 +79,8 @@ static enum err probe(struct client *client, const struct cluster_file *file, un
     if (e != ERR_OK)
         goto done;
     if (list.answered_by > 0 && list.answered_by != number) {
-        e = errmsg_set(detail, ERR_FOREIGN, "node %llu is answering on the port of node %u",
+        e = errmsg_set(detail, ERR_FOREIGN,
+                       "another node (id %llu) is using the HTTP port assigned to node %u",
                        (unsigned long long)list.answered_by, number);
         goto done;
     }

@@ -101,7 +101,9 @@ static void print_faults(const struct node_list *list)
              other = node_set_after(entry->broken_links, other))
             printf("the network link between nodes %llu and %u is broken\n", id, other);
         if (is_down && (entry->has_slow_disk || entry->broken_links != 0))
-            printf("node %llu is running, but is excluded until the fault ends\n", id);
+            printf("node %llu is running, but is treated as down until its disk or network "
+                   "link recovers\n",
+                   id);
     }
 }
 
@@ -195,8 +197,8 @@ enum exit_code fail_command(struct session *session)
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     print_node(session, id,
-               "is failed: its replicas are offline until you run 'brusio recover', but its "
-               "process keeps running and voting");
+               "is in a simulated failure: its replicas are offline until you run "
+               "'brusio recover', but its process keeps running and voting");
     return session_finish(session);
 }
 

@@ -121,7 +121,7 @@ static void print_stability(const json_t *answer)
         printf("announcement none yet\n");
     printf("operations   %llu known, from %llu origins\n", number_at(answer, "operations", "known"),
            number_at(answer, "operations", "origins"));
-    printf("             %llu stable, of which %llu are below the horizon\n",
+    printf("             %llu stable, of which %llu are past the retention period\n",
            number_at(answer, "operations", "stable"), number_at(answer, "operations", "horizon"));
     printf("             %llu tentative\n", number_at(answer, "operations", "tentative"));
     printf("versions     %llu live, %llu tombstones, %llu superseded\n",
@@ -256,9 +256,9 @@ static void print_import(const json_t *answer)
            number_at(answer, NULL, "news"));
     fflush(stdout);
     if (!json_is_true(json_object_get(answer, "closed")))
-        fprintf(stderr,
-                "the bundle depends on operations that are missing or were rejected: sync the node "
-                "with a peer, also import an older bundle, or import with an admin token\n");
+        fprintf(stderr, "the bundle depends on operations that are missing or were rejected: to "
+                        "supply them, sync the node with a peer or import an older bundle too; if "
+                        "they were rejected, import with an admin token\n");
 }
 
 static enum err fail_to_read(const char *path, int code, struct errmsg *detail)

@@ -18,7 +18,8 @@ static enum err visit_page(const json_t *keys, key_pages_visit *visit, void *con
         if (output_read_bytes(&key, json_array_get(keys, i), "key"))
             *more = visit(context, buf_slice(&key));
         else
-            error = errmsg_set(detail, ERR_CORRUPT, "the server listed a key that cannot be read");
+            error =
+                errmsg_set(detail, ERR_CORRUPT, "cannot decode a key in the server's list of keys");
     }
     buf_release(&key);
     *more &= !interrupt_seen();

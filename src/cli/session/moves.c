@@ -98,8 +98,8 @@ static void advise_stranded(const struct session *session, uint64_t id)
     struct buf text;
     buf_init(&text, ADVICE_BYTES_MAX);
     buf_append_format(&text,
-                      "node %s will leave after it returns and hands over its data. If its data is "
-                      "permanently lost, ",
+                      "node %s will leave the cluster once it is back up and its data is copied "
+                      "to other nodes. If its data is permanently lost, ",
                       node);
     if (absolute != NULL) {
         buf_append_slice(&text, slice_of_text("continue without it by running\n"));

@@ -105,10 +105,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                        "all data with a peer (default 1d)"),
     [OPTION_RETENTION] = DURATION("retention", "how long tombstones are kept (default 7d);\n"
                                                "a peer offline for longer does a full repair"),
-    [OPTION_STABILITY] = DURATION("stability", "interval at which the primary announces the\n"
-                                               "writes that it has confirmed (default 1s)"),
-    [OPTION_STABLE] = SPEC_FLAG("stable", "ignore writes that the keyspace's primary\n"
-                                          "has not confirmed yet"),
+    [OPTION_STABILITY] = DURATION("stability", "how often the keyspace's primary tells\n"
+                                               "peers which writes it has stored, which\n"
+                                               "makes those writes stable (default 1s)"),
+    [OPTION_STABLE] = SPEC_FLAG("stable", "return only stable writes: those that the\n"
+                                          "keyspace's primary has confirmed storing"),
     [OPTION_CONFLICTS] = SPEC_FLAG("conflicts", "show all conflicting versions, starting\n"
                                                 "with the one that reads return"),
     [OPTION_ROLE] = SPEC_CHOICE("role", "read|write|drill|admin",

@@ -138,12 +138,13 @@ static void print_losses(const struct exporter *exporter)
 {
     size_t left_out = exporter->total - exporter->output.written;
     if (left_out > 0)
-        fprintf(stderr, "warning: %zu left out of the export; this file format holds %s\n",
+        fprintf(stderr,
+                "warning: the export omits %zu of the annotations; this file format holds %s\n",
                 left_out, exporter->format->capacity);
     if (exporter->output.incomplete > 0)
         fprintf(stderr,
-                "warning: %zu incomplete in the export; this file format cannot hold "
-                "%s\n",
+                "warning: %zu of the annotations lost details in the export; this file "
+                "format cannot hold %s\n",
                 exporter->output.incomplete, exporter->format->losses);
 }
 

@@ -22,7 +22,8 @@ static void print_event(const struct session *session, const char *name, const j
         annotation_view_print_text(json_object_get(data, "channel"));
         putchar('\n');
     } else if (strcmp(name, "lagged") == 0) {
-        printf("some annotations were missed: use 'brusio annotate ls' to see them\n");
+        printf("the feed fell behind and skipped some annotations: use "
+               "'brusio annotate ls' to see them\n");
     }
 }
 

@@ -115,7 +115,7 @@ static enum err fetch_author(struct session *session, uint8_t out[ANNOTATION_AUT
     enum err e =
         client_ask_json(&session->client, METHOD_GET, "/v1/channels", NULL, &reply, detail);
     if (e == ERR_OK && annotation_author_parse(members_slice(reply, "author"), out) != ERR_OK)
-        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply does not name the node's author");
+        e = errmsg_set(detail, ERR_CORRUPT, "the server's reply contains no valid author id");
     json_decref(reply);
     return e;
 }

@@ -36,7 +36,7 @@ static void print_loopback_hint(const struct session *session, const json_t *ans
                          : "brusiod --guest-listen HOST:5200");
     if (in_browser)
         fprintf(stderr, "  for a browser:      %s\n",
-                is_local ? "run brusiod --http HOST:5000 instead of a local cluster"
+                is_local ? "brusiod --http HOST:5000 (in place of 'brusio cluster start')"
                          : "brusiod --http HOST:5000, or set --advertise-http");
 }
 

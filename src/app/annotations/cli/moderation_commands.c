@@ -159,7 +159,7 @@ static enum err find_hidden_note(struct session *session, char channel[CHANNEL_B
     return error != ERR_NOT_FOUND
                ? error
                : errmsg_set(detail, error,
-                            "no channel that you moderate has hidden this annotation");
+                            "this annotation is not hidden in any channel that you moderate");
 }
 
 static enum err find_channel(struct session *session, enum method method,

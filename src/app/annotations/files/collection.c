@@ -316,6 +316,6 @@ const struct note_format format_collection = {
     .read = read_binary,
     .write_note = write_note,
     .write_tail = write_tail,
-    .capacity = "only the latest annotation on each of at most 1,024 ed2k links",
+    .capacity = "at most 1,024 ed2k links, each with only its latest annotation",
     .losses = "tags, the link from a reply to its parent, ratings below 2, or more than 128 "
               "characters of text"};

@@ -322,8 +322,8 @@ static void set_via(struct draft *draft, const struct source_note *note,
     else
         buf_append_counted(
             &draft->warnings,
-            slice_of_text("has a link so long that its author's name does not fit and is "
-                          "omitted"));
+            slice_of_text("is imported without its author's name, because the link and the name "
+                          "together are too long"));
 }
 
 bool draft_compose(struct draft *draft, const struct source_note *note,

@@ -247,7 +247,7 @@ static void merge(struct import_plan *plan, struct entry *entry, size_t place,
     is_complete &= !duplicate->has_rating || duplicate->rating == merged.rating;
     set_value(entry, &merged);
     snprintf(text, sizeof text, "repeats %s %zu and is merged into it%s", plan->unit, entry->place,
-             is_complete ? "" : ", except for a different rating or tags over the limit");
+             is_complete ? "" : "; a conflicting rating or excess tags are dropped");
     warn(plan, place, text);
 }
 

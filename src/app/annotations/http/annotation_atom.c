@@ -61,7 +61,8 @@ static bool take_subject(struct exchange *exchange, struct subject *out)
     }
     if (given != 1)
         exchange_fail(exchange, 400, "invalid",
-                      "pass exactly one of channel, link, author and answers_to, percent-encoded");
+                      "pass exactly one of the query parameters channel, link, author and "
+                      "answers_to, with a percent-encoded value");
     return given == 1;
 }
 
