@@ -23,6 +23,10 @@ enum {
     FALLS_MAX = 6
 };
 
+// Every new map interrupts the writes in progress. Learners that catch up on many shards request
+// maps in quick succession, so after a burst of maps, each one is given time for writes to finish.
+enum { BURST_MAPS = 8, BURST_GAP_US_MAX = 60 * 1000, BURST_PAUSE_US = 30 * 1000 };
+
 void coordinator_set_repair_delay(struct coordinator *coordinator, uint64_t repair_delay_ms)
 {
     coordinator->repair_delay_us = repair_delay_ms * 1000;
@@ -86,6 +90,9 @@ void coordinator_on_map(struct coordinator *coordinator, const struct cluster_ma
                         uint64_t now_us)
 {
     node_set down = cluster_map_in_state(map, NODE_DOWN);
+    coordinator->burst_maps =
+        now_us < coordinator->map_us + BURST_GAP_US_MAX ? coordinator->burst_maps + 1 : 0;
+    coordinator->map_us = now_us;
     wants_clear(&coordinator->wants);
     coordinator->wants_hash = 0;
     prefixes_on_map(&coordinator->prefixes, map);
@@ -464,7 +471,9 @@ void coordinator_tick(struct coordinator *coordinator, struct agreement *agreeme
             effects_wake(effects, stand_in_us);
         return;
     }
-    if (agreement_can_propose(agreement, effects->now_us))
+    bool pauses = coordinator->burst_maps >= BURST_MAPS && coordinator->wants.promote_count > 0 &&
+                  effects->now_us < coordinator->map_us + BURST_PAUSE_US;
+    if (!pauses && agreement_can_propose(agreement, effects->now_us))
         look_for_next(coordinator, agreement, effects);
     else
         effects_wake(effects, effects->now_us + TRY_AGAIN_US);

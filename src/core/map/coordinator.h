@@ -32,6 +32,8 @@ struct coordinator {
     bool look;                        // something is new: look for a next map
     bool told_again;                  // nothing is, but somebody still wishes
     uint64_t looked_us;               // the last time
+    uint64_t map_us;                  // when this node learned the current map
+    uint64_t burst_maps;              // how many maps in a row have followed each other closely
     uint64_t heard_us[NODES_MAX + 1]; // when each member was last heard
     node_set spared;                  // who was not heard, or is restarted, at the last look
     uint64_t proven_us;               // when the next member may begin to vote; 0: none waits
