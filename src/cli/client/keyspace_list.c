@@ -48,7 +48,7 @@ void copies_print(const struct copies *copies)
     if (text[0] != '\0')
         printf("%s\n", text);
     if (copies->moves_left > 0)
-        printf("data is still being copied between nodes: 'brusio nodes' shows the progress\n");
+        printf("the move is still running: 'brusio nodes' shows its progress\n");
 }
 
 void copies_add_json(const struct copies *copies, json_t *object)
