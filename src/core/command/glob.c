@@ -9,11 +9,12 @@ static bool set_has(struct slice pattern, size_t *at, uint8_t byte)
     bool found = false;
     i += negated;
     while (i < pattern.length && pattern.bytes[i] != ']') {
-        if (pattern.bytes[i] == '\\' && i + 1 < pattern.length)
-            i++;
+        // As in Redis, an escaped byte does not start a range.
+        bool is_escaped = pattern.bytes[i] == '\\' && i + 1 < pattern.length;
+        i += is_escaped;
         uint8_t first = pattern.bytes[i];
         uint8_t last = first;
-        if (i + 2 < pattern.length && pattern.bytes[i + 1] == '-') {
+        if (!is_escaped && i + 2 < pattern.length && pattern.bytes[i + 1] == '-') {
             last = pattern.bytes[i + 2];
             i += 2;
         }

@@ -20,6 +20,7 @@ TEST(test_glob__matches_as_redis_does)
         {"h[c-a]llo", "hbllo"},
         {"a\\*c", "a*c"},
         {"[\\]]", "]"},
+        {"[\\a-c]", "-"},
         {"a**", "a"},
         {"a[bc", "ab"},
         {"", ""},
