@@ -62,7 +62,7 @@ static bool orders_beside_a_down_replica(void)
 static void pass_seconds(struct strong_bench *bench, unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
-        for (node_id id = 1; id <= bench->node_count; id++)
+        for (unsigned id = 1; id <= bench->node_count; id++)
             bench->nodes[id]->strong.utc_ms += 1000;
         bench_live(bench, 1, UINT64_C(1000) * 1000);
     }
