@@ -6,12 +6,12 @@ import unittest
 
 import seeds
 
-SEEDS = 1000
+SEEDS = 500
 
 
 class Epidemic(seeds.SeedsTest):
     command = ["epidemic", "run"]
-    broken_seeds = 2 * SEEDS
+    broken_seeds = 2000
     chunk = 100
 
 

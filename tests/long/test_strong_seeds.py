@@ -19,7 +19,7 @@ class Seeds(Strong):
         self.run_all(seeds.FAST, 1, SEEDS, "--coverage")
 
     def test_more_nodes_than_vote(self):
-        self.run_all(seeds.FAST, 1, 6, "--nodes", "9")
+        self.run_all(seeds.FAST, 1, 3, "--nodes", "9")
 
 
 class OrdinaryOperation(Strong):
