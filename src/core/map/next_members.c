@@ -55,7 +55,7 @@ static bool is_at(const struct map_node *node, const char *peer_address)
 
 // Returns whether a live member has this address. A new node at that address must wait until the
 // member is marked as down (rule 31).
-static bool is_taken(const struct cluster_map *map, const char *peer_address)
+bool next_members_address_is_taken(const struct cluster_map *map, const char *peer_address)
 {
     for (unsigned i = 0; i < map->node_count; i++)
         if (map->nodes[i].state == NODE_UP && is_at(&map->nodes[i], peer_address))
@@ -82,7 +82,8 @@ static void expect_zone(struct cluster_map *map, struct map_node *node)
 static void admit_new(struct cluster_map *map, const struct want_admit *admit,
                       struct progress *progress)
 {
-    if (map->node_count == NODES_MAX || !admit->fresh || is_taken(map, admit->peer_address))
+    if (map->node_count == NODES_MAX || !admit->fresh ||
+        next_members_address_is_taken(map, admit->peer_address))
         return;
     for (unsigned i = 0; i < map->node_count; i++)
         if (map->nodes[i].state == NODE_DOWN && is_at(&map->nodes[i], admit->peer_address))

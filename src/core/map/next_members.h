@@ -50,4 +50,7 @@ void next_members_remove_drained(struct cluster_map *map, const struct cluster_m
 void next_members_choose_voters(struct cluster_map *map, const struct cluster_map *base,
                                 const struct wants *wants, struct progress *progress);
 
+// Returns whether a member that is up has this peer address.
+bool next_members_address_is_taken(const struct cluster_map *map, const char *peer_address);
+
 #endif

@@ -1,6 +1,7 @@
 #include "core/node/membership.h"
 
 #include "base/check.h"
+#include "core/map/next_members.h"
 
 // A lease is renewed five times while it lasts; one that is not held is asked for more often.
 // PING_INTERVAL, LEASE_INTERVAL, VOTER_TRIED, RELEASED_LONG and DRAIN are at the usual length of
@@ -128,11 +129,7 @@ bool membership_is_astray(const struct membership *membership, uint64_t now_us)
 // A process that is alive repeats its request.
 static bool is_displaced(const struct cluster_map *map, const struct want_admit *admit)
 {
-    for (unsigned i = 0; i < map->node_count; i++)
-        if (admit->fresh && map->nodes[i].state == NODE_UP && admit->peer_address[0] != '\0' &&
-            strcmp(map->nodes[i].peer_address, admit->peer_address) == 0)
-            return true;
-    return false;
+    return admit->fresh && next_members_address_is_taken(map, admit->peer_address);
 }
 
 bool membership_is_asking(const struct candidate *candidate, uint64_t now_us)
