@@ -33,7 +33,7 @@ static enum err compare_chunk(void *context, struct key_reader *reader,
     const struct snapshot_entry *original = context;
     (void)reader;
     CHECK(entry->type == original->type && slice_equal(entry->key, original->key));
-    // A stream's groups may be numbered anew, and Redis commands lose the consumers' times.
+    // A stream's groups may be renumbered, and Redis commands lose the consumers' times.
     CHECK(entry->type == VALUE_STREAM || slice_equal(entry->value, original->value));
     return ERR_OK;
 }

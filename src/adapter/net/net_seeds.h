@@ -38,7 +38,7 @@ struct net_seed {
 
 struct net_seeds {
     struct net_context *context;
-    // The callback that is told which nodes answered at a --join host name; may be NULL.
+    // The callback that receives the nodes that answered at a --join host name; may be NULL.
     net_surveyed *surveyed;
     char text[NET_SEEDS_BYTES_MAX]; // the address list last passed to net_seeds_set
     struct net_seed seeds[NET_SEEDS_MAX];

@@ -8,8 +8,8 @@
 //     then: what the exporter left out because the receiver was said to know it, and what was
 //     dropped under its horizon.
 //  3. Importing a bundle again, or an old one, changes nothing.
-//  4. An untrusted import believes the bytes that a correct seal covers. Of the others, it applies
-//     only complete operations whose dots are stable, and not the close.
+//  4. An untrusted import accepts all data that a valid seal covers. From unsealed data, it applies
+//     only complete operations whose dots are stable, and ignores the final version vector.
 //
 // The stability record is the caller's to judge, whatever became of the close. It does not pace
 // itself: the caller feeds no more while the space's overlay has much that is not durable.

@@ -11,7 +11,7 @@
 //     that the answer names. It never overwrites an uncommitted record (rule 22).
 //  2. A slot is reported as complete only after all fetched records are durable (rule 24).
 //
-// Every step can be repeated, so a lost message costs only time. If the learner joins anew or the
+// Every step can be repeated, so a lost message costs only time. If the learner rejoins or the
 // primary's process changes, the catch-up starts over from the first range (rule 23).
 #ifndef BRUSIO_CORE_STRONG_LEARNER_H
 #define BRUSIO_CORE_STRONG_LEARNER_H

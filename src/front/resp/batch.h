@@ -6,8 +6,8 @@
 // commands until it has been answered. That slows clients down when the cluster is overloaded.
 //
 // A blocking command that has to wait is submitted alone and repeatedly, until it has a result or
-// its timeout has passed. Only a reply from the primary ends the wait. A client is therefore never
-// told of a timeout when an element was in fact popped.
+// its timeout has passed. Only a reply from the primary ends the wait. A client therefore never
+// receives a timeout when an element was in fact popped.
 #ifndef BRUSIO_FRONT_RESP_BATCH_H
 #define BRUSIO_FRONT_RESP_BATCH_H
 

@@ -41,7 +41,7 @@ uint64_t store_copy_entries_left(const struct store_copy *copy);
 // Replaces the store's file with the finished copy. Sets `*out` to an open reader of the new file,
 // or to NULL if the file was not replaced. The caller frees the reader and its LMDB environment
 // with store_copy_free_reader. If the function returns both an error and a reader, the replacement
-// may not be durable, and the store must accept no more writes.
+// may not be durable, and the store must reject further writes.
 WARN_UNUSED enum err store_copy_install(struct store_copy *copy, struct store_reader **out);
 
 // Closes and frees a heap-allocated reader and its heap-allocated environment. Accepts NULL.

@@ -46,7 +46,7 @@ void primary_request(struct strong *strong, struct effects *effects, uint64_t si
 WARN_UNUSED enum err primary_end_due(struct strong *strong, struct effects *effects,
                                      uint32_t keyspace, uint16_t slot, struct slice key);
 // Makes this primary responsible for committing an in-flight write. It collects all acknowledgments
-// anew in the current epoch, although some replicas may already have the record.
+// again in the current epoch, although some replicas may already have the record.
 void primary_adopt(struct strong *strong, struct effects *effects, struct flight *flight);
 void primary_on_ack(struct strong *strong, struct effects *effects, node_id from,
                     const struct message_ack *ack);
@@ -85,8 +85,8 @@ void backup_on_val(struct strong *strong, struct effects *effects, node_id from,
                    const struct message_val *val);
 void backup_send_check(struct strong *strong, struct effects *effects, struct flight *flight);
 
-// Drops an in-flight write without knowing whether it commits. Its writers are told that the
-// outcome is unknown, and the requests that wait for it are told to retry.
+// Drops an in-flight write without knowing whether it commits. Its writers receive an
+// "outcome unknown" error, and the requests that wait for it receive an error that allows a retry.
 void abandon_flight(struct strong *strong, struct effects *effects, struct flight *flight);
 void abandon_writers(struct strong *strong, struct effects *effects, struct flight *flight);
 // Called when an in-flight write has become durable on this node. Acknowledges, commits or frees

@@ -24,8 +24,8 @@ struct event_topic {
     const char *name; // the event's type; a string literal
     // The value of the field "channel" in the event's data, or empty.
     char channel[KEYSPACE_NAME_BYTES_MAX + 1];
-    // Who may receive the event; only the application that published it (reporter.h) interprets
-    // these bytes.
+    // Identifies the clients that may receive the event. Only the application that published the
+    // event (reporter.h) interprets these bytes.
     uint8_t audience[EVENT_AUDIENCE_BYTES];
 };
 
