@@ -190,14 +190,28 @@ node_set map_step_restricted(const struct cluster_map *base, const struct cluste
     return restricted & ~restarted(base, next);
 }
 
+// Returns whether the remaining replicas of a slot must confirm the step (rule 36). They need not
+// if a primary has requested the shrink, or if a learner takes the place of a replica that is down.
+static bool needs_confirmation(const struct replica_set *before, const struct replica_set *after,
+                               node_set live, bool merges_sets)
+{
+    node_set dropped = before->in_sync & ~after->in_sync;
+    bool is_smaller = node_set_count(after->in_sync) < node_set_count(before->in_sync);
+    bool is_for_placement = merges_sets || (dropped & ~after->target) != 0;
+    return (dropped & live) != 0 || (is_smaller && is_for_placement);
+}
+
 static node_set staying(const struct map_keyspace *before, const struct map_keyspace *after,
                         node_set live)
 {
+    bool merges_sets = keyspace_has_one_primary(&after->keyspace) && !before->keyspace.together;
     node_set nodes = 0;
     for (unsigned slot = 0; slot < SLOTS; slot++) {
-        node_set listed = map_keyspace_slot(before, (uint16_t)slot)->in_sync;
-        node_set stay = map_keyspace_slot(after, (uint16_t)slot)->in_sync;
-        nodes |= (listed & ~stay & live) != 0 ? listed & stay : 0;
+        const struct replica_set *old_set = map_keyspace_slot(before, (uint16_t)slot);
+        const struct replica_set *new_set = map_keyspace_slot(after, (uint16_t)slot);
+        if (old_set->in_sync != new_set->in_sync &&
+            needs_confirmation(old_set, new_set, live, merges_sets))
+            nodes |= old_set->in_sync & new_set->in_sync;
     }
     return nodes;
 }

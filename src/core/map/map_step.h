@@ -27,7 +27,8 @@ node_set map_step_restricted(const struct cluster_map *base, const struct cluste
 
 // The nodes that the step relies on: where a live in-sync replica is dropped, those that stay.
 // One of them that has just died may lack what it had reported (with durability `interval`), and
-// who is dropped has it. The step also relies on a node that becomes a voter, or the only one.
+// who is dropped has it. The step also relies on the replicas that stay where a change of placement
+// drops a replica that is down, and on a node that becomes a voter, or the only one.
 node_set map_step_relied_on(const struct cluster_map *base, const struct cluster_map *next);
 
 #endif

@@ -428,6 +428,39 @@ TEST_WITH(test_map_step__relies_on_those_that_stay, open_pair, close_pair)
     assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
 }
 
+// Node 1 is down. The step removes it from the in-sync set of SLOT, where only node 2 remains.
+static void drop_down_replica(struct pair *pair, node_set target)
+{
+    struct replica_set set = fixture_settled(node_bit(2));
+    set.target = target;
+    set_slot(pair, set);
+    pair->base.nodes[0].state = pair->next.nodes[0].state = NODE_DOWN;
+}
+
+TEST_WITH(test_map_step__relies_on_those_that_stay_in_a_smaller_target, open_pair, close_pair)
+{
+    struct pair *pair = *state;
+    drop_down_replica(pair, node_bit(2));
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), node_bit(2));
+    // A repair keeps the number of copies: learner 3 takes the place of node 1.
+    set_slot(pair, fixture_settled(node_bit(2) | node_bit(3)));
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
+}
+
+TEST_WITH(test_map_step__relies_on_those_that_stay_when_in_sync_sets_merge, open_pair, close_pair)
+{
+    struct pair *pair = *state;
+    struct keyspace *keyspace = &pair->next.keyspaces[1].keyspace;
+    drop_down_replica(pair, fixture_nodes(4));
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
+    keyspace->strategy = STRATEGY_FULL;
+    keyspace->primaries = PRIMARIES_ONE;
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), node_bit(2));
+    // Once the slots share one set, a shrink is again the primary's own request.
+    pair->base.keyspaces[1].keyspace.together = true;
+    assert_int_equal(map_step_relied_on(&pair->base, &pair->next), 0);
+}
+
 TEST_WITH(test_map_step__relies_on_a_new_voter, open_pair, close_pair)
 {
     struct pair *pair = *state;
