@@ -32,6 +32,12 @@ class GuestTest(cluster.ClusterTest):
         cluster.wait_for("the guest knows that it has lost its access", lambda: "no channel" in guest.log(1))
         people.ask(guest.own(), "POST", "/v1/annotations", {**REFUSED, "channel": channel}, 403)
 
+    def await_denial(self, guest: guests.Guest, port: int) -> None:
+        def is_denied() -> bool:
+            with guests.Connection(port, guest.certificate_file()) as connection:
+                return not connection.channels()
+        cluster.wait_for(f"port {port} grants the guest no channel", is_denied)
+
     def expect_failure(self, guest: guests.Guest, link: str, message: str) -> None:
         ran = guest.command("join", link)
         self.assertNotEqual(ran.status, 0, ran)
@@ -44,8 +50,10 @@ class Story(GuestTest):
         nodes = self.new_cluster(2)
         people.write(nodes.client(1), "films", "welcome")
         people.write(nodes.client(1), "diary", "a private entry")
-        anna = self.new_guest().join(guests.invite(nodes, "films"), "--name", "Anna")
-        ben = self.new_guest().join(guests.invite(nodes, "films", node=2), "--name", "Ben")
+        links = [guests.invite(nodes, "films", node=node) for node in (1, 2)]
+        self.assertNotEqual(*map(guests.port_of, links))
+        anna = self.new_guest().join(links[0], "--name", "Anna")
+        ben = self.new_guest().join(links[1], "--name", "Ben")
         first = people.write(anna.own(), "films", "by Anna")
         for client in (nodes.client(1), nodes.client(2), ben.own()):
             people.await_texts(client, "films", "welcome", "by Anna")
@@ -79,6 +87,9 @@ class Story(GuestTest):
 
         people.ask(nodes.client(1), "DELETE", f"/v1/people/{self.person(nodes, 'Anna')['id']}")
         self.await_read_only(anna, "films")
+        # A node serves a revoked guest until the revocation reaches it, which takes a rumor round or more.
+        for port in (*map(guests.port_of, links), ben.peer_port(1)):
+            self.await_denial(anna, port)
         people.write(nodes.client(1), "films", "after the revocation")
         cluster.wait_for("Ben has the new note", lambda: "after the revocation" in people.notes(ben.own(), "films"))
         self.assertNotIn("after the revocation", people.notes(anna.own(), "films"))
