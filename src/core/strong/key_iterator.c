@@ -4,10 +4,15 @@
 
 #include <stdlib.h>
 
-// Records cannot be read during a scan of the store, so index entries are fetched in chunks. The
-// chunks are small because a listing with a delimiter skips all keys that share a prefix, and thus
-// often uses only the first entry of a chunk.
-enum { CHUNK_ENTRIES = 16, CHUNK_BYTES_MAX = CHUNK_ENTRIES * (KEY_POSITION_BYTES_MAX + 4) };
+// Records cannot be read during a scan of the store, so index entries are fetched in chunks. A
+// listing with a delimiter skips all keys that share a prefix, and thus often uses only the first
+// entry of a chunk. Each chunk therefore has twice as many entries as were used of the previous
+// one.
+enum {
+    CHUNK_ENTRIES_FIRST = 16,
+    CHUNK_ENTRIES_MAX = 128,
+    CHUNK_BYTES_MAX = CHUNK_ENTRIES_MAX * (KEY_POSITION_BYTES_MAX + 4)
+};
 
 static int compare_positions(const void *left, const void *right)
 {
@@ -60,7 +65,7 @@ static bool add_to_chunk(void *context, struct slice key, struct slice value)
     }
     buf_append_counted(&iterator->chunk, entry.position);
     buf_append_u16_be(&iterator->chunk, entry.slot);
-    return ++iterator->chunk_entries < CHUNK_ENTRIES;
+    return --iterator->entries_wanted > 0;
 }
 
 static void fetch_chunk(struct key_iterator *iterator, struct slice from)
@@ -69,13 +74,15 @@ static void fetch_chunk(struct key_iterator *iterator, struct slice from)
     struct index_key first;
     struct index_key end;
     buf_clear(&iterator->chunk);
-    iterator->chunk_entries = 0;
+    unsigned wanted = iterator->entries_used > 0 ? 2 * iterator->entries_used : CHUNK_ENTRIES_FIRST;
+    iterator->entries_wanted = wanted < CHUNK_ENTRIES_MAX ? wanted : CHUNK_ENTRIES_MAX;
+    iterator->entries_used = 0;
     enum err error = store->ops->scan(
         store->self, STORE_KEY_INDEX, index_key_make(&first, iterator->keyspace, from),
         index_key_make(&end, iterator->keyspace, iterator->end), add_to_chunk, iterator);
     if (error != ERR_OK)
         iterator->error = error;
-    iterator->is_last_chunk = iterator->chunk_entries < CHUNK_ENTRIES;
+    iterator->is_last_chunk = iterator->entries_wanted > 0;
     iterator->unread = cursor_of(buf_slice(&iterator->chunk));
 }
 
@@ -84,8 +91,10 @@ static bool seek_in_chunk(struct key_iterator *iterator, struct slice from, stru
     for (struct cursor in = iterator->unread; cursor_left(&in) > 0; iterator->unread = in) {
         out->position = cursor_counted(&in);
         out->slot = cursor_u16_be(&in);
-        if (slice_compare(out->position, from) >= 0)
+        if (slice_compare(out->position, from) >= 0) {
+            iterator->entries_used++;
             return true;
+        }
     }
     return false;
 }

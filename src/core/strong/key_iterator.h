@@ -21,7 +21,8 @@ struct key_iterator {
 
     struct buf chunk; // the index entries that were fetched last
     struct cursor unread;
-    unsigned chunk_entries;
+    unsigned entries_wanted; // how many more entries the scan may add to the chunk
+    unsigned entries_used;   // how many seeks the chunk has answered
     bool is_last_chunk;
 };
 
