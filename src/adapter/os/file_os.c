@@ -116,6 +116,8 @@ static enum err file_reserve(void *self, struct file *file, uint64_t length)
         result = posix_fallocate(file->fd, 0, (off_t)length);
     while (result == EINTR);
     error = result == 0 ? ERR_OK : file_os_error(result);
+    if (((struct file_os *)self)->skips_zeroing)
+        return error;
     for (; error == ERR_OK && end < length; end += FILE_PAGE_BYTES) {
         size_t zeros = length - end < FILE_PAGE_BYTES ? (size_t)(length - end) : FILE_PAGE_BYTES;
         error = file_write(self, file, end, slice_of(NULL, 0), slice_of(NULL, 0), zeros);

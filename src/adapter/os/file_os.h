@@ -11,6 +11,9 @@
 
 struct file_os {
     int directory_fd; // borrowed
+    // Makes `reserve` allocate space without writing zeros to it. That halves the bytes written to
+    // a growing file, but each sync of a newly used block must then update file system metadata.
+    bool skips_zeroing;
 };
 
 // The port; it borrows `directory`, which must stay where it is.

@@ -242,6 +242,8 @@ static enum err open_hot(struct store_logged *store, struct errmsg *detail)
                                       .context = store};
     choose_sizes(&store->config, &config);
     (void)boot_id_read(config.boot); // zeros when it cannot be read
+    // With `interval` durability, no client waits for a sync.
+    store->directory.skips_zeroing = store->config.durability == DURABILITY_INTERVAL;
     store->directory.directory_fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (store->directory.directory_fd < 0)
         return errmsg_set(detail, ERR_IO, "cannot open %s: %s", path, strerror(errno));
