@@ -158,7 +158,8 @@ class OneMember(GuestTest):
         anna = self.new_guest().join(link)
         self.expect_failure(self.new_guest(), link, "used")
         anna.join(link)
-        self.assertEqual(list(people.channels(anna.own())), ["once"])
+        self.assertEqual({name: each["subscribed"] for name, each in people.channels(anna.own()).items()},
+                         {"once": True})
         self.assertIn("this node is a guest", anna.command("subscribe", "annotations/other").errors)
 
     def test_invitations_add_channels_and_devices(self) -> None:

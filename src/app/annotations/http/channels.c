@@ -89,8 +89,8 @@ static void answer(struct exchange *exchange)
     for (size_t i = 0; i < channels->count; i++) {
         struct slice name = slice_of_text(channels->items[i].name);
         json_t *item = annotation_tally_to_json(&listing->tallies[i], name);
-        bool chosen =
-            exchange->access.is_personal || annotation_channels_have(&listing->chosen, name);
+        bool chosen = exchange->access.is_personal || exchange->front->is_guest ||
+                      annotation_channels_have(&listing->chosen, name);
         members_put(item, "subscribed", json_boolean(chosen));
         members_put(item, "role", json_string(channel_role_name(personal_role(exchange, name))));
         members_append(items, item);
