@@ -238,7 +238,9 @@ void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connecti
                                          : identity->role == GUEST_ROLE_GUEST &&
                                                identity->device == target->device;
     if (!is_expected) {
-        give_up(outbound, target, "its certificate is not that of a member");
+        give_up(outbound, target,
+                is_member(target) ? "its certificate is not that of a member"
+                                  : "its certificate is not that of the expected guest");
         return;
     }
     target->is_open = true;

@@ -100,11 +100,14 @@ static bool is_well_formed(struct exchange *exchange, bool is_strong)
         good = is_strong ? entry.type < VALUE_TYPE_COUNT : is_plain(&entry);
     if (good && !in.failed)
         return true;
-    exchange_fail(exchange, 400, "invalid",
-                  "the body is not in the entry format that /v1/snapshots returns, or it has "
-                  "an entry that only a strong keyspace accepts: a collection, an empty key, "
-                  "or a key of more than %d bytes",
-                  KEY_BYTES_MAX);
+    if (good || is_strong)
+        exchange_fail(exchange, 400, "invalid",
+                      "the body is not in the entry format that /v1/snapshots returns");
+    else
+        exchange_fail(exchange, 400, "invalid",
+                      "this keyspace accepts only strings with keys of 1 to %d bytes; write "
+                      "collections and other keys to a strong keyspace",
+                      KEY_BYTES_MAX);
     return false;
 }
 
