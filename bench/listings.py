@@ -8,7 +8,9 @@ import random
 import socket
 import sys
 import tempfile
+import time
 import typing
+import urllib.request
 
 import servers
 
@@ -35,6 +37,14 @@ def cpu_us(group: servers.Servers, count: int, work: typing.Callable[[], None]) 
     return (group.cpu_seconds() - before) * 1e6 / count
 
 
+def backlog_bytes(group: servers.Servers, port: int) -> float:
+    """Returns how many bytes the node has not flushed to LMDB yet."""
+    request = urllib.request.Request(f"http://127.0.0.1:{port}/metrics",
+                                     headers={"Authorization": "Bearer " + group.token})
+    with urllib.request.urlopen(request, timeout=60) as response:
+        return next(float(line.split()[-1]) for line in response if line.startswith(b"brusio_store_backlog_bytes"))
+
+
 def write(group: servers.Servers, numbers: range) -> None:
     with socket.create_connection(("127.0.0.1", group.ports["redis"][0])) as connection:
         replies = connection.makefile("rb")
@@ -46,7 +56,8 @@ def write(group: servers.Servers, numbers: range) -> None:
                                         % (len(key), key, len(VALUE), VALUE) for key in keys))
             received = replies.read(5 * len(keys))
             assert received == b"+OK\r\n" * len(keys), received
-    servers.wait_until("the stores have flushed the writes", group.is_idle)
+    while any(backlog_bytes(group, port) > 0 for port in group.ports["http"]):
+        time.sleep(1)
 
 
 def list_pages(group: servers.Servers, kind: str) -> None:
