@@ -28,6 +28,8 @@ void next_slots_place(const struct cluster_map *map, const struct keyspace *keys
     node_id one = after->primary[0];
     if (node_set_has(after->target[0], before->primary[0]))
         one = before->primary[0];
+    else if (node_set_has(after->target[0], slots[0].primary))
+        one = slots[0].primary; // it took over in a failover, so a second handover gains nothing
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         slots[slot].target = after->target[slot];
         slots[slot].target_primary = whole ? one : after->primary[slot];

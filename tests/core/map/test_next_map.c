@@ -352,6 +352,32 @@ TEST_WITH(test_next_map__one_primary_moves_with_all_slots, map_walk_open, map_wa
     assert_int_equal(only_primary(walk), NODE_NONE);
 }
 
+TEST_WITH(test_next_map__the_primary_stays_when_its_predecessor_is_replaced, map_walk_open,
+          map_walk_close)
+{
+    struct map_walk *walk = *state;
+    map_walk_first(walk, STRATEGY_FULL, 1);
+    map_walk_grow(walk, 5);
+    change(walk, (struct change){.kind = CHANGE_STRATEGY,
+                                 .strategy = STRATEGY_FULL,
+                                 .sets_primaries = true,
+                                 .primaries = PRIMARIES_ONE});
+    map_walk_to_rest(walk);
+    for (unsigned failovers = 0; failovers < 2; failovers++) {
+        node_set predecessor = node_bit(only_primary(walk));
+        wants_clear(&walk->wants);
+        walk->wants.fate.down = predecessor;
+        assert_true(map_walk_step(walk));
+        node_id successor = only_primary(walk);
+        assert_false(node_set_has(predecessor, successor));
+        wants_clear(&walk->wants);
+        walk->wants.fate.repair = predecessor;
+        assert_true(map_walk_step(walk));
+        map_walk_to_rest(walk);
+        assert_int_equal(only_primary(walk), successor);
+    }
+}
+
 TEST_WITH(test_next_map__competing_strategies_wait_until_the_slots_have_parted, map_walk_open,
           map_walk_close)
 {
