@@ -240,7 +240,7 @@ class MigrationTest(test_redis.RedisTest):
     def test_an_import_that_cannot_take_a_collection_changes_nothing(self) -> None:
         rows = b'{"key":"a","value":"1"}\n{"key":"b","type":"set","items":[{"member":"1"}]}'
         self.cluster.succeed("keyspaces", "create", "notes", "--mode", "optimistic")
-        for options, message in ((("--if-absent",), "only strings"), (("--keyspace", "notes"), "only a strong")):
+        for options, message in ((("--if-absent",), "only strings"), (("--keyspace", "notes"), "strong keyspace")):
             ran = self.cluster.command("import", "-", *options, standard_input=rows)
             self.assertEqual((ran.status != 0, message in ran.errors), (True, True), ran)
         self.assertEqual((self.target.dbsize(), self.cluster.succeed("export", "-", "--keyspace", "notes").output),
