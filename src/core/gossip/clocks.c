@@ -164,3 +164,10 @@ bool clocks_ahead_of_own(const struct clocks *clocks, uint64_t now_us, uint64_t 
         }
     return false;
 }
+
+bool clocks_need_reading(const struct clocks *clocks, uint64_t now_us, uint64_t peer)
+{
+    int64_t ahead_ms;
+    return clocks->is_told && !clocks_ahead_of_own(clocks, now_us, peer, &ahead_ms) &&
+           clocks_compare(clocks, now_us).others < CLOCKS_OTHERS_MAX;
+}

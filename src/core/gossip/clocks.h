@@ -81,5 +81,8 @@ struct clocks_view clocks_compare(const struct clocks *clocks, uint64_t now_us);
 // clock is unknown.
 bool clocks_ahead_of_own(const struct clocks *clocks, uint64_t now_us, uint64_t peer,
                          int64_t *ahead_ms);
+// Returns whether the peer's clock is unknown, and a reading would add to the known clocks instead
+// of replacing one.
+bool clocks_need_reading(const struct clocks *clocks, uint64_t now_us, uint64_t peer);
 
 #endif

@@ -145,6 +145,10 @@ void hello_on_message(struct gossip *gossip, struct effects *effects, uint64_t f
         hear_clock(gossip, peer, hello);
     else
         greet(gossip, effects, from, true);
+    // Only the answer to a hello gives a clock reading. The next periodic hello to this peer can be
+    // minutes away, and until then a wrong local clock might not be outvoted.
+    if (was_away && !hello->answer && clocks_need_reading(&gossip->clocks, gossip->now_us, from))
+        greet(gossip, effects, from, false);
     if (peers_hear(hello->peers, on_told, gossip) != ERR_OK)
         return;
     // If the peer is new or is reachable again, start anti-entropy sessions with it immediately.

@@ -77,6 +77,23 @@ TEST(test_hello__greet_whom_they_are_told_of)
     gossip_bench_free(bench);
 }
 
+TEST(test_hello__both_sides_read_the_other_clock_at_first_contact)
+{
+    struct gossip_bench *bench = gossip_bench_new_quiet(2);
+    for (unsigned peer = A; peer <= B; peer++)
+        clocks_tell(&gossip_bench_core(bench, peer)->clocks, bench->now_us, UINT64_C(1) << 40);
+    gossip_bench_meet(bench, A, B);
+    for (uint64_t end_us = bench->now_us + 2 * SECOND; !hears(bench, A, B);) {
+        assert_true(bench->now_us < end_us);
+        gossip_bench_run(bench, SECOND / 100);
+    }
+    gossip_bench_run(bench, SECOND / 100);
+    for (unsigned peer = A; peer <= B; peer++)
+        assert_int_equal(
+            clocks_compare(&gossip_bench_core(bench, peer)->clocks, bench->now_us).others, 1);
+    gossip_bench_free(bench);
+}
+
 TEST(test_hello__exchange_at_once_when_they_meet)
 {
     struct gossip_bench *bench = gossip_bench_new_quiet(2);
