@@ -37,6 +37,20 @@ async function knowsOtherGuest(page) {
     return metrics.includes("\nbrusio_guest_contacts 1\n");
 }
 
+/**
+ * Waits until every member and the guest `page` have received all moderation decisions made so far. Decisions spread by
+ * gossip, oldest first, so this function makes one more that is visible: it hides the first note.
+ */
+async function awaitDecisions(page) {
+    const findFirstNote = async (node) => {
+        const { annotations } = await request(node, "GET", "/v1/annotations?channel=films");
+        return annotations.find((note) => note.text === "Seen it?");
+    };
+    await request(member, "PUT", `/v1/moderation/films/hidden/${(await findFirstNote(member)).id}`);
+    await Promise.all(nodes.map((node) => until(async () => (await findFirstNote(node)) === undefined)));
+    await noteWith(page, "Seen it?").waitFor({ state: "detached" });
+}
+
 async function story(admin, ada, bob) {
     assert.deepEqual(await ada.getByRole("navigation", { name: "Main" }).getByRole("link").allInnerTexts(), ["Links"]);
     await ada.getByRole("banner").getByText("Ada (guest)").waitFor();
@@ -65,6 +79,7 @@ async function story(admin, ada, bob) {
     await admin.getByRole("link", { name: "People" }).click();
     await confirm(admin, "Revoke Bob", "Revoke", /permanently lose access/);
     await admin.getByText("revoked", { exact: true }).waitFor();
+    await awaitDecisions(ada);
     await openThread(admin, LINK);
     await admin.getByLabel("Channel", { exact: true }).fill("films");
     await post(admin, "Bob has left.");
