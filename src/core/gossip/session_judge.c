@@ -27,9 +27,14 @@ static bool is_dead(struct session_judgement *judgement, const struct space_item
 {
     const struct session *session = judgement->session;
     const struct space *space = session->space;
-    if (!RULE(DROP_UNDER_HORIZON) || space->damaged || !knowledge_has(&space->horizon, item->dot) ||
+    if (!RULE(DROP_UNDER_HORIZON) || !knowledge_has(&space->horizon, item->dot) ||
         session_horizon_is_known(session))
         return false;
+    // A damaged replica may have lost the version instead of having collected it.
+    if (space->damaged) {
+        judgement->is_unclear |= space->awaits_current_peer && !judgement->others_horizon_known;
+        return false;
+    }
     judgement->is_unclear |= session_horizon_moved(session, session->told_horizon);
     return !judgement->others_horizon_known;
 }

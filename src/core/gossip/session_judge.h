@@ -22,7 +22,8 @@ struct session_judgement {
     bool others_horizon_known;
     struct buf drop;
     struct buf want;
-    // The garbage collection horizon advanced during the session, so the verdicts are unreliable.
+    // The verdicts are unreliable: the garbage collection horizon advanced during the session, or
+    // this replica is damaged and the other peer is behind that horizon.
     bool is_unclear;
 };
 

@@ -294,6 +294,28 @@ TEST(test_session__of_a_damaged_space_closes_nothing_and_drops_nothing)
     session_bench_free(bench);
 }
 
+// Rule R17: a damaged replica cannot tell a deleted version of an outdated peer from a lost one.
+TEST(test_session__of_a_damaged_space_waits_for_a_current_peer)
+{
+    struct session_bench *bench = bench_with_a_grave();
+    session_bench_exchange(bench, C, A, false);
+    sync_all(bench);
+    session_damage_lose_key(bench, A, "other");
+    session_damage_find(bench, A);
+    session_bench_space(bench, A)->awaits_current_peer = true;
+    session_bench_exchange(bench, A, B, false);
+    session_bench_exchange(bench, B, A, false);
+    assert_string_not_equal(bench_read(bench->spaces, A, "k"), "v");
+    assert_true(session_bench_space(bench, A)->damaged);
+    session_bench_exchange(bench, A, C, false);
+    assert_false(session_bench_space(bench, A)->damaged);
+    assert_string_equal(bench_read(bench->spaces, A, "other"), "v");
+    session_bench_exchange(bench, B, A, false);
+    assert_string_not_equal(bench_read(bench->spaces, B, "k"), "v");
+    assert_true(bench_equal(bench->spaces, A, B));
+    session_bench_free(bench);
+}
+
 TEST(test_session__mends_two_that_are_both_damaged)
 {
     struct session_bench *bench = session_bench_new(2, NULL);
