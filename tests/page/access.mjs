@@ -7,7 +7,7 @@ const [here] = nodes;
 
 async function signInAgain(page, secret) {
     await button(page, "Sign out").click();
-    await page.getByLabel("Token").fill(secret);
+    await page.getByLabel("Token", { exact: true }).fill(secret);
     await button(page, "Sign in").click();
 }
 
@@ -64,7 +64,7 @@ test("the page shows only what a token can use, and stays current", () =>
 
         // A revoked token ends the event stream, and the page must notice without any action by the user.
         await request(here, "DELETE", "/v1/tokens/reader");
-        await page.getByLabel("Token").fill(token);
+        await page.getByLabel("Token", { exact: true }).fill(token);
         await button(page, "Sign in").click();
         await page.getByRole("link", { name: "Cluster" }).click();
         await confirm(page, "Revoke token shop", "Revoke", /will lose access/);

@@ -22,7 +22,7 @@ for (const [name, options] of Object.entries({
         await withPage(
             here,
             async (page) => {
-                await page.getByLabel("Token").waitFor();
+                await page.getByLabel("Token", { exact: true }).waitFor();
                 await expectUsable(page);
             },
             options,
@@ -55,7 +55,7 @@ for (const [name, options] of Object.entries({
 
 test("an annotation can be written with only the keyboard", () =>
     withPage(here, async (page) => {
-        await page.getByLabel("Token").waitFor();
+        await page.getByLabel("Token", { exact: true }).waitFor();
         await page.keyboard.type(token);
         await page.keyboard.press("Enter");
         await page.getByRole("heading", { name: "Newest annotations" }).waitFor();

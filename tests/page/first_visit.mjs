@@ -6,10 +6,10 @@ import { withProxy } from "./proxy.mjs";
 
 test("a first visit needs only the page", () =>
     withPage(nodes[0], async (page) => {
-        await page.getByLabel("Token").fill("wrong");
+        await page.getByLabel("Token", { exact: true }).fill("wrong");
         await button(page, "Sign in").click();
         await page.getByRole("alert").waitFor();
-        await page.getByLabel("Token").fill(token);
+        await page.getByLabel("Token", { exact: true }).fill(token);
         await button(page, "Sign in").click();
 
         await page.getByRole("banner").getByText("Brusio").waitFor();
@@ -50,7 +50,7 @@ test("the token in the URL survives a reload before the node responds", () => {
 
 test("pasting a sign-in URL into the open sign-in page signs in", () =>
     withPage(nodes[0], async (page) => {
-        await page.getByLabel("Token").waitFor();
+        await page.getByLabel("Token", { exact: true }).waitFor();
         await page.goto(`${nodes[0]}/#token=${token}`);
         await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
     }));
@@ -77,7 +77,7 @@ test("the page reports a module that failed to load, and reloads itself", () => 
         withPage(address, async (page) => {
             await page.getByText("Part of this page failed to load.").waitFor();
             loads = true;
-            await page.getByLabel("Token").waitFor();
+            await page.getByLabel("Token", { exact: true }).waitFor();
         }),
     );
 });
