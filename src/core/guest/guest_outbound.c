@@ -238,9 +238,7 @@ void guest_outbound_on_opened(struct guest_outbound *outbound, uint64_t connecti
                                          : identity->role == GUEST_ROLE_GUEST &&
                                                identity->device == target->device;
     if (!is_expected) {
-        give_up(outbound, target,
-                is_member(target) ? "its certificate is not that of a member"
-                                  : "its certificate is not that of the expected guest");
+        give_up(outbound, target, "its certificate is not that of a member");
         return;
     }
     target->is_open = true;
