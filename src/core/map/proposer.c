@@ -31,14 +31,26 @@ static void give_up(struct agreement *agreement, uint64_t now_us)
         now_us + RESEND_US + rng_below(&agreement->rng, (uint64_t)BACKOFF_US << doublings);
 }
 
+// Returns whether the proposal depends on something that a restart of the member may have undone:
+// its vote (rule 33), or its confirmation that it is running (rule 36). Once the voters have been
+// asked to accept a map, that map can no longer be withdrawn.
+static bool is_voided_by(const struct agreement *agreement, node_id member, uint64_t incarnation)
+{
+    bool has_voted = node_set_has(agreement->relied_votes, member);
+    bool must_confirm = node_set_has(agreement->relied_on, member) &&
+                        incarnation > cluster_map_node(&agreement->map, member)->incarnation;
+    return (agreement->phase == PROPOSER_RELEASING && must_confirm) ||
+           (agreement->phase == PROPOSER_PREPARING && (must_confirm || has_voted)) ||
+           (agreement->phase == PROPOSER_ACCEPTING && has_voted);
+}
+
 void agreement_hear(struct agreement *agreement, uint64_t now_us, node_id member,
                     uint64_t incarnation)
 {
     if (incarnation <= agreement->heard[member])
         return;
     agreement->heard[member] = incarnation;
-    if ((agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING) &&
-        node_set_has(agreement->relied_votes, member))
+    if (is_voided_by(agreement, member, incarnation))
         give_up(agreement, now_us);
 }
 

@@ -119,8 +119,8 @@ TEST_WITH(test_proposer__asks_again_for_releases_of_what_it_adopts, lone_voter_o
     assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_RELEASE_WANT), 1);
 }
 
-// A step from a list of 2 and 3 to one of 2 alone, of which this voter has heard nothing for long.
-static void propose_alone(struct lone_voter *voter, node_set unheard)
+// Proposes to shrink an in-sync set from nodes 2 and 3 to node 2.
+static void propose_alone_now(struct lone_voter *voter, node_set unheard)
 {
     struct replica_set set = fixture_settled(node_bit(2) | node_bit(3));
     struct cluster_map next;
@@ -129,10 +129,16 @@ static void propose_alone(struct lone_voter *voter, node_set unheard)
     cluster_map_copy(&next, &voter->agreement.map);
     next.epoch++;
     next.keyspaces[0].sets[0].in_sync = node_bit(2);
-    lone_voter_pass(voter, 2 * SECOND_US);
     agreement_propose(&voter->agreement, effects_at(&voter->effects, voter->now_us), &next, 0,
                       unheard);
     cluster_map_release(&next);
+}
+
+// Proposes the same step after all leases have expired.
+static void propose_alone(struct lone_voter *voter, node_set unheard)
+{
+    lone_voter_pass(voter, 2 * SECOND_US);
+    propose_alone_now(voter, unheard);
 }
 
 // Whoever stays has what those that go have, unless it has just lost it: so it says that it is
@@ -147,6 +153,37 @@ TEST_WITH(test_proposer__waits_for_a_word_of_whom_it_relies_on, lone_voter_open,
     assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_PREPARE), 0);
     lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
     assert_int_equal(lone_voter_sent(voter, 2, MESSAGE_PREPARE), 1);
+}
+
+static void hear(struct lone_voter *voter, node_id member, uint64_t incarnation)
+{
+    agreement_hear(&voter->agreement, voter->now_us, member, incarnation);
+}
+
+// The restarted node may have lost its disk, so its earlier confirmation proves nothing (rule 36).
+TEST_WITH(test_proposer__a_restart_voids_a_confirmation, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    assert_true(lone_voter_grants(voter, 3));
+    propose_alone_now(voter, 0);
+    lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
+    hear(voter, 2, 2);
+    lone_voter_tell(voter, 3, (struct message){.kind = MESSAGE_RELEASE});
+    assert_int_equal(lone_voter_sent(voter, 3, MESSAGE_PREPARE), 0);
+    assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
+}
+
+TEST_WITH(test_proposer__a_restart_voids_a_confirmation_during_prepare, lone_voter_open,
+          lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    propose_alone(voter, 0);
+    lone_voter_tell(voter, 2, (struct message){.kind = MESSAGE_RELEASE});
+    hear(voter, 2, 1); // the process that confirmed
+    hear(voter, 3, 2); // a node that need not confirm
+    assert_int_equal(voter->agreement.phase, PROPOSER_PREPARING);
+    hear(voter, 2, 2);
+    assert_int_equal(voter->agreement.phase, PROPOSER_IDLE);
 }
 
 TEST_WITH(test_proposer__goes_on_without_a_word_of_who_is_not_heard, lone_voter_open,
