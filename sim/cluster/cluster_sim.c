@@ -145,16 +145,14 @@ static void keep_newest(struct cluster_sim *cluster, const struct cluster_map *m
                      cluster->watched_count);
     cluster_map_release(&cluster->newest);
     cluster_map_copy(&cluster->newest, map);
+    cluster->confirmed = 0;
     trace_nodes(cluster, map);
     trace_slots(cluster, map);
 }
 
-void cluster_sim_look(struct sim_node *node)
+static void check_new_map(struct sim_node *node, const struct cluster_map *map)
 {
     struct cluster_sim *cluster = node->cluster;
-    const struct cluster_map *map = host_map(node->host);
-    if (map == NULL || map->epoch == node->epoch_seen)
-        return;
     uint64_t hash = map_hash(map);
     CHECK(map->epoch < CLUSTER_SIM_EPOCHS_MAX);
     if (cluster->map_hashes[map->epoch] != 0 && cluster->map_hashes[map->epoch] != hash)
@@ -169,6 +167,20 @@ void cluster_sim_look(struct sim_node *node)
                       map->epoch, hash);
     if (map->epoch > cluster->newest.epoch)
         keep_newest(cluster, map);
+}
+
+void cluster_sim_look(struct sim_node *node)
+{
+    struct cluster_sim *cluster = node->cluster;
+    const struct cluster_map *map = host_map(node->host);
+    if (map == NULL)
+        return;
+    if (map->epoch != node->epoch_seen)
+        check_new_map(node, map);
+    const struct agreement *agreement = host_agreement(node->host);
+    if (map->epoch == cluster->newest.epoch &&
+        (agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING))
+        cluster->confirmed |= agreement->relied_on;
 }
 
 void cluster_sim_told(struct cluster_sim *cluster, unsigned watched)

@@ -33,6 +33,9 @@ struct cluster_sim {
     bool steady;               // data stores are of durability `interval`
     uint64_t *map_hashes;      // of each epoch; 0: not seen
     struct cluster_map newest; // that any node ever learned
+    // Nodes that have confirmed a proposal for the map after `newest`, which may still be decided
+    // (rule 36).
+    node_set confirmed;
     struct coverage coverage;
     const char *violation; // NULL while all is well
     char violation_text[256];

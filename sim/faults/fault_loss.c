@@ -126,6 +126,8 @@ bool fault_most_vote_without(const struct faults *faults, const struct sim_node 
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct sim_node *other = &cluster->nodes[i];
         const struct map_node *known = cluster_map_node_of_store(map, other->store_id);
+        if (other == node && known != NULL && node_set_has(cluster->confirmed, known->id))
+            return false;
         votes += other != node && fault_runs(other) && !other->disk_fails && known != NULL &&
                  node_set_has(map->voters, known->id);
     }

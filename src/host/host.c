@@ -662,6 +662,11 @@ const struct health *host_health(const struct host *host)
     return node_health(host->node);
 }
 
+const struct agreement *host_agreement(const struct host *host)
+{
+    return node_agreement(host->node);
+}
+
 bool host_is_serving(const struct host *host)
 {
     return host->node != NULL && node_is_serving(host->node);

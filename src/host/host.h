@@ -121,9 +121,10 @@ bool host_release_writes(struct host *host);
 const struct cluster_map *host_map(const struct host *host);
 struct node_status host_status(const struct host *host);
 
-// The members' latest health reports. Call it only if host_map is not NULL. Borrowed until control
-// returns to the event loop.
+// The members' latest health reports, and the state of consensus on the next cluster map. Call
+// these only if host_map is not NULL. Borrowed until control returns to the event loop.
 const struct health *host_health(const struct host *host);
+const struct agreement *host_agreement(const struct host *host);
 
 // As host_status tells, without looking at all slots.
 bool host_is_serving(const struct host *host);

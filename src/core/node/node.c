@@ -709,6 +709,11 @@ const struct health *node_health(const struct node *node)
     return &node->coordinator.health;
 }
 
+const struct agreement *node_agreement(const struct node *node)
+{
+    return &node->agreement;
+}
+
 uint64_t node_pauses(const struct node *node)
 {
     return node->pauses;

@@ -196,6 +196,9 @@ struct node_status node_status(const struct node *node);
 // The members' latest health reports. Borrowed until the next step.
 const struct health *node_health(const struct node *node);
 
+// The state of consensus on the next cluster map. Borrowed until the next step.
+const struct agreement *node_agreement(const struct node *node);
+
 // As node_status tells, without looking at all slots.
 bool node_is_serving(const struct node *node);
 
