@@ -122,7 +122,9 @@ static void note_address(struct guest_server *server, struct guest_local *local,
 static void append_channel(struct buf *out, const struct guest_local *local,
                            const struct guest_channel *channel)
 {
-    buf_append_counted(out, slice_of_text(replica_find(local->gossip, channel->control)->channel));
+    const struct replica *control = replica_find(local->gossip, channel->control);
+    CHECK(control != NULL); // the client's channels were listed in this step
+    buf_append_counted(out, slice_of_text(control->channel));
     buf_append_u64_be(out, channel->control);
     buf_append_varint(out, revision_of(local, channel->control));
     buf_append_u64_be(out, channel->notes);
