@@ -78,7 +78,7 @@ static void begin_identity(const struct store *data, const struct store *voter, 
                                        .seed = 7};
     struct identity identity;
     struct errmsg detail;
-    if (identity_begin(&config, data, voter, effects, &identity, &detail) == ERR_OK)
+    if (identity_begin(&config, data, voter, 0, effects, &identity, &detail) == ERR_OK)
         CHECK(effects->tokens[EFFECT_VOTER] > 0);
     else
         CHECK(effects_empty(effects) && detail.text[0] != '\0');

@@ -367,7 +367,8 @@ enum err host_new(const struct node_config *config, const struct host_ports *por
     host->wake_us = UINT64_MAX;
     effects_init(&host->effects);
     effects_init(&host->carried);
-    enum err error = identity_begin(config, &ports->data, &ports->voter, &host->effects,
+    uint64_t utc_ms = ports->clock.ops->wall_ms(ports->clock.self);
+    enum err error = identity_begin(config, &ports->data, &ports->voter, utc_ms, &host->effects,
                                     &host->identity, detail);
     enum err map_error = error == ERR_OK ? voter_store_map(&ports->voter, &map) : ERR_OK;
     bool is_member = error == ERR_OK && map_error == ERR_OK &&

@@ -62,8 +62,8 @@ static void put_owner(struct effects *effects, uint64_t store_id)
 }
 
 enum err identity_begin(const struct node_config *config, const struct store *data,
-                        const struct store *voter, struct effects *effects, struct identity *out,
-                        struct errmsg *detail)
+                        const struct store *voter, uint64_t utc_ms, struct effects *effects,
+                        struct identity *out, struct errmsg *detail)
 {
     struct identity identity = {0};
     enum err error = voter_store_identity(voter, &identity);
@@ -99,7 +99,8 @@ enum err identity_begin(const struct node_config *config, const struct store *da
     error = check_owner(data, identity.store_id, young, detail);
     if (error != ERR_OK)
         return error;
-    identity.incarnation++;
+    // A counter alone would repeat a value if the directory is restored from a copy (rule 33).
+    identity.incarnation = utc_ms > identity.incarnation ? utc_ms : identity.incarnation + 1;
     voter_store_put_identity(effects, &identity);
     effects_token(effects, EFFECT_VOTER);
     if (young) {

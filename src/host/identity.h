@@ -1,4 +1,4 @@
-// Who the node is, read from its stores at the start and raised by one incarnation.
+// Who the node is, read from its stores at the start and given a new incarnation.
 #ifndef BRUSIO_HOST_IDENTITY_H
 #define BRUSIO_HOST_IDENTITY_H
 
@@ -6,9 +6,11 @@
 #include "core/node/node.h"
 
 // Reads the identity, or makes one from config->seed on empty stores that may be initialised, and
-// writes it raised into both stores (open batches). Errors as host_new.
+// writes it raised into both stores (open batches). The new incarnation is the wall-clock time
+// `utc_ms`, or the previous incarnation plus one if that is higher. Errors as host_new.
 WARN_UNUSED enum err identity_begin(const struct node_config *config, const struct store *data,
-                                    const struct store *voter, struct effects *effects,
-                                    struct identity *out, struct errmsg *detail);
+                                    const struct store *voter, uint64_t utc_ms,
+                                    struct effects *effects, struct identity *out,
+                                    struct errmsg *detail);
 
 #endif

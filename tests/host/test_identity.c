@@ -39,7 +39,8 @@ static struct slice sealed_identity(struct effects *effects)
     return effects_bytes(effects, effects->writes[0].value);
 }
 
-static enum err begin(enum claim claim, bool has_records, struct identity *out, bool *marks_data)
+static enum err begin_at(uint64_t utc_ms, enum claim claim, bool has_records, struct identity *out,
+                         bool *marks_data)
 {
     struct effects given, effects;
     struct errmsg detail;
@@ -50,13 +51,32 @@ static enum err begin(enum claim claim, bool has_records, struct identity *out, 
     const struct store voter_store = {.ops = &ops, .self = &voter};
     const struct store data_store = {.ops = &ops, .self = &data};
     const struct node_config config = {.claim = claim};
-    enum err error = identity_begin(&config, &data_store, &voter_store, &effects, out, &detail);
+    enum err error =
+        identity_begin(&config, &data_store, &voter_store, utc_ms, &effects, out, &detail);
     *marks_data = false;
     for (size_t i = 0; i < effects.write_count; i++)
         *marks_data |= effects.writes[i].store == EFFECT_DATA;
     effects_release(&given);
     effects_release(&effects);
     return error;
+}
+
+static enum err begin(enum claim claim, bool has_records, struct identity *out, bool *marks_data)
+{
+    return begin_at(0, claim, has_records, out, marks_data);
+}
+
+// The stored incarnation is 3.
+TEST(test_identity__the_incarnation_follows_the_clock_and_always_rises)
+{
+    static const uint64_t cases[][2] = {{1700000000000, 1700000000000}, {4, 4}, {3, 4}, {1, 4}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct identity identity;
+        bool marks_data;
+        assert_int_equal(begin_at(cases[i][0], CLAIM_SUSPECT, false, &identity, &marks_data),
+                         ERR_OK);
+        assert_int_equal(identity.incarnation, cases[i][1]);
+    }
 }
 
 // Power went before the data store, of durability `interval`, was ever synced: it has nothing, not

@@ -195,8 +195,8 @@ void next_members_set_state(struct cluster_map *map, const struct change *change
     progress->changed = true;
 }
 
-// Returns the members that have the same incarnation (restart count) and state as in the previous
-// cluster map, `base`.
+// Returns the members that have the same incarnation and state as in the previous cluster map,
+// `base`.
 static node_set unchanged(const struct cluster_map *map, const struct cluster_map *base)
 {
     node_set nodes = 0;

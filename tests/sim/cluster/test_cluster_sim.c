@@ -1,6 +1,7 @@
 // Whole clusters, directed: what random runs found once, each under its name.
 
 #include "sim/cluster/cluster_sim.h"
+#include "sim/ports/held_kinds.h"
 #include "testing.h"
 
 #include <stdio.h>
@@ -299,5 +300,40 @@ TEST(test_cluster__a_repeated_operation_is_done_once)
     assert_int_equal(stamp_compare(reply->stamp, first), 0);
     request.operation.low = 3;
     assert_int_equal(ask(&cluster, 2, &request, &answer)->error, ERR_MISMATCH);
+    end(&cluster);
+}
+
+// The voters accept the admission of a restarted process, but do not decide it yet. The process is
+// then replaced by one that starts from an older copy, and that must not take the admission for its
+// own (rule 33).
+TEST(test_cluster__an_old_copy_does_not_inherit_a_pending_admission)
+{
+    struct cluster_sim cluster;
+    struct held_kinds held = {0};
+    struct pairs data[STORE_TABLE_COUNT], voter[STORE_TABLE_COUNT];
+    form(&cluster, 3, STRATEGY_FULL, 3);
+    struct sim_node *node = &cluster.nodes[2];
+    run_for(&cluster, 3 * SECOND_US);
+    store_sim_copy(node->data, data);
+    store_sim_copy(node->voter, voter);
+    put_keys(&cluster);
+    run_for(&cluster, SECOND_US);
+
+    held_kinds_begin(&held, cluster.net, kind_bit(MESSAGE_ACCEPTED), 0, 4, 1);
+    sim_node_crash(node);
+    assert_true(sim_node_start(node));
+    run_for(&cluster, SECOND_US / 4);
+    sim_node_crash(node);
+    sim_node_put_back(node, data, voter);
+    assert_true(sim_node_start(node));
+    run_for(&cluster, SECOND_US / 4);
+    held_kinds_end(&held, cluster.net);
+
+    run_for(&cluster, 10 * SECOND_US);
+    read_keys(&cluster);
+    for (int table = 0; table < STORE_TABLE_COUNT; table++) {
+        pairs_release(&data[table]);
+        pairs_release(&voter[table]);
+    }
     end(&cluster);
 }
