@@ -32,8 +32,8 @@ bool agreement_is_voter(const struct agreement *agreement)
 {
     const struct map_node *self =
         cluster_map_node_of_store(&agreement->map, agreement->identity.store_id);
-    // A data directory whose incarnation (restart count) is below the one in the cluster map is an
-    // old copy, and may lack Paxos promises that the node has made.
+    // A data directory whose incarnation is below the one in the cluster map is an old copy, and
+    // may lack Paxos promises that the node has made.
     return self != NULL && remembers(agreement) &&
            agreement->identity.incarnation >= self->incarnation &&
            node_set_has(agreement->map.voters, self->id);
@@ -127,6 +127,7 @@ static void store_map(struct agreement *agreement, struct effects *effects)
 void agreement_doubt(struct agreement *agreement)
 {
     agreement->doubts = true;
+    agreement->phase = PROPOSER_IDLE;
 }
 
 void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
@@ -134,7 +135,9 @@ void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
 {
     agreement->doubts = false;
     agreement->forgot_epoch = forgot_epoch;
-    if (remembers(agreement) && agreement->map.epoch > agreement->kept_epoch)
+    if (!remembers(agreement))
+        agreement->phase = PROPOSER_IDLE;
+    else if (agreement->map.epoch > agreement->kept_epoch)
         store_map(agreement, effects);
 }
 

@@ -42,7 +42,8 @@ static node_set awaited(const struct rollback_check *check, const struct agreeme
 // newest cluster map epoch of such a vote, or 0 if no forgotten vote can matter.
 static uint64_t forgot_epoch(const struct rollback_check *check, const struct agreement *agreement)
 {
-    bool all_told = (others_of(agreement, agreement->map.voters) & ~check->told) == 0;
+    bool all_told = (others_of(agreement, agreement->map.voters) & ~check->told) == 0 &&
+                    agreement->map.epoch >= check->epoch;
     if (!check->is_old_copy || all_told || check->trusts || !RULE(KNOWN_VOTES))
         return 0;
     return check->heard_epoch > check->own.epoch ? check->heard_epoch : check->own.epoch;
@@ -71,11 +72,22 @@ static void look_for_end(struct rollback_check *check, struct agreement *agreeme
     agreement_end_doubt(agreement, effects, forgot_epoch(check, agreement));
 }
 
-// Handles a cluster map that lists this node with a higher incarnation (restart count) than this
-// process has. This happens if an earlier process was admitted and killed, and this process started
-// from an older copy of the directory. This process then repeats the rollback check under a still
-// higher incarnation. It does nothing if the map lists another address, because the earlier process
-// may still be running there.
+// Runs the rollback check again, under an incarnation above `taken`.
+static void repeat(struct rollback_check *check, struct agreement *agreement,
+                   struct effects *effects, uint64_t taken)
+{
+    check->asks = true;
+    check->ended = false;
+    check->enough_us = 0;
+    agreement_doubt(agreement);
+    agreement_rename(agreement, effects, taken);
+}
+
+// Handles a cluster map that lists this node with a higher incarnation than this process has. This
+// happens if an earlier process was admitted and killed, and this process started from an older
+// copy of the directory. This process then repeats the rollback check under a still higher
+// incarnation. It does nothing if the map lists another address, because the earlier process may
+// still be running there.
 static void outdo_former(struct rollback_check *check, struct agreement *agreement,
                          struct effects *effects)
 {
@@ -84,11 +96,7 @@ static void outdo_former(struct rollback_check *check, struct agreement *agreeme
     if (check->asks || check->has_moved || self == NULL ||
         self->incarnation <= agreement->identity.incarnation)
         return;
-    check->asks = true;
-    check->ended = false;
-    check->enough_us = 0;
-    agreement_doubt(agreement);
-    agreement_rename(agreement, effects, self->incarnation);
+    repeat(check, agreement, effects, self->incarnation);
 }
 
 void rollback_check_tick(struct rollback_check *check, struct agreement *agreement,
@@ -132,8 +140,16 @@ void rollback_check_on_past(struct rollback_check *check, struct agreement *agre
         return;
     agreement_rename(agreement, effects, past->incarnation);
     check->told |= node_bit(from);
-    judge(check, &(struct watermark){
-                     .incarnation = past->incarnation, .token = past->token, .epoch = past->kept});
+    // A map that this process has not seen yet may have admitted it. The member then reports the
+    // epoch that this process has stored, which says nothing about the directory at startup.
+    bool may_be_admitted = !check->asks && message->epoch > agreement->map.epoch;
+    enum claim claim = check->claim;
+    judge(check, &(struct watermark){.incarnation = past->incarnation,
+                                     .token = past->token,
+                                     .epoch = may_be_admitted ? 0 : past->kept});
+    // A request to be admitted with complete data cannot be withdrawn, except by a new incarnation.
+    if (!check->asks && check->claim != claim)
+        repeat(check, agreement, effects, agreement->identity.incarnation);
     if (message->epoch > check->epoch)
         check->epoch = message->epoch;
     if (check->asks)

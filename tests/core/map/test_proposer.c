@@ -217,6 +217,24 @@ TEST_WITH(test_proposer__gives_way_and_comes_back_higher, lone_voter_open, lone_
     assert_true(voter->last.prepare.counter > 12);
 }
 
+// A late reply to the rollback check can take the vote away from a node that is proposing (rule
+// 33).
+TEST_WITH(test_proposer__stops_when_the_node_must_abstain, lone_voter_open, lone_voter_close)
+{
+    struct lone_voter *voter = *state;
+    struct agreement *agreement = &voter->agreement;
+    lone_voter_propose(voter, 7, NODE_NONE);
+    agreement_end_doubt(agreement, &voter->effects, 0);
+    assert_int_equal(agreement->phase, PROPOSER_PREPARING);
+    agreement_end_doubt(agreement, &voter->effects, agreement->map.epoch);
+    assert_int_equal(agreement->phase, PROPOSER_IDLE);
+
+    agreement_end_doubt(agreement, &voter->effects, 0);
+    lone_voter_propose(voter, 7, NODE_NONE);
+    agreement_doubt(agreement);
+    assert_int_equal(agreement->phase, PROPOSER_IDLE);
+}
+
 TEST_WITH(test_proposer__resends_to_who_is_silent, lone_voter_open, lone_voter_close)
 {
     struct lone_voter *voter = *state;

@@ -219,6 +219,61 @@ TEST_WITH(test_rollback_check__a_former_process_that_is_named_late_is_outdone, N
     node_bench_free(bench);
 }
 
+// Returns a cluster in which node 3 has restarted and finished its rollback check, but cannot be
+// admitted.
+static struct node_bench *await_admission(void)
+{
+    struct node_bench *bench = node_bench_new(3);
+    bench->lost_kind = MESSAGE_PREPARE;
+    node_bench_kill(bench, 3);
+    node_bench_start(bench, 3);
+    node_bench_run(bench, 500 * BENCH_MS);
+    return bench;
+}
+
+// Node 1 replies once more to the rollback check, from a map `ahead` epochs later. It reports that
+// node 3 has stored a later map than the one that node 3 started with.
+static bool a_late_reply_shows_an_old_copy(uint64_t ahead)
+{
+    struct node_bench *bench = await_admission();
+    const struct cluster_map *map = node_map(bench->nodes[3].node);
+    struct message past = {.kind = MESSAGE_PAST,
+                           .epoch = map->epoch + ahead,
+                           .from_incarnation = cluster_map_node(map, 1)->incarnation,
+                           .past = {.kept = map->epoch + 1}};
+    hear(bench, 3, 1, &past);
+    bool is_old_copy = node_bench_status(bench, 3).is_old_copy;
+    node_bench_free(bench);
+    return is_old_copy;
+}
+
+// A member whose map is newer may have admitted this process, and then reports its own progress.
+TEST(test_rollback_check__a_process_does_not_mistake_its_own_progress_for_a_rollback)
+{
+    assert_true(a_late_reply_shows_an_old_copy(0));
+    assert_false(a_late_reply_shows_an_old_copy(2));
+}
+
+// The request to be admitted with complete data may still be granted, so the process must no longer
+// be the one that made it.
+TEST(test_rollback_check__late_proof_of_missing_data_changes_the_incarnation)
+{
+    struct node_bench *bench = await_admission();
+    const struct cluster_map *map = node_map(bench->nodes[3].node);
+    uint64_t before = node_bench_status(bench, 3).incarnation;
+    struct message past = {
+        .kind = MESSAGE_PAST,
+        .epoch = map->epoch,
+        .from_incarnation = cluster_map_node(map, 1)->incarnation,
+        .past = {.incarnation = cluster_map_node(map, 3)->incarnation, .token = 1000000}};
+    hear(bench, 3, 1, &past);
+    assert_true(node_bench_status(bench, 3).incarnation > before);
+    bench->lost_kind = MESSAGE_KIND_COUNT;
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    assert_true(node_bench_status(bench, 3).serving);
+    node_bench_free(bench);
+}
+
 // Node 1 hears from node 3 that it has more than it will have for long: as if that one had been set
 // back since, memory and all.
 TEST_WITH(test_rollback_check__a_process_that_went_back_ends, NULL, release_copies)
