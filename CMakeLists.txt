@@ -56,7 +56,8 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "generate")
   add_link_options(-fprofile-generate)
 elseif(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND BRUSIO_PROFILE STREQUAL "use")
   # A function that was added or changed after the profile was recorded is optimized without it.
-  add_compile_options(-fprofile-use -fprofile-partial-training -Wno-missing-profile -Wno-coverage-mismatch)
+  add_compile_options(-fprofile-use -fprofile-partial-training -fprofile-correction -Wno-missing-profile
+                      -Wno-coverage-mismatch)
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
 endif()
 
