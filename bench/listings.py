@@ -8,7 +8,6 @@ import random
 import socket
 import sys
 import tempfile
-import time
 import typing
 import urllib.request
 
@@ -56,8 +55,7 @@ def write(group: servers.Servers, numbers: range) -> None:
                                         % (len(key), key, len(VALUE), VALUE) for key in keys))
             received = replies.read(5 * len(keys))
             assert received == b"+OK\r\n" * len(keys), received
-    while any(backlog_bytes(group, port) > 0 for port in group.ports["http"]):
-        time.sleep(1)
+    servers.wait_until("the flush to LMDB", lambda: not any(backlog_bytes(group, port) for port in group.ports["http"]))
 
 
 def list_pages(group: servers.Servers, kind: str) -> None:
