@@ -146,6 +146,7 @@ static void keep_newest(struct cluster_sim *cluster, const struct cluster_map *m
     cluster_map_release(&cluster->newest);
     cluster_map_copy(&cluster->newest, map);
     cluster->confirmed = 0;
+    cluster->is_accepting = false;
     trace_nodes(cluster, map);
     trace_slots(cluster, map);
 }
@@ -178,9 +179,11 @@ void cluster_sim_look(struct sim_node *node)
     if (map->epoch != node->epoch_seen)
         check_new_map(node, map);
     const struct agreement *agreement = host_agreement(node->host);
-    if (map->epoch == cluster->newest.epoch &&
-        (agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING))
+    if (map->epoch != cluster->newest.epoch)
+        return;
+    if (agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING)
         cluster->confirmed |= agreement->relied_on;
+    cluster->is_accepting |= agreement->phase == PROPOSER_ACCEPTING;
 }
 
 void cluster_sim_told(struct cluster_sim *cluster, unsigned watched)

@@ -36,6 +36,7 @@ struct cluster_sim {
     // Nodes that have confirmed a proposal for the map after `newest`, which may still be decided
     // (rule 36).
     node_set confirmed;
+    bool is_accepting; // voters were asked to accept such a proposal
     struct coverage coverage;
     const char *violation; // NULL while all is well
     char violation_text[256];

@@ -31,7 +31,8 @@ static void mix_order(struct stop_all *stop)
 // Returns whether the cluster can serve without the nodes in `away`. The remaining nodes must
 // include a quorum of voters. Each key also needs an in-sync replica, and a node that holds the
 // data that clients have seen. These can be different nodes, because an unacknowledged write can
-// remove a node from the in-sync set.
+// remove a node from the in-sync set. No node may stay away while a map is partly accepted, because
+// that map is decided after the restart and may depend on any node.
 static bool may_stay_away(const struct faults *faults, uint32_t away)
 {
     const struct cluster_sim *cluster = faults->cluster;
@@ -39,6 +40,8 @@ static bool may_stay_away(const struct faults *faults, uint32_t away)
     unsigned votes = 0;
     uint32_t able = 0;
     node_set able_ids = 0;
+    if (cluster->is_accepting)
+        return false;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct map_node *known = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
         if ((away >> i & 1) != 0 || known == NULL || store_sim_is_suspect(cluster->nodes[i].data))
