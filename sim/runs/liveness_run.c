@@ -115,14 +115,16 @@ static void break_link(struct run *run, unsigned from, unsigned to)
                       true);
 }
 
-// Breaks random links, except those between the node `hub` and a quorum of voters, so that one node
-// can always reach a quorum.
+// Breaks random links, except those between one voter and a quorum of voters. Only a voter can
+// propose a cluster map. That voter is the first one at or after the node index `hub`.
 static void break_several_links(struct run *run, unsigned hub)
 {
     struct cluster_sim *cluster = &run->cluster;
     node_set voters = cluster_sim_map(cluster)->voters;
     uint32_t quorum = 0; // one bit for each node index
     unsigned votes = 0;
+    while (!node_set_has(voters, sim_node_status(&cluster->nodes[hub]).self))
+        hub = (hub + 1) % cluster->node_count;
     for (unsigned i = hub; 2 * votes <= node_set_count(voters); i = (i + 1) % cluster->node_count) {
         quorum |= UINT32_C(1) << i;
         votes += node_set_has(voters, sim_node_status(&cluster->nodes[i]).self);
