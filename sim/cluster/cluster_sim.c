@@ -181,8 +181,8 @@ void cluster_sim_look(struct sim_node *node)
     const struct agreement *agreement = host_agreement(node->host);
     if (map->epoch != cluster->newest.epoch)
         return;
-    if (agreement->phase == PROPOSER_PREPARING || agreement->phase == PROPOSER_ACCEPTING)
-        cluster->confirmed |= agreement->relied_on;
+    if (agreement->phase != PROPOSER_IDLE)
+        cluster->confirmed |= agreement->relied_on & agreement->confirmed;
     cluster->is_accepting |= agreement->phase == PROPOSER_ACCEPTING;
 }
 
