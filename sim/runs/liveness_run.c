@@ -115,8 +115,8 @@ static void break_link(struct run *run, unsigned from, unsigned to)
                       true);
 }
 
-// Breaks random links, except those between one voter and a quorum of voters. Only a voter can
-// propose a cluster map. That voter is the first one at or after the node index `hub`.
+// Breaks random links, but keeps the first voter at or after the node index `hub` connected to a
+// quorum, because only a voter can propose a cluster map.
 static void break_several_links(struct run *run, unsigned hub)
 {
     struct cluster_sim *cluster = &run->cluster;

@@ -1,4 +1,4 @@
-// Who the node is, read from its stores at the start and given a new incarnation.
+// Loads the node's identity from its stores at startup, and assigns a new incarnation.
 #ifndef BRUSIO_HOST_IDENTITY_H
 #define BRUSIO_HOST_IDENTITY_H
 

@@ -110,9 +110,9 @@ void agreement_end_doubt(struct agreement *agreement, struct effects *effects,
 // Some other process has had this incarnation: while the doubt lasts this one takes a higher one.
 void agreement_rename(struct agreement *agreement, struct effects *effects, uint64_t taken);
 
-// A message of this process of a member came. One that was started again may have forgotten what
-// the former one promised: a proposal that rests on that begins anew, and late votes count for
-// nothing.
+// Records a message from this incarnation of a member. If the member has restarted, a proposal that
+// depends on its earlier vote or confirmation is abandoned, and late votes of the old process are
+// ignored.
 void agreement_hear(struct agreement *agreement, uint64_t now_us, node_id member,
                     uint64_t incarnation);
 
