@@ -233,15 +233,20 @@ static struct node_bench *await_admission(void)
 
 // Node 1 replies once more to the rollback check, from a map `ahead` epochs later. It reports that
 // node 3 has stored a later map than the one that node 3 started with.
-static bool a_late_reply_shows_an_old_copy(uint64_t ahead)
+static void hear_late_reply(struct node_bench *bench, uint64_t ahead)
 {
-    struct node_bench *bench = await_admission();
     const struct cluster_map *map = node_map(bench->nodes[3].node);
     struct message past = {.kind = MESSAGE_PAST,
                            .epoch = map->epoch + ahead,
                            .from_incarnation = cluster_map_node(map, 1)->incarnation,
                            .past = {.kept = map->epoch + 1}};
     hear(bench, 3, 1, &past);
+}
+
+static bool a_late_reply_shows_an_old_copy(uint64_t ahead)
+{
+    struct node_bench *bench = await_admission();
+    hear_late_reply(bench, ahead);
     bool is_old_copy = node_bench_status(bench, 3).is_old_copy;
     node_bench_free(bench);
     return is_old_copy;
@@ -252,6 +257,28 @@ TEST(test_rollback_check__a_process_does_not_mistake_its_own_progress_for_a_roll
 {
     assert_true(a_late_reply_shows_an_old_copy(0));
     assert_false(a_late_reply_shows_an_old_copy(2));
+}
+
+// Node 3 is an old copy, all voters have replied to it, and no map can be decided without its vote.
+static bool an_old_copy_votes_after_a_reply(uint64_t ahead)
+{
+    struct node_bench *bench = await_admission();
+    uint64_t epoch = node_map(bench->nodes[1].node)->epoch;
+    hear_late_reply(bench, 0);
+    hear_late_reply(bench, ahead);
+    node_bench_kill(bench, 2);
+    bench->lost_kind = MESSAGE_KIND_COUNT;
+    node_bench_run(bench, 5 * BENCH_SECOND);
+    bool has_voted = node_map(bench->nodes[1].node)->epoch > epoch;
+    node_bench_free(bench);
+    return has_voted;
+}
+
+// A forgotten vote may have decided the newer map.
+TEST(test_rollback_check__an_old_copy_abstains_while_a_member_has_a_newer_map)
+{
+    assert_true(an_old_copy_votes_after_a_reply(0));
+    assert_false(an_old_copy_votes_after_a_reply(1));
 }
 
 // The request to be admitted with complete data may still be granted, so the process must no longer
