@@ -15,6 +15,8 @@ SCRIPTS = {"ioredis": "ioredis-cluster.mjs", "node-redis": "node-redis-cluster.m
 
 
 class Failover(RedisClusterCase):
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
+
     def run_writer(self, name: str) -> "subprocess.Popen[str]":
         return test_redis_clients.begin_writer(self, "node", os.path.join(test_redis_clients.SCRIPTS, SCRIPTS[name]),
                                                listening=self.entrances, token=self.cluster.token)

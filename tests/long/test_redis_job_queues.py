@@ -23,8 +23,6 @@ class JobQueues(cluster.ClusterTest):
     def start_nodes(self) -> list[str]:
         """Starts a cluster, and returns the Redis URLs of its nodes."""
         nodes = self.new_cluster(3, *self.ARGUMENTS, "--redis-port", ports.redis_block())
-        # The lease bounds the running time of scripts, and sanitizers on a busy machine make scripts slow.
-        nodes.succeed("lease", "10s")
         return [f"redis://:{nodes.token}@127.0.0.1:{node['redis_port']}/0" for node in nodes.described]
 
     def run_application(self, *command: str) -> str:

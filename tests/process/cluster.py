@@ -31,6 +31,10 @@ COMMAND_SECONDS = 120
 POLL_SECONDS = 0.01  # at first; what takes longer is asked for less often
 POLL_SECONDS_MAX = 0.1
 LOG_LINES_PRINTED = 60
+DEFAULT_LEASE_MS = 1000
+# A busy machine can stall a node for longer than the default lease. The node then fails its pending requests, as it
+# must after a pause. Tests that do not depend on failure detection avoid that with a longer lease.
+LONG_LEASE_MS = 10000
 
 
 def wait_for(what, condition, seconds=DEADLINE_SECONDS):
@@ -381,6 +385,19 @@ class Cluster:
             return True
         wait_for("every node up and in sync", settled)
 
+    def set_lease(self, lease_ms):
+        """Sets the lease length, and waits until every node serves with it. All nodes must be running."""
+        def is_set():
+            return all(client.ask("GET", "/v1/lease").json()["lease_ms"] == lease_ms for client in self.all_clients())
+
+        def try_to_set():
+            self.all_clients()[0].ask("PUT", "/v1/lease", json.dumps({"lease_ms": lease_ms}))
+            return is_set()
+
+        if not is_set():
+            wait_for(f"a lease of {lease_ms} ms on every node", try_to_set)
+            self.settle()
+
 
 class Threads:
     """Runs functions at once; what one of them raises is raised again by `join`."""
@@ -433,6 +450,7 @@ class ClusterTest(unittest.TestCase):
 
     NODES = 0
     ARGUMENTS: tuple[str, ...] = ("--durability", "interval")
+    LEASE_MS = LONG_LEASE_MS
     cluster = None
 
     def __init_subclass__(cls, **options):
@@ -446,14 +464,20 @@ class ClusterTest(unittest.TestCase):
         if cls.NODES > 0:
             cls.cluster = Cluster(cls.NODES, *cls.ARGUMENTS)
             cls.addClassCleanup(cls.cluster.end)
-            cls.cluster.start()
+            cls.cluster.start().set_lease(cls.LEASE_MS)
 
     def new_cluster(self, nodes, *arguments):
         """A cluster for this test alone."""
         cluster = Cluster(nodes, *(arguments or self.ARGUMENTS))
         self.own_clusters = [*getattr(self, "own_clusters", []), cluster]
         self.addCleanup(cluster.end)
-        return cluster.start()
+        cluster.start().set_lease(self.LEASE_MS)
+        return cluster
+
+    def use_default_lease(self):
+        """Gives the shared cluster the default lease for the rest of this test, which must leave every node running."""
+        self.cluster.set_lease(DEFAULT_LEASE_MS)
+        self.addCleanup(self.cluster.set_lease, self.LEASE_MS)
 
     def clusters(self):
         shared = [self.cluster] if self.cluster is not None else []

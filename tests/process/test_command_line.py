@@ -150,6 +150,7 @@ class CommandLine(cluster.ClusterTest):
         self.assertEqual(self.run_command(OK, "get", "awaiting").output, "value")
 
     def test_lease(self):
+        self.use_default_lease()
         self.assertEqual(self.run_json("lease")["lease_ms"], 1000)
         self.assertIn("3000 ms", self.run_command(OK, "lease", "3000").output)
         self.assertEqual(self.run_json("lease")["lease_ms"], 3000)

@@ -11,6 +11,7 @@ VALUES = 24
 
 class CompactionTest(cluster.ClusterTest):
     NODES = 3
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
 
     def test_space_comes_back_and_nothing_is_lost(self) -> None:
         client = self.cluster.client(1)

@@ -16,6 +16,8 @@ END = "--- end of command"
 
 
 class Examples(cluster.ClusterTest):
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
+
     def check(self, examples: list[tuple[str, str]], directory: str) -> None:
         """Runs all commands in one shell, in a directory that has the programs in `build`."""
         os.symlink(cluster.BUILD, os.path.join(directory, "build"))

@@ -12,6 +12,7 @@ from test_typed_text import BARE, Terminal
 
 class DrillTest(cluster.ClusterTest):
     NODES = 3
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
     cluster: Any
 
     def setUp(self) -> None:

@@ -105,6 +105,7 @@ class Dump(cluster.ClusterTest):
         self.assertEqual(self.exported(), before)
 
     def test_a_keyspace_goes_also_where_a_node_was_away(self) -> None:
+        self.use_default_lease()
         for words in (["passing"], ["loose", "--mode", "optimistic"]):
             self.cluster.succeed("keyspaces", "create", *words)
             self.cluster.succeed("put", "a", "1", "--keyspace", words[0])

@@ -169,6 +169,7 @@ class Stands(unittest.TestCase):
 
 class FrozenNode(cluster.ClusterTest):
     NODES = 3
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
     cluster: Any  # begun before the first test
 
     def setUp(self) -> None:

@@ -114,6 +114,7 @@ class WatchTest(cluster.ClusterTest):
                          "^expired seen/short [0-9a-f]+-[0-9]+\n$")
 
     def test_who_comes_back_after_a_restart_is_told_all(self) -> None:
+        self.use_default_lease()
         client = self.cluster.client(1)
         for number in range(5):
             client.put(f"all/{number}", b"")

@@ -3,7 +3,6 @@ while small writes go on beside it and nobody is taken for dead. Leases are long
 machine too; how long things take, tests/sim/cluster/test_slow_links.c says, which has a clock of its own.
 """
 
-import json
 import os
 import threading
 import typing
@@ -18,7 +17,6 @@ LARGE_BYTES = 8 << 20
 WRITERS = 4
 # From the gateway to the primary, from there to two replicas; and what belongs to packets, leases and small writes.
 CROSSINGS_MAX = 4.0
-LEASE_MS = 10000
 
 
 class LargeValues(cluster.ClusterTest):
@@ -35,7 +33,7 @@ class LargeValues(cluster.ClusterTest):
         self.nodes.start()
         # The last map for now, but for that of the leases' length.
         cluster.wait_for("all to vote", lambda: all(node["voter"] for node in self.describe()["nodes"]))
-        self.expect(self.nodes.client(1).ask("PUT", "/v1/lease", json.dumps({"lease_ms": LEASE_MS})), 200)
+        self.nodes.set_lease(cluster.LONG_LEASE_MS)
 
     def describe(self) -> dict[str, typing.Any]:
         return self.expect(self.nodes.client(1).ask("GET", "/v1/nodes"), 200).json()

@@ -14,6 +14,8 @@ QUICK_SECONDS = 30  # far below the minute that a node is waited for
 
 
 class LocalClusterTest(cluster.ClusterTest):
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
+
     def killed(self) -> cluster.Cluster:
         """A cluster that holds a value, all of whose nodes were killed."""
         made = self.new_cluster(3)

@@ -135,6 +135,7 @@ class LockTest(cluster.ClusterTest):
         self.assertEqual(holder.wait(cluster.COMMAND_SECONDS), 7)
 
     def test_the_lock_survives_a_short_loss_of_quorum(self) -> None:
+        self.use_default_lease()
         self.addCleanup(self.cluster.settle)
         holder = self.begin("outage", "--ttl", "20", "--endpoint", f"127.0.0.1:{self.cluster.http_port(1)}", "--",
                             "sh", "-c", "echo 1 > outage; until [ -e outage-over ]; do sleep 0.2; done")

@@ -159,6 +159,8 @@ class Moves:
 
 
 class MembershipTest(cluster.ClusterTest):
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
+
     def put_all(self, made, count=KEYS):
         values = {f"key-{number}": b"value %d" % number for number in range(count)}
         numbers = list(made.numbers())

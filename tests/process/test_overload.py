@@ -213,8 +213,8 @@ class Overload(cluster.ClusterTest):
 
     def test_slow_readers(self):
         # A slow machine is no reason to take nodes for dead, which leaves the outcome of writes unknown.
-        self.cluster.succeed("lease", "20000")
-        self.addCleanup(self.cluster.succeed, "lease", "1000")
+        self.cluster.set_lease(20000)
+        self.addCleanup(self.cluster.set_lease, self.LEASE_MS)
         client = self.cluster.client(1)
         self.expect(client.put("large", b"v" * LARGE_BYTES), 201)
         slow = self.open_many(self.cluster.http_port(1), SLOW_READERS,

@@ -138,6 +138,7 @@ class People(people.PeopleTest):
 
     def test_people_work_through_a_failover_and_without_a_quorum(self) -> None:
         nodes = self.new_cluster(3)
+        nodes.set_lease(cluster.DEFAULT_LEASE_MS)
         _, ada = self.add_person("Ada", "films", nodes=nodes)
         note = people.write(ada, "films", "before")
         ada = self.at_node(ada, 3, "films", nodes)

@@ -93,6 +93,7 @@ class PubSubTest(cluster.ClusterTest):
         self.assertRaises(redis.exceptions.NoPermissionError, confined.publish, "a", "x")
 
     def test_publish_returns_while_a_member_is_stopped(self) -> None:
+        self.use_default_lease()
         subscriber = self.subscribe(2, "stopped")
         pid = self.cluster.described[2]["pid"]
         os.kill(pid, signal.SIGSTOP)

@@ -8,6 +8,7 @@ import cluster
 class Restarts(cluster.ClusterTest):
     NODES = 3
     ARGUMENTS = ("--durability", "commit")
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
 
     def setUp(self):
         self.set_strategy("full")

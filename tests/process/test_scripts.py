@@ -59,6 +59,7 @@ class ScriptsTest(cluster.ClusterTest):
         self.assertEqual(pipeline.evalsha(digest.upper(), 0).execute()[2:], [digest, b"queued"])
 
     def test_a_loaded_script_runs_exactly_once_per_call_across_a_failover(self) -> None:
+        self.use_default_lease()
         primary = next(node["node_id"] for node in self.state()["nodes"] if node["slots_primary"] > 0)
         digest = self.connect(primary).script_load(INCREMENT)
         survivors = [node for node in self.cluster.numbers() if node != primary]
@@ -78,6 +79,7 @@ class ScriptsTest(cluster.ClusterTest):
         self.assertEqual(sorted(replies), list(range(1, 300 * len(clients) + 2)))
 
     def test_runaway_scripts_have_no_effect_and_change_no_map(self) -> None:
+        self.use_default_lease()
         def run_away(client: redis.Redis, source: str) -> None:
             with self.assertRaisesRegex(redis.ResponseError, "the script was stopped and had no effect"):
                 client.eval(f"redis.call('set', 'runaway', 1) {source}", 0)

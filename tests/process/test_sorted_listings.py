@@ -108,6 +108,7 @@ class SortedListingsTest(test_redis.RedisTest):
 
     def test_a_listing_continues_across_moves_a_failover_and_a_new_node(self) -> None:
         nodes = self.new_cluster(3)
+        nodes.set_lease(cluster.DEFAULT_LEASE_MS)
         keys = [f"key/{number:03}" for number in range(120)]
         self.write_all(dict.fromkeys(keys, "v"), nodes)
         listed: list[str] = []

@@ -11,6 +11,8 @@ NODES = 3
 
 
 class WholeProduct(cluster.ClusterTest):
+    LEASE_MS = cluster.DEFAULT_LEASE_MS
+
     def new_site(self, nodes: int, is_restored: bool = False) -> features.Site:
         redis_port = ports.redis_block()
         return features.Site(self.new_cluster(nodes, *self.ARGUMENTS, "--redis-port", redis_port), is_restored)
