@@ -263,6 +263,22 @@ static bool parts(struct keyspace *keyspace, const struct wants *wants)
     return true;
 }
 
+// Returns whether the keyspace has changed. `needs_placement` recomputes its desired replica sets.
+static bool step_slots(struct slots_step *step, struct map_keyspace *keyspace, bool needs_placement)
+{
+    if (!needs_placement && next_slots_are_stable(step, keyspace))
+        return false;
+    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
+    map_keyspace_expand(keyspace, slots);
+    if (needs_placement)
+        next_slots_place(step->map, &keyspace->keyspace, slots);
+    bool changed = next_slots_compute(step, keyspace->keyspace.id, slots) || needs_placement;
+    if (changed)
+        map_keyspace_intern(keyspace, slots);
+    free(slots);
+    return changed;
+}
+
 bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
                       struct cluster_map *out)
 {
@@ -285,7 +301,6 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
     raise_level(out);
     next_members_choose_voters(out, base, wants, &progress);
     choose_primaries(out, &progress);
-    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
     struct slots_step step = {.map = out,
                               .wants = wants,
                               .was_live = cluster_map_live(base),
@@ -302,19 +317,12 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
             continue;
         }
         progress.placed[i] |= parts(&out->keyspaces[i].keyspace, wants);
-        map_keyspace_expand(&out->keyspaces[i], slots);
-        if (progress.placed[i])
-            next_slots_place(out, &out->keyspaces[i].keyspace, slots);
-        if (next_slots_compute(&step, out->keyspaces[i].keyspace.id, slots) || progress.placed[i]) {
-            map_keyspace_intern(&out->keyspaces[i], slots);
-            progress.changed = true;
-        }
+        progress.changed |= step_slots(&step, &out->keyspaces[i], progress.placed[i]);
         if (!out->keyspaces[i].keyspace.together && may_be_together(out, &out->keyspaces[i])) {
             out->keyspaces[i].keyspace.together = true;
             progress.changed = true;
         }
     }
-    free(slots);
     if (!progress.changed || out->epoch > STAMP_EPOCH_MAX)
         cluster_map_release(out);
     return out->epoch != 0;

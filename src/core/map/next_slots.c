@@ -173,6 +173,32 @@ static bool step_together(struct slots_step *step, uint32_t keyspace, struct rep
     return changed;
 }
 
+// Without learners and suspects, all slots of a replica set take the same step, unless they need a
+// new primary. One slot can therefore show that none of them changes.
+static bool is_stable(struct slots_step step, uint32_t keyspace, node_set live, bool may_shrink,
+                      const struct replica_set *set)
+{
+    if (set->joining != 0 || (set->in_sync & step.suspects) != 0)
+        return false;
+    struct replica_set next = *set;
+    step_slot(&step, keyspace, 0, live, may_shrink, &next);
+    next.primary = choose_primary(&next, live, 0);
+    return replica_set_equal(&next, set);
+}
+
+bool next_slots_are_stable(const struct slots_step *step, const struct map_keyspace *keyspace)
+{
+    const struct keyspace *placed = &keyspace->keyspace;
+    node_set live = cluster_map_live(step->map);
+    bool gathers = !placed->together && keyspace_has_one_primary(placed);
+    bool may_shrink = gathers || shrinks_of(step->wants, placed->id) != NULL;
+    // Replica sets that must agree on one primary depend on each other.
+    bool are_stable = !gathers || keyspace->set_count == 1;
+    for (unsigned i = 0; are_stable && i < keyspace->set_count; i++)
+        are_stable = is_stable(*step, placed->id, live, may_shrink, &keyspace->sets[i]);
+    return are_stable;
+}
+
 bool next_slots_compute(struct slots_step *step, uint32_t keyspace, struct replica_set *slots)
 {
     const struct keyspace *placed = &cluster_map_keyspace(step->map, keyspace)->keyspace;

@@ -24,6 +24,10 @@ struct slots_step {
 // Changes `slots` (SLOTS entries); true when anything changed.
 bool next_slots_compute(struct slots_step *step, uint32_t keyspace, struct replica_set *slots);
 
+// Returns true only if next_slots_compute would change no slot of the keyspace. It examines each
+// distinct replica set once, which is much cheaper than examining every slot.
+bool next_slots_are_stable(const struct slots_step *step, const struct map_keyspace *keyspace);
+
 // Computes the targets of a keyspace anew, for those that may be given slots, from the targets that
 // `slots` (SLOTS entries) has.
 void next_slots_place(const struct cluster_map *map, const struct keyspace *keyspace,

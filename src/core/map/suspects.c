@@ -66,8 +66,12 @@ static bool is_settled(const struct question *question, uint32_t keyspace, unsig
 static node_set kept_out(const struct question *question, const struct map_keyspace *keyspace,
                          node_set group)
 {
+    node_set at_risk = 0;
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if ((keyspace->sets[i].in_sync & question->holders) == 0)
+            at_risk |= keyspace->sets[i].in_sync & group;
     node_set out = 0;
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
+    for (unsigned slot = 0; slot < SLOTS && out != at_risk; slot++) {
         node_set listed = map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync;
         if ((listed & group & ~out) != 0 && (listed & question->holders) == 0 &&
             !is_settled(question, keyspace->keyspace.id, slot, listed, group))
