@@ -352,6 +352,24 @@ TEST_WITH(test_next_map__one_primary_moves_with_all_slots, map_walk_open, map_wa
     assert_int_equal(only_primary(walk), NODE_NONE);
 }
 
+// Each replica set could keep its own primary, because the desired one is down.
+TEST_WITH(test_next_map__slots_agree_on_one_primary_without_the_desired_one, map_walk_open,
+          map_walk_close)
+{
+    struct map_walk *walk = *state;
+    struct replica_set set = {
+        .in_sync = fixture_nodes(2), .target = fixture_nodes(3), .primary = 1, .target_primary = 3};
+    fixture_map(&walk->map, 3, 3);
+    walk->map.nodes[2].state = NODE_DOWN;
+    fixture_add_keyspace(&walk->map, &set);
+    walk->map.keyspaces[0].keyspace.strategy = STRATEGY_FULL;
+    walk->map.keyspaces[0].keyspace.primaries = PRIMARIES_ONE;
+    set.primary = 2;
+    fixture_set_slot(&walk->map, 0, 7, &set);
+    assert_true(map_walk_step(walk));
+    assert_int_equal(only_primary(walk), 1);
+}
+
 TEST_WITH(test_next_map__the_primary_stays_when_its_predecessor_is_replaced, map_walk_open,
           map_walk_close)
 {
