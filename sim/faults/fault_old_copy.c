@@ -1,6 +1,7 @@
 // Restores an old copy of a node's stores, which was made while the node was running or stopped.
 // The node thereby forgets the writes that it acknowledged and the Paxos promises and votes that it
 // made after the copy. No other node is rolled back.
+#include "core/node/watermark.h"
 #include "sim/faults/fault_parts.h"
 
 enum { START_SPREAD_US = 500 * 1000 };
@@ -36,7 +37,44 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
     return true;
 }
 
-// Crashes a random subset of the nodes other than `node`, and schedules their restarts.
+static enum err get_pair(void *pairs, enum store_table table, struct slice key, struct slice *out)
+{
+    const struct pair *pair = pairs_find(pairs, key);
+    (void)table;
+    if (pair == NULL)
+        return ERR_NOT_FOUND;
+    *out = pair->value;
+    return ERR_OK;
+}
+
+// Returns the watermarks that a process would load from this metadata table.
+static struct watermarks saved_watermarks(struct pairs meta)
+{
+    static const struct store_ops ops = {.get = get_pair};
+    struct watermarks watermarks;
+    watermarks_init(&watermarks, &(struct store){.ops = &ops, .self = &meta});
+    return watermarks;
+}
+
+// Returns whether `other` could not report the rollback of `node` after a crash, because it has not
+// yet saved a watermark that the copy lacks.
+static bool would_forget(const struct faults *faults, const struct sim_node *node,
+                         const struct sim_node *other)
+{
+    const struct map_node *member =
+        cluster_map_node_of_store(cluster_sim_map(faults->cluster), node->store_id);
+    if (member == NULL)
+        return false;
+    struct watermark copied = saved_watermarks(faults->copy.data[STORE_META]).own;
+    struct watermark newest = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
+    struct watermarks saved = saved_watermarks(*store_sim_durable(other->data, STORE_META));
+    struct watermark known = watermarks_of(&saved, member);
+    return watermark_lacks_data(&copied, &newest) && !watermark_lacks_data(&copied, &known);
+}
+
+// Crashes a random subset of the nodes other than `node`, and schedules their restarts. A node that
+// would forget the rollback keeps running: without it, the rollback may be indistinguishable from a
+// crash (rule 32).
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
     struct cluster_sim *cluster = faults->cluster;
@@ -45,8 +83,13 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
         struct sim_node *other = &cluster->nodes[i];
         if (other == node || other->state == SIM_NODE_DEAD || rng_below(rng, 3) >= in_three)
             continue;
+        uint64_t down_us = rng_below(rng, START_SPREAD_US);
+        if (would_forget(faults, node, other)) {
+            cluster_sim_trace(cluster, "node %u would forget the rollback", i + 1);
+            continue;
+        }
         sim_node_crash(other);
-        fault_start_later(faults, other, rng_below(rng, START_SPREAD_US));
+        fault_start_later(faults, other, down_us);
     }
 }
 

@@ -464,6 +464,11 @@ void store_sim_copy(const struct store_sim *store, struct pairs out[STORE_TABLE_
     }
 }
 
+const struct pairs *store_sim_durable(const struct store_sim *store, enum store_table table)
+{
+    return &store->durable[table];
+}
+
 void store_sim_put_back(struct store_sim *store, const struct pairs copy[STORE_TABLE_COUNT])
 {
     CHECK(!store->open);

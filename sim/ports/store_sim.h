@@ -78,6 +78,9 @@ void store_sim_trust(struct store_sim *store);
 // by the caller.
 void store_sim_copy(const struct store_sim *store, struct pairs out[STORE_TABLE_COUNT]);
 
+// Returns the contents of a table that survive a crash. The result is valid until the next batch.
+const struct pairs *store_sim_durable(const struct store_sim *store, enum store_table table);
+
 // Puts such a copy in the place of a closed store's files (checked).
 void store_sim_put_back(struct store_sim *store, const struct pairs copy[STORE_TABLE_COUNT]);
 

@@ -14,6 +14,9 @@ class Seeds(Commands):
     def test_many_seeds(self) -> None:
         self.run_all(seeds.FAST, 1, 40)
 
+    def test_a_rollback_is_detected_while_the_only_other_replica_fails(self) -> None:
+        self.run_all(seeds.FAST, 2801768, 2801768)
+
 
 class Repeatability(Commands, seeds.RepeatabilityTest):
     trace_lines_least = 1000
