@@ -80,6 +80,7 @@ class ScriptsTest(cluster.ClusterTest):
 
     def test_runaway_scripts_have_no_effect_and_change_no_map(self) -> None:
         self.use_default_lease()
+
         def run_away(client: redis.Redis, source: str) -> None:
             with self.assertRaisesRegex(redis.ResponseError, "the script was stopped and had no effect"):
                 client.eval(f"redis.call('set', 'runaway', 1) {source}", 0)
