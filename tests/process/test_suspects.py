@@ -44,6 +44,17 @@ class Suspects(unittest.TestCase):
         self.expect_all(2)
         cluster.wait_for("the suspicion ends", lambda: not os.path.exists(self.note(2)))
 
+    def test_one_serves_a_keyspace_that_was_created_while_it_was_down(self):
+        self.begin()
+        self.lose_power(2)
+        client = self.fleet.client(1)
+        created = client.post("/v1/keyspaces", {"name": "single", "strategy": "consistent", "replication_factor": 1})
+        self.assertEqual(created.status, 201, created)
+        self.fleet.start_node(2, "--durability", "interval")
+        self.fleet.settle()
+        for at in range(KEYS):
+            self.assertEqual(self.fleet.client(2).put(f"key-{at}", b"new", keyspace="single").status, 201)
+
     def test_all_come_back_by_themselves_once_all_are_there(self):
         self.begin()
         for node in (1, 2, 3):

@@ -5,6 +5,9 @@
 // more, before anything that another join brings; and a store loses only the end of what was
 // written. So whoever finds a slot marked finds all of it up to some write.
 //
+// A store that was last written before a keyspace was created has no mark for that keyspace. It has
+// no records of it either, so every slot holds the empty prefix.
+//
 // A certificate that goes takes its stamp away; the greatest one stays noted, so that who has
 // swept a delete does not seem to have less than who never heard of it. A joiner is told the note
 // of the primary that it syncs with, and writes it before it reports: by then it has everything
@@ -188,18 +191,22 @@ void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace)
 
 // --- telling
 
-static void read_mark(const struct strong *strong, uint32_t keyspace, struct slot_set *out)
+// Leaves `out` empty after an error.
+static enum err read_mark(const struct strong *strong, uint32_t keyspace, struct slot_set *out)
 {
     struct slice bytes;
     struct name name = mark_name(keyspace);
     slot_set_clear(out);
-    if (strong->data->ops->get(strong->data->self, STORE_META, slice_of_name(&name), &bytes) !=
-        ERR_OK)
-        return;
+    enum err error =
+        strong->data->ops->get(strong->data->self, STORE_META, slice_of_name(&name), &bytes);
+    if (error != ERR_OK)
+        return error;
     struct cursor in = cursor_of(bytes);
     slot_set_decode(&in, out);
-    if (cursor_finish(&in) != ERR_OK)
+    error = cursor_finish(&in);
+    if (error != ERR_OK)
         slot_set_clear(out);
+    return error;
 }
 
 // The scan for one answer, which may take several steps.
@@ -265,7 +272,10 @@ static void send_prefix(const struct strong *strong, struct effects *effects,
 {
     struct slot_set marked;
     struct buf greatest;
-    read_mark(strong, job->keyspace, &marked);
+    // Every store that has served has a mark for the default keyspace, whose id is 0. Without that
+    // mark, the store may have lost everything instead of being older than this keyspace.
+    bool has_served = read_mark(strong, 0, &marked) == ERR_OK;
+    bool is_older = read_mark(strong, job->keyspace, &marked) == ERR_NOT_FOUND && has_served;
     buf_init(&greatest, MESSAGE_RECORDS_BYTES_MAX);
     for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
         uint16_t slot = (uint16_t)(job->first_slot + i);
@@ -273,7 +283,8 @@ static void send_prefix(const struct strong *strong, struct effects *effects,
         if (stamp_compare(job->greatest[i], stamp) > 0)
             stamp = job->greatest[i];
         bool is_intact = !job->is_damaged && !slot_set_has(&job->damaged, slot);
-        prefix_put(&greatest, slot_set_has(&marked, slot) && is_intact ? &stamp : NULL);
+        bool is_prefix = slot_set_has(&marked, slot) || (is_older && stamp_is_zero(stamp));
+        prefix_put(&greatest, is_prefix && is_intact ? &stamp : NULL);
     }
     struct message message = {.kind = MESSAGE_PREFIX,
                               .prefix = {.keyspace = job->keyspace,

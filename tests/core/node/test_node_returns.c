@@ -166,6 +166,26 @@ TEST(test_node_returns__suspects_do_not_keep_the_only_complete_copy_down)
     node_bench_free(bench);
 }
 
+// The node is the only replica of a third of the new keyspace, and has never stored any of it.
+TEST(test_node_returns__a_suspect_serves_a_keyspace_that_was_created_while_it_was_down)
+{
+    struct node_bench *bench = node_bench_new(3);
+    const struct request create = {.kind = REQUEST_CHANGE,
+                                   .change = {.kind = CHANGE_KEYSPACE_CREATE,
+                                              .name = "new",
+                                              .strategy = STRATEGY_CONSISTENT,
+                                              .replication_factor = 1,
+                                              .min_in_sync = 1}};
+    node_bench_kill(bench, 3);
+    node_bench_run(bench, 3 * BENCH_SECOND);
+    assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 1, &create)), ERR_OK);
+    bench->claim = CLAIM_SUSPECT;
+    node_bench_start(bench, 3);
+    node_bench_run(bench, 10 * BENCH_SECOND);
+    assert_true(node_bench_status(bench, 3).serving);
+    node_bench_free(bench);
+}
+
 static void fail_in_turn(struct node_bench *bench)
 {
     for (unsigned number = 1; number <= bench->count; number++) {

@@ -196,6 +196,29 @@ TEST(test_prefix__a_damaged_mark_tells_none)
     bench_free(bench);
 }
 
+// The mark of the default keyspace shows that the store is older than the other keyspace, and not
+// blank. A slot with records but no mark may still have gaps.
+TEST(test_prefix__a_store_that_is_older_than_a_keyspace_has_empty_prefixes)
+{
+    struct strong_bench *bench = loss_bench_new();
+    unsigned other_slot = loss_slot() == 0 ? 1 : loss_slot() - 1;
+    struct slot_set none;
+    struct buf bytes;
+    loss_put(bench, KEY, "value");
+    set_mark(bench, A, NULL, 0);
+    assert_false(loss_told(bench, A, other_slot).is_prefix);
+    slot_set_clear(&none);
+    buf_init(&bytes, 1 << 16);
+    slot_set_encode(&bytes, &none);
+    memory_disk_queue(&bench->nodes[A]->memory, STORE_META, false, slice_of("prefix:\0\0\0\0", 11),
+                      buf_slice(&bytes));
+    memory_disk_apply(&bench->nodes[A]->memory, SIZE_MAX);
+    assert_true(loss_told(bench, A, other_slot).is_prefix);
+    assert_false(loss_told_at_tag(bench, A).is_prefix);
+    buf_release(&bytes);
+    bench_free(bench);
+}
+
 TEST(test_prefix__a_damaged_record_tells_none)
 {
     struct strong_bench *bench = loss_bench_new();
