@@ -286,8 +286,20 @@ static bool has_exact_index(const struct strong *strong)
     return is_exact;
 }
 
-static void check_key_indexes(struct cluster_sim *cluster)
+static bool has_pending_writes(const struct cluster_sim *cluster)
 {
+    for (unsigned i = 0; i < cluster->node_count; i++)
+        if (host_strong(cluster->nodes[i].host)->tail.entries.count > 0)
+            return true;
+    return false;
+}
+
+static void check_key_indexes(struct workload_sim *workload)
+{
+    struct cluster_sim *cluster = workload->cluster;
+    // The counters already reflect a removal that has not reached the store and its index yet.
+    for (unsigned looks = 0; looks < CLEANING_LOOKS && has_pending_writes(cluster); looks++)
+        run_for(workload, LOOK_US);
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct strong *strong = host_strong(cluster->nodes[i].host);
         if (strong->is_sharded && !has_exact_index(strong))
@@ -307,5 +319,5 @@ void end_checks(struct workload_sim *workload)
     if (cluster->violation == NULL)
         check_counters(workload->cluster);
     if (cluster->violation == NULL)
-        check_key_indexes(workload->cluster);
+        check_key_indexes(workload);
 }
