@@ -271,11 +271,12 @@ static void send_prefix(const struct strong *strong, struct effects *effects,
                         const struct prefix_job *job)
 {
     struct slot_set marked;
+    struct slot_set default_marked;
     struct buf greatest;
     // Every store that has served has a mark for the default keyspace, whose id is 0. Without that
     // mark, the store may have lost everything instead of being older than this keyspace.
-    bool has_served = read_mark(strong, 0, &marked) == ERR_OK;
-    bool is_older = read_mark(strong, job->keyspace, &marked) == ERR_NOT_FOUND && has_served;
+    bool is_older = read_mark(strong, job->keyspace, &marked) == ERR_NOT_FOUND &&
+                    read_mark(strong, 0, &default_marked) == ERR_OK;
     buf_init(&greatest, MESSAGE_RECORDS_BYTES_MAX);
     for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
         uint16_t slot = (uint16_t)(job->first_slot + i);
