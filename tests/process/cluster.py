@@ -390,12 +390,12 @@ class Cluster:
         def is_set():
             return all(client.ask("GET", "/v1/lease").json()["lease_ms"] == lease_ms for client in self.all_clients())
 
-        def try_to_set():
-            self.all_clients()[0].ask("PUT", "/v1/lease", json.dumps({"lease_ms": lease_ms}))
-            return is_set()
+        def is_accepted():
+            return self.all_clients()[0].ask("PUT", "/v1/lease", json.dumps({"lease_ms": lease_ms})).status == 200
 
         if not is_set():
-            wait_for(f"a lease of {lease_ms} ms on every node", try_to_set)
+            wait_for("the cluster accepts the lease", is_accepted)
+            wait_for(f"a lease of {lease_ms} ms on every node", is_set)
             self.settle()
 
 

@@ -149,6 +149,11 @@ class CommandLine(cluster.ClusterTest):
         self.run_command(OK, "recover", "--all")
         self.assertEqual(self.run_command(OK, "get", "awaiting").output, "value")
 
+    def test_a_new_cluster_has_a_lease_of_one_second(self):
+        made = cluster.Cluster(1)
+        self.addCleanup(made.end)
+        self.assertEqual(made.start().succeed("--json", "lease").json()["lease_ms"], 1000)
+
     def test_lease(self):
         self.use_default_lease()
         self.assertEqual(self.run_json("lease")["lease_ms"], 1000)
