@@ -35,6 +35,7 @@ enum level {
     // Replication of ordered batches, commands that run on the primary, and keys of up to 64 KiB.
     LEVEL_SHARDS,
     LEVEL_ZONES, // zones and reasons for marking a node as down in the cluster map; health reports
+    LEVEL_0_2,   // everything that release 0.2.0 adds
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
