@@ -106,8 +106,8 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
 
 static enum store_room room(void *self)
 {
-    (void)self;
-    return STORE_ROOM_PLENTY;
+    const struct memory_disk *disk = self;
+    return disk->is_full ? STORE_ROOM_LOW : STORE_ROOM_PLENTY;
 }
 
 struct store memory_disk_reader(struct memory_disk *disk)

@@ -105,6 +105,8 @@ void bench_repeat_durable(struct strong_bench *bench, node_id id)
 void bench_durable(struct strong_bench *bench, node_id id)
 {
     struct bench_node *node = bench->nodes[id];
+    strong_end_store_batch(&node->strong, effects_at(&node->effects, bench->now_us));
+    bench_absorb(bench, id);
     memory_disk_apply(&node->memory, SIZE_MAX);
     node->durable_token = node->effects.tokens[EFFECT_DATA];
     bench_repeat_durable(bench, id);

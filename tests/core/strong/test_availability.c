@@ -1,0 +1,154 @@
+// What a primary does when replicas are too few, stuck or full, and when its own store fails.
+
+#include "scenario.h"
+#include "testing.h"
+
+// The bench's acknowledgments are overdue after two seconds.
+enum { SECOND_US = 1000 * 1000 };
+
+TEST(test_availability__a_write_needs_min_in_sync_replicas_and_a_read_does_not)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)scenario_put(bench, KEY, "1");
+    bench->min_in_sync = 2;
+    group_next_map(bench, node_bit(P), node_bit(P), P);
+    uint64_t put = bench_put(bench, P, KEY, "2");
+    assert_int_equal(bench_error(bench, put), ERR_UNAVAILABLE);
+    assert_int_equal(bench_answer(bench, put)->awaited, WITHOUT(P));
+    assert_true(shard_reads(bench, P, KEY, "1"));
+    bench_free(bench);
+}
+
+// The write is applied, but a success would promise two copies (rule 27).
+TEST(test_availability__a_retry_below_min_in_sync_has_an_unknown_outcome)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop = shard_pop(bench, KEY, 0);
+    (void)scenario_put(bench, KEY, "job");
+    (void)bench_request(bench, P, &pop);
+    bench->min_in_sync = 2;
+    group_next_map(bench, node_bit(P) | node_bit(J), node_bit(P), P);
+    assert_int_equal(scenario_result(bench, bench_request(bench, P, &pop)), ERR_UNKNOWN);
+    assert_true(shard_reads(bench, P, KEY, NULL));
+    bench_free(bench);
+}
+
+TEST(test_availability__only_the_primary_writes_and_only_in_sync_replicas_read)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)scenario_put(bench, KEY, "value");
+    shard_join_map(bench, EVERYONE, ALL, P, bench->map.epoch + 1);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, bench_put(bench, B, KEY, "new")), ERR_RETRY);
+    assert_int_equal(bench_error(bench, bench_read(bench, J, KEY)), ERR_RETRY);
+    assert_int_equal(scenario_read_now(bench, J, KEY, CONSISTENCY_STRONG), ERR_COUNT);
+    assert_true(bench_gave(bench, scenario_read_local(bench, J, KEY), "value"));
+    bench_free(bench);
+}
+
+TEST(test_availability__a_read_is_immediate_unless_its_key_is_uncommitted)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)scenario_put(bench, OTHER, "value");
+    (void)bench_put(bench, P, KEY, "value");
+    assert_int_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_STRONG), ERR_NOT_FOUND);
+    scenario_deliver(bench, P, B, MESSAGE_BATCH);
+    assert_int_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_STRONG), ERR_COUNT);
+    assert_int_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_LOCAL), ERR_OK);
+    assert_int_equal(scenario_read_now(bench, B, OTHER, CONSISTENCY_STRONG), ERR_OK);
+    bench_run(bench);
+    assert_int_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_STRONG), ERR_OK);
+    (void)scenario_result(bench, scenario_flush(bench, P));
+    assert_int_not_equal(scenario_read_now(bench, B, KEY, CONSISTENCY_STRONG), ERR_OK);
+    bench_free(bench);
+}
+
+// --- stuck replicas (rule 12)
+
+TEST(test_availability__a_replica_that_does_not_acknowledge_is_reported_until_it_does)
+{
+    struct strong_bench *bench = shard_bench_new();
+    bench->cut[Q] = node_bit(P);
+    uint64_t put = bench_put(bench, P, KEY, "value");
+    bench_run(bench);
+    bench_live(bench, 1, SECOND_US);
+    assert_int_equal(scenario_stuck(bench, P), 0);
+    bench_live(bench, 1, SECOND_US);
+    assert_int_equal(scenario_stuck(bench, P), node_bit(Q));
+    bench->cut[Q] = 0;
+    bench_live(bench, 2, SECOND_US);
+    assert_int_equal(bench_error(bench, put), ERR_OK);
+    assert_int_equal(scenario_stuck(bench, P), 0);
+    bench_free(bench);
+}
+
+TEST(test_availability__a_primary_reports_itself_when_its_disk_stalls)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)bench_put(bench, P, KEY, "value");
+    for (node_id id = B; id <= (node_id)Q; id++) {
+        scenario_deliver(bench, P, id, MESSAGE_BATCH);
+        shard_acknowledge(bench, id, P);
+    }
+    bench_pass(bench, 2 * SECOND_US);
+    assert_int_equal(scenario_stuck(bench, P), node_bit(P));
+    bench_free(bench);
+}
+
+TEST(test_availability__a_replica_that_does_not_answer_a_takeover_is_asked_again_and_reported)
+{
+    struct strong_bench *bench = shard_bench_new();
+    group_next_map(bench, EVERYONE, ALL, B);
+    uint64_t put = bench_put(bench, B, KEY, "value");
+    scenario_deliver(bench, B, P, MESSAGE_TAIL_WANT);
+    scenario_deliver(bench, P, B, MESSAGE_TAIL);
+    assert_int_equal(bench_lose(bench, B, Q, MESSAGE_TAIL_WANT), 1);
+    bench_pass(bench, 2 * SECOND_US);
+    assert_int_equal(scenario_stuck(bench, B), node_bit(Q));
+    assert_true(scenario_is_silent(bench, B, P));
+    scenario_deliver(bench, B, Q, MESSAGE_TAIL_WANT);
+    scenario_deliver(bench, Q, B, MESSAGE_TAIL);
+    assert_int_equal(scenario_result(bench, put), ERR_OK);
+    bench_free(bench);
+}
+
+// --- disks
+
+TEST(test_availability__a_full_replica_stops_puts_but_not_deletes)
+{
+    for (node_id full = P; full <= (node_id)B; full++) {
+        struct strong_bench *bench = shard_bench_new();
+        (void)scenario_put(bench, KEY, "value");
+        scenario_set_full(bench, full, true);
+        assert_int_equal(bench_error(bench, bench_put(bench, P, OTHER, "value")), ERR_FULL);
+        assert_int_equal(bench_error(bench, group_put_both(bench, "value")), ERR_FULL);
+        assert_true(scenario_is_silent(bench, P, Q));
+        (void)scenario_delete(bench, KEY);
+        scenario_set_full(bench, full, false);
+        (void)scenario_put(bench, OTHER, "value");
+        bench_free(bench);
+    }
+}
+
+TEST(test_availability__a_full_node_does_not_stop_puts_to_slots_that_it_lacks)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    scenario_set_full(bench, B, true);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, ONE, "value")), ERR_OK);
+    assert_int_equal(scenario_result(bench, bench_put(bench, P, KEY, "value")), ERR_FULL);
+    bench_free(bench);
+}
+
+TEST(test_availability__a_node_whose_store_has_failed_serves_nothing)
+{
+    struct strong_bench *bench = shard_bench_new();
+    uint64_t put = bench_put(bench, P, KEY, "value");
+    bench_lose_all(bench);
+    scenario_fail_store(bench, P);
+    assert_int_equal(bench_error(bench, put), ERR_UNDECIDED);
+    assert_int_equal(bench_error(bench, bench_read(bench, P, OTHER)), ERR_RETRY);
+    group_next_map(bench, EVERYONE, ALL, B);
+    scenario_deliver(bench, B, P, MESSAGE_TAIL_WANT);
+    assert_true(scenario_is_silent(bench, P, B));
+    bench_free(bench);
+}

@@ -1,0 +1,228 @@
+// What a store reports of each slot after a power loss: whether it holds a prefix of the slot's
+// writes, and the version at which that prefix ends (rule 28).
+
+#include "broken_rule.h"
+#include "core/map/prefixes.h"
+#include "scenario.h"
+#include "testing.h"
+
+#define NO_PREFIX UINT64_MAX
+#define MARK_OF(last_id_byte) slice_of("prefix:\0\0\0" last_id_byte, 11)
+
+// Returns the version counter at which the node's prefix of the key's slot ends, or NO_PREFIX.
+static uint64_t prefix_end(struct strong_bench *bench, node_id id, const char *key)
+{
+    unsigned slot = slot_of_key(slice_of_text(key));
+    uint64_t end = NO_PREFIX;
+    struct message message;
+    scenario_ask_prefixes(bench, id, BENCH_KEYSPACE, slot - slot % PREFIX_SLOTS);
+    struct bench_message *answer = bench_take(bench, id, J, MESSAGE_PREFIX);
+    assert_int_equal(message_decode(buf_slice(&answer->bytes), &message), ERR_OK);
+    struct cursor in = cursor_of(message.prefix.greatest);
+    for (unsigned i = 0; i <= slot % PREFIX_SLOTS; i++)
+        end = cursor_u8(&in) == 1 ? stamp_decode(&in).counter : NO_PREFIX;
+    assert_false(in.failed);
+    bench_drop(answer);
+    return end;
+}
+
+static void map_slot(struct strong_bench *bench, node_set live, node_set in_sync, node_set joining)
+{
+    struct replica_set set =
+        bench_set(in_sync, joining, joining != 0 ? bench->map.epoch + 1 : 0, P);
+    bench_map(bench, live, &set);
+}
+
+TEST(test_prefix__only_in_sync_slots_have_one)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    assert_int_equal(prefix_end(bench, B, KEY), 0);
+    assert_int_equal(prefix_end(bench, B, ONE), NO_PREFIX);
+    assert_int_equal(prefix_end(bench, P, ONE), 0);
+    assert_int_equal(prefix_end(bench, J, KEY), NO_PREFIX);
+    bench_free(bench);
+}
+
+TEST(test_prefix__ends_with_the_newest_durable_write_and_survives_a_restart)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct stamp first = scenario_put(bench, OTHER, "1");
+    uint64_t second = bench_put(bench, P, KEY, "2");
+    scenario_deliver(bench, P, B, MESSAGE_BATCH);
+    assert_int_equal(prefix_end(bench, B, KEY), first.counter);
+    bench_run(bench);
+    bench_restart(bench, B);
+    assert_int_equal(prefix_end(bench, B, KEY), bench_answer(bench, second)->stamp.counter);
+    bench_free(bench);
+}
+
+// The learner has the newest write, but not the older one.
+static bool learner_claims_a_prefix(void)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, OTHER, "old");
+    map_slot(bench, EVERYONE, ALL, node_bit(J));
+    bench_run_until(bench, P, J, MESSAGE_RANGE_RECORDS);
+    bench_lose(bench, P, J, MESSAGE_RANGE_RECORDS);
+    (void)scenario_put(bench, KEY, "new");
+    assert_true(bench_holds(bench, J, KEY, "new") && !bench_holds(bench, J, OTHER, "old"));
+    bool claims = prefix_end(bench, J, KEY) != NO_PREFIX;
+    bench_free(bench);
+    return claims;
+}
+
+TEST_WITH(test_prefix__a_learner_has_none, NULL, broken_rule_mend)
+{
+    assert_false(learner_claims_a_prefix());
+    broken_rule_goes_wrong(RULE_PREFIX_MARKS, learner_claims_a_prefix);
+}
+
+// The delete has left no record that the learner could fetch.
+TEST(test_prefix__a_promoted_learner_reaches_as_far_as_the_primary)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, KEY, "value");
+    struct stamp deleted = scenario_delete(bench, KEY);
+    map_slot(bench, EVERYONE, ALL, node_bit(J));
+    bench_run(bench);
+    assert_true(bench_wants_promotion(bench, J));
+    map_slot(bench, EVERYONE, EVERYONE, 0);
+    assert_int_equal(prefix_end(bench, J, KEY), NO_PREFIX);
+    bench_durable(bench, J);
+    assert_in_range(prefix_end(bench, J, KEY), deleted.counter, NO_PREFIX - 1);
+    bench_free(bench);
+}
+
+// B misses a write while it is down, and its catch-up then brings a newer write first. A power loss
+// may keep any beginning of B's queued writes.
+TEST(test_prefix__is_withdrawn_before_a_catch_up_writes_anything)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct memory_disk *disk = &bench->nodes[B]->memory;
+    struct stamp old = scenario_put(bench, OTHER, "old");
+    map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
+    (void)scenario_put(bench, OTHER, "missed");
+    map_slot(bench, EVERYONE, WITHOUT(B), node_bit(B));
+    scenario_deliver(bench, P, B, MESSAGE_TAIL_WANT);
+    scenario_deliver(bench, B, P, MESSAGE_TAIL);
+    scenario_deliver(bench, P, Q, MESSAGE_TAIL_WANT);
+    scenario_deliver(bench, Q, P, MESSAGE_TAIL);
+    (void)bench_put(bench, P, KEY, "newest");
+    bench_deliver(bench, P, B);
+    for (; disk->queue_count > 0; memory_disk_apply(disk, 1)) {
+        uint64_t end = prefix_end(bench, B, KEY);
+        assert_true(end == old.counter || end == NO_PREFIX);
+    }
+    assert_true(bench_holds(bench, B, KEY, "newest"));
+    assert_int_equal(prefix_end(bench, B, KEY), NO_PREFIX);
+    bench_free(bench);
+}
+
+TEST(test_prefix__a_down_replica_keeps_it_until_a_map_drops_the_replica)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct stamp last = scenario_put(bench, KEY, "value");
+    map_slot(bench, WITHOUT(B), ALL, 0);
+    bench_tell(bench, B);
+    bench_durable(bench, B);
+    assert_int_equal(prefix_end(bench, B, KEY), last.counter);
+    map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
+    bench_tell(bench, B);
+    bench_durable(bench, B);
+    assert_int_equal(prefix_end(bench, B, KEY), NO_PREFIX);
+    assert_true(bench_holds(bench, B, KEY, "value"));
+    bench_free(bench);
+}
+
+// Otherwise a replica that lost the delete would seem to have more, and the key would return.
+static bool prefix_ends_before_a_delete(void)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    (void)scenario_put(bench, KEY, "value");
+    struct stamp deleted = scenario_delete(bench, KEY);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
+    bench_restart(bench, B);
+    bool ends_before = prefix_end(bench, B, KEY) != deleted.counter;
+    bench_free(bench);
+    return ends_before;
+}
+
+TEST_WITH(test_prefix__includes_a_delete_that_left_no_record, NULL, broken_rule_mend)
+{
+    assert_false(prefix_ends_before_a_delete());
+    broken_rule_goes_wrong(RULE_PREFIX_SWEPT, prefix_ends_before_a_delete);
+}
+
+// The takeover sends Q the two deletes in the order of B's write intents, whatever their versions.
+TEST(test_prefix__a_delete_that_is_sent_again_does_not_shorten_it)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct replica_set set = bench_set(WITHOUT(P), 0, 0, B);
+    (void)scenario_put(bench, KEY, "value");
+    (void)scenario_put(bench, OTHER, "value");
+    (void)bench_delete(bench, P, OTHER);
+    (void)bench_delete(bench, P, KEY);
+    bench_deliver(bench, P, B);
+    bench_durable(bench, B);
+    uint64_t end = prefix_end(bench, B, KEY);
+    bench_lose_all(bench);
+    bench_restart(bench, B);
+    bench_map(bench, WITHOUT(P), &set);
+    bench_run(bench);
+    assert_int_equal(scenario_stored(bench, Q, STORE_RECORDS), 0);
+    assert_int_equal(prefix_end(bench, B, KEY), end);
+    assert_int_equal(prefix_end(bench, Q, KEY), end);
+    bench_free(bench);
+}
+
+TEST(test_prefix__a_damaged_mark_gives_none)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    memory_disk_put(&bench->nodes[P]->memory, STORE_META, MARK_OF("\7"), slice_of_text(""));
+    assert_int_equal(prefix_end(bench, P, KEY), NO_PREFIX);
+    bench_free(bench);
+}
+
+TEST(test_prefix__a_damaged_record_gives_none_for_its_slot)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct store_key name;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(KEY));
+    memory_disk_put(&bench->nodes[P]->memory, STORE_RECORDS, store_key_slice(&name),
+                    slice_of_text("no record"));
+    assert_int_equal(prefix_end(bench, P, KEY), NO_PREFIX);
+    assert_int_equal(prefix_end(bench, P, ONE), 0);
+    bench_free(bench);
+}
+
+// The mark of the default keyspace shows that the store is older than the other keyspace, and not
+// blank. A slot with records but no mark may still have gaps.
+TEST(test_prefix__a_store_that_is_older_than_a_keyspace_has_empty_prefixes)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct memory_disk *disk = &bench->nodes[P]->memory;
+    struct buf mark;
+    (void)scenario_put(bench, KEY, "value");
+    buf_init(&mark, STORE_VALUE_BYTES_MAX);
+    buf_append_slice(&mark, disk_pair_value(memory_disk_find(disk, STORE_META, MARK_OF("\7"))));
+    memory_disk_remove(disk, STORE_META, MARK_OF("\7"));
+    assert_int_equal(prefix_end(bench, P, ONE), NO_PREFIX);
+    memory_disk_put(disk, STORE_META, MARK_OF("\0"), buf_slice(&mark));
+    assert_int_equal(prefix_end(bench, P, ONE), 0);
+    assert_int_equal(prefix_end(bench, P, KEY), NO_PREFIX);
+    buf_release(&mark);
+    bench_free(bench);
+}
+
+TEST(test_prefix__invalid_questions_are_ignored)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    const uint64_t slots[] = {1, PREFIX_SLOTS + 1, SLOTS, UINT64_C(1) << 32, UINT64_MAX};
+    for (size_t i = 0; i < sizeof slots / sizeof slots[0]; i++)
+        scenario_ask_prefixes(bench, P, BENCH_KEYSPACE, slots[i]);
+    scenario_ask_prefixes(bench, P, (UINT64_C(1) << 32) + BENCH_KEYSPACE, 0);
+    assert_true(scenario_is_silent(bench, P, J));
+    scenario_ask_prefixes(bench, P, BENCH_KEYSPACE, SLOTS - PREFIX_SLOTS);
+    assert_int_equal(bench_count(bench, P, J, MESSAGE_PREFIX), 1);
+    bench_free(bench);
+}
