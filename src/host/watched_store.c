@@ -52,6 +52,12 @@ static enum store_room room(void *self)
     return watched->inner.ops->room(watched->inner.self);
 }
 
+static uint64_t headroom(void *self)
+{
+    struct watched_store *watched = self;
+    return store_headroom(&watched->inner);
+}
+
 struct store watched_store_port(struct watched_store *watched)
 {
     static const struct store_ops ops = {.put = put,
@@ -60,6 +66,7 @@ struct store watched_store_port(struct watched_store *watched)
                                          .get = get,
                                          .expect = expect,
                                          .scan = scan,
-                                         .room = room};
+                                         .room = room,
+                                         .headroom = headroom};
     return (struct store){.ops = &ops, .self = watched};
 }

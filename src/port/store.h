@@ -9,8 +9,8 @@
 //  4. After a failed batch nothing more is applied: the store stays failed until it is opened
 //     again.
 //  5. A value is returned as it was put, or as ERR_CORRUPT.
-//  6. While `room` says STORE_ROOM_PLENTY or STORE_ROOM_LOW no batch fails with ERR_FULL, as long
-//     as nobody else fills the file system in a moment and a batch is small beside the store.
+//  6. A batch that adds no more than `headroom` does not fail with ERR_FULL, unless another program
+//     has just filled the file system.
 //
 // All functions are called from one thread, the event loop's. The store never calls back from
 // inside one of these functions; completions are handed to the `store_done` of its maker from that
@@ -51,8 +51,7 @@ enum store_room {
     // Only the reserve is left. Refuse what users add (ERR_FULL); deletes, marks, meta, and writes
     // that were admitted elsewhere go on.
     STORE_ROOM_LOW,
-    // The reserve is nearly gone, so that the next batch may fail, or the store has failed, even if
-    // no batch was there to tell it. Serve no more.
+    // The store has failed, even if no batch was there to report it. Serve no more.
     STORE_ROOM_NONE
 };
 
@@ -100,6 +99,10 @@ struct store_ops {
     // others do to the file system shows within about STORE_ROOM_STALE_MS.
     enum store_room (*room)(void *store);
 
+    // Returns how many bytes of keys and values may still be added, including the use of the
+    // reserve. At 0, the store still has space for deletes. NULL: the store has no such limit.
+    uint64_t (*headroom)(void *store);
+
     // Why `room` says less than plenty, for people. NULL: the store cannot tell.
     struct store_lack (*lack)(void *store);
 };
@@ -108,5 +111,10 @@ struct store {
     const struct store_ops *ops;
     void *self;
 };
+
+static inline uint64_t store_headroom(const struct store *store)
+{
+    return store->ops->headroom != NULL ? store->ops->headroom(store->self) : UINT64_MAX;
+}
 
 #endif

@@ -1,11 +1,10 @@
 """Disks that fail, or that others fill, under real nodes: an orderly end, or a 507, and no wrong answer."""
 
-import errno
 import os
-import subprocess
 import unittest
 
 import cluster
+import small_disks
 from fleet import Fleet
 
 VALUE = b"v" * 50000
@@ -57,33 +56,12 @@ class Disks(unittest.TestCase):
         for key in KEYS:
             self.assertEqual(self.fleet.client(1).get(key).body, VALUE)
 
-    def mount(self, node: int) -> str:
-        """A small disk for the node's directory."""
-        home = self.fleet.home(node)
-        os.makedirs(home, exist_ok=True)
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES}", "none", home], check=False,
-                                 capture_output=True)
-        if mounted.returncode != 0:
-            self.skipTest("mounting needs root")
-        self.addCleanup(lambda: subprocess.run(["umount", "--lazy", home], check=True))
-        return home
-
-    def fill(self, home: str) -> str:
-        """Another program takes all that is left."""
-        path = os.path.join(home, "filler")
-        with open(path, "wb", buffering=0) as stream:
-            try:
-                while True:
-                    stream.write(bytes(1 << 16))
-            except OSError as error:
-                self.assertEqual(error.errno, errno.ENOSPC)
-        return path
-
     def test_a_disk_that_others_fill_refuses_puts_and_takes_deletes(self) -> None:
-        home = self.mount(1)
+        home = self.fleet.home(1)
+        small_disks.mount(self, home, DISK_BYTES)
         self.fleet.begin(1)
         self.put_all()
-        filler = self.fill(home)
+        filler = small_disks.fill(home)
         client = self.fleet.client(1)
         cluster.wait_for("puts are refused", lambda: client.put("more", b"x").status == 507)
         message = client.put("more", b"x").json()["message"]

@@ -115,8 +115,7 @@ TEST_WITH(test_store_failures__lmdb_stays_failed_after_a_failed_sync, make_scrat
     check_failed_lmdb("/dev/null", ERR_IO);
 }
 
-TEST_WITH(test_store_failures__a_log_that_takes_no_write_fails_the_batch, make_scratch,
-          unmount_scratch)
+TEST_WITH(test_store_failures__a_log_without_space_is_bypassed, make_scratch, unmount_scratch)
 {
     open_store(KIND_LOGGED);
     assert_int_equal(write_pair("before", "kept"), ERR_OK);
@@ -125,21 +124,16 @@ TEST_WITH(test_store_failures__a_log_that_takes_no_write_fails_the_batch, make_s
     open_store(KIND_LOGGED);
     assert_int_equal(replace_descriptors(STORE_LOG_FILE_0, "/dev/full"), 1);
     assert_int_equal(replace_descriptors(STORE_LOG_FILE_1, "/dev/full"), 1);
-    assert_int_equal(write_pair("failed", "gone"), ERR_FULL);
+    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "before", "kept")); // now cached
+    assert_int_equal(write_pair("before", "changed"), ERR_OK);
     restore_descriptors();
-    assert_int_equal(write_pair("after", "gone"), ERR_FULL);
-    assert_int_equal(fixture.port.ops->room(fixture.port.self), STORE_ROOM_NONE);
-    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "before", "kept"));
+    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "before", "changed"));
     store_fixture_close(&fixture);
     open_store(KIND_LOGGED);
-    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "before", "kept"));
-    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "failed", NULL));
-    assert_false(store_logged_suspect(fixture.logged));
+    assert_true(store_fixture_holds(&fixture, STORE_RECORDS, "before", "changed"));
     store_fixture_close(&fixture);
 }
 
-// Batches go on being reported until the sync that covers them fails; from then on none is, even
-// when nobody writes.
 TEST_WITH(test_store_failures__a_log_that_cannot_sync_is_suspect, make_scratch, unmount_scratch)
 {
     open_store(KIND_LOGGED);
@@ -467,7 +461,7 @@ TEST_WITH(test_store_failures__rotten_roots_are_refused, make_scratch, unmount_s
 
 TEST_WITH(test_store_failures__a_sum_is_of_its_own_table_and_key, make_scratch, unmount_scratch)
 {
-    uint8_t sealed[4 + STORE_SUM_BYTES];
+    uint8_t sealed[4 + STORE_SUM_BYTES] = {0};
     struct slice found;
     struct slice all = slice_of(sealed, sizeof sealed);
     struct slice key = slice_of_text("key");

@@ -21,18 +21,35 @@ enum err file_note_read(const struct files *files, const char *name, struct buf 
     return error;
 }
 
+static enum err open_draft(const struct files *files, const char *name,
+                           char draft[FILE_NAME_BYTES_MAX], struct file **out)
+{
+    int length = snprintf(draft, FILE_NAME_BYTES_MAX, "%s.new", name);
+    CHECK(length > 0 && length < FILE_NAME_BYTES_MAX);
+    return files->ops->open(files->self, draft, true, out);
+}
+
+void file_note_reserve(const struct files *files, const char *name)
+{
+    char draft[FILE_NAME_BYTES_MAX];
+    struct file *file;
+    if (open_draft(files, name, draft, &file) != ERR_OK)
+        return;
+    (void)!files->ops->reserve(files->self, file, FILE_PAGE_BYTES);
+    files->ops->close(files->self, file);
+}
+
 enum err file_note_replace(const struct files *files, const char *name, struct slice content)
 {
     char draft[FILE_NAME_BYTES_MAX];
     struct file *file;
-    int length = snprintf(draft, sizeof draft, "%s.new", name);
-    CHECK(length > 0 && (size_t)length < sizeof draft);
-    enum err error = files->ops->open(files->self, draft, true, &file);
+    enum err error = open_draft(files, name, draft, &file);
     if (error != ERR_OK)
         return error;
-    error = files->ops->cut(files->self, file, 0);
+    // Cutting first would give up the space that file_note_reserve has allocated.
+    error = files->ops->write(files->self, file, 0, slice_of(NULL, 0), content, 0);
     if (error == ERR_OK)
-        error = files->ops->write(files->self, file, 0, slice_of(NULL, 0), content, 0);
+        error = files->ops->cut(files->self, file, content.length);
     if (error == ERR_OK)
         error = files->ops->sync(files->self, file);
     files->ops->close(files->self, file);

@@ -18,6 +18,10 @@ WARN_UNUSED enum err file_note_read(const struct files *files, const char *name,
 WARN_UNUSED enum err file_note_replace(const struct files *files, const char *name,
                                        struct slice content);
 
+// Allocates disk space, if there is any, so that the next file_note_replace of at most
+// FILE_PAGE_BYTES succeeds on a full disk.
+void file_note_reserve(const struct files *files, const char *name);
+
 // Removes the note, if it is there, and syncs that. ERR_FULL or ERR_IO.
 WARN_UNUSED enum err file_note_remove(const struct files *files, const char *name);
 

@@ -1,11 +1,13 @@
 #include "store/common/store_budget.h"
 
+// The headroom assumes that each byte of keys and values takes this many bytes of pages.
+enum { INFLATION = 5 };
+
 // The free space as measured against one limit: either the store's size limit or the disk's
 // capacity.
 struct margin {
     uint64_t left;
     uint64_t plenty; // if `left` is below this, the store reports STORE_ROOM_LOW
-    bool none;
 };
 
 struct store_budget store_budget_endless(void)
@@ -38,10 +40,15 @@ uint64_t store_budget_file_max(uint64_t size_bytes_max, uint64_t length)
 
 uint64_t store_budget_free(const struct store_budget *budget)
 {
-    return minus(budget->size_bytes_max, budget->used_bytes);
+    return minus(less(budget->size_bytes_max, budget->disk_bytes), budget->used_bytes);
 }
 
-uint64_t store_budget_left(const struct store_budget *budget)
+uint64_t store_budget_disk_left(const struct store_budget *budget)
+{
+    return minus(budget->disk_bytes, budget->used_bytes);
+}
+
+uint64_t store_budget_file_left(const struct store_budget *budget)
 {
     return minus(budget->file_bytes_max - slack_of(budget->size_bytes_max) / 4, budget->used_bytes);
 }
@@ -59,32 +66,27 @@ uint64_t store_budget_need(const struct store_budget *budget, const struct store
 static struct margin limit_margin(const struct store_budget *budget, uint64_t need)
 {
     uint64_t reserve = less(budget->size_bytes_max / STORE_RESERVE_SHARE, STORE_RESERVE_BYTES_MAX);
-    return (struct margin){.left = minus(store_budget_free(budget), need),
-                           .plenty = reserve,
-                           .none = store_budget_left(budget) <= need};
+    return (struct margin){.left = minus(budget->size_bytes_max, budget->used_bytes + need),
+                           .plenty = reserve};
 }
 
 static struct margin disk_margin(const struct store_budget *budget, uint64_t need)
 {
-    uint64_t reserve = budget->disk_reserve_bytes;
-    uint64_t left = minus(minus(budget->disk_bytes, budget->used_bytes), need);
-    return (struct margin){
-        .left = left, .plenty = reserve, .none = left < reserve / STORE_RESERVE_NONE_SHARE};
-}
-
-static enum store_room room_of(struct margin margin)
-{
-    if (margin.none)
-        return STORE_ROOM_NONE;
-    return margin.left < margin.plenty ? STORE_ROOM_LOW : STORE_ROOM_PLENTY;
+    return (struct margin){.left = minus(store_budget_disk_left(budget), need),
+                           .plenty = budget->disk_reserve_bytes};
 }
 
 enum store_room store_budget_room(const struct store_budget *budget, const struct store_load *load)
 {
-    uint64_t need = store_budget_need(budget, load);
-    enum store_room limit = room_of(limit_margin(budget, need));
-    enum store_room disk = room_of(disk_margin(budget, need));
-    return limit > disk ? limit : disk;
+    return store_budget_lack(budget, load).of == STORE_LACK_NOTHING ? STORE_ROOM_PLENTY
+                                                                    : STORE_ROOM_LOW;
+}
+
+uint64_t store_budget_headroom(const struct store_budget *budget, const struct store_load *load)
+{
+    uint64_t left = less(store_budget_file_left(budget), store_budget_disk_left(budget));
+    uint64_t for_deletes = budget->disk_reserve_bytes / STORE_RESERVE_DELETES_SHARE;
+    return minus(left, for_deletes + store_budget_need(budget, load)) / INFLATION;
 }
 
 static uint64_t spare_of(struct margin margin)
@@ -103,10 +105,10 @@ struct store_lack store_budget_lack(const struct store_budget *budget,
     uint64_t need = store_budget_need(budget, load);
     struct margin limit = limit_margin(budget, need);
     struct margin disk = disk_margin(budget, need);
-    bool of_disk = room_of(disk) > room_of(limit);
-    struct margin margin = of_disk ? disk : limit;
-    if (room_of(margin) == STORE_ROOM_PLENTY)
-        return (struct store_lack){.of = STORE_LACK_NOTHING};
-    return (struct store_lack){.of = of_disk ? STORE_LACK_DISK : STORE_LACK_LIMIT,
-                               .bytes = minus(margin.plenty, margin.left)};
+    uint64_t limit_bytes = minus(limit.plenty, limit.left);
+    uint64_t disk_bytes = minus(disk.plenty, disk.left);
+    if (disk_bytes > limit_bytes)
+        return (struct store_lack){.of = STORE_LACK_DISK, .bytes = disk_bytes};
+    return (struct store_lack){.of = limit_bytes > 0 ? STORE_LACK_LIMIT : STORE_LACK_NOTHING,
+                               .bytes = limit_bytes};
 }

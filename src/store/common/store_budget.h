@@ -21,10 +21,10 @@
 #define STORE_RESERVE_BYTES_MAX (UINT64_C(4) << 30)
 
 // Or less than this of the disk: some of the longest values, which may have been admitted when the
-// disk was filled by others. Less than a quarter of it is none.
+// disk was filled by others. One part in STORE_RESERVE_DELETES_SHARE of it is kept for deletes.
 #define STORE_RESERVE_DISK_BYTES (UINT64_C(32) << 20)
 #define STORE_RESERVE_SHORT_BYTES (UINT64_C(4) << 20) // of a store that has no long values
-#define STORE_RESERVE_NONE_SHARE 4u
+#define STORE_RESERVE_DELETES_SHARE 4u
 
 // LMDB's file may be larger than the limit, by so much and one part in this many: for what was
 // admitted beside a small limit, and, a quarter of it, for pages that were replaced and cannot be
@@ -89,15 +89,22 @@ static inline void store_load_part(struct store_load *load, const struct store_l
 // lowered.
 uint64_t store_budget_file_max(uint64_t size_bytes_max, uint64_t length);
 
-// Up to the limit, and up to where the next write may fail.
+// The bytes of pages that can be added before the size limit is reached or the disk is full.
 uint64_t store_budget_free(const struct store_budget *budget);
-uint64_t store_budget_left(const struct store_budget *budget);
+
+// The bytes of pages that can be added before a write may fail because the file has its maximum
+// size, or because the disk is full.
+uint64_t store_budget_file_left(const struct store_budget *budget);
+uint64_t store_budget_disk_left(const struct store_budget *budget);
 
 // The bytes of pages that `load` adds at most.
 uint64_t store_budget_need(const struct store_budget *budget, const struct store_load *load);
 
-// What is left behind `load`.
+// What is left behind `load`: STORE_ROOM_PLENTY or STORE_ROOM_LOW.
 enum store_room store_budget_room(const struct store_budget *budget, const struct store_load *load);
+
+// The port's `headroom` once `load` is written.
+uint64_t store_budget_headroom(const struct store_budget *budget, const struct store_load *load);
 
 // What users may still add before they are refused.
 uint64_t store_budget_spare(const struct store_budget *budget);

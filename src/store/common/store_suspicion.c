@@ -12,10 +12,10 @@ enum err store_suspicion_read(const struct files *files, bool *out)
     return error == ERR_NOT_FOUND ? ERR_OK : error;
 }
 
+// The file is empty, so that it can be created on a full disk.
 enum err store_suspicion_raise(const struct files *files)
 {
-    return file_note_replace(files, STORE_SUSPICION_FILE,
-                             slice_of_text("batches that were reported may be lost\n"));
+    return file_note_replace(files, STORE_SUSPICION_FILE, slice_of(NULL, 0));
 }
 
 enum err store_suspicion_drop(const struct files *files)

@@ -1,5 +1,9 @@
 #include "store/engine/hot_store_parts.h"
 #include "base/check.h"
+#include "base/hash.h"
+
+// A WAL file is meant to take at most one part in this many of the remaining disk space.
+enum { LOG_DISK_SHARE = 8 };
 
 void hot_store_fail(struct hot_store *store, enum err error)
 {
@@ -7,10 +11,16 @@ void hot_store_fail(struct hot_store *store, enum err error)
         store->failed = error;
 }
 
-static struct store_budget budget_of(const struct hot_store *store)
+// A flush moves data from `frozen` to LMDB in many steps. Until the last one, the data counts as
+// part of `frozen` only.
+void hot_store_measure(struct hot_store *store)
 {
-    return store->config.base_budget != NULL ? store->config.base_budget(store->config.context)
-                                             : store_budget_endless();
+    const struct hot_store_config *config = &store->config;
+    uint64_t used_before_flush = store->budget.used_bytes;
+    store->budget =
+        config->base_budget != NULL ? config->base_budget(config->context) : store_budget_endless();
+    if (store->has_frozen)
+        store->budget.used_bytes = used_before_flush;
 }
 
 static size_t shard_bytes(const struct hot_store *store)
@@ -42,7 +52,17 @@ static void begin(struct hot_store *store)
 static uint64_t log_max(const struct hot_store *store)
 {
     const struct hot_store_config *config = &store->config;
-    return config->log_bytes_max / config->table_bytes_max * hot_store_table_max(store);
+    uint64_t usual = config->log_bytes_max / config->table_bytes_max * hot_store_table_max(store);
+    uint64_t affordable = store_budget_disk_left(&store->budget) / LOG_DISK_SHARE;
+    if (affordable < config->log_room_bytes)
+        affordable = config->log_room_bytes;
+    return affordable < usual ? affordable : usual;
+}
+
+void hot_store_shrink_log(struct hot_store *store)
+{
+    if (store->failed == ERR_OK)
+        store_log_shrink(&store->log, store->stored, log_max(store));
 }
 
 void hot_store_pace(struct hot_store *store)
@@ -120,7 +140,6 @@ void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error
     if (store->flush_batch == 0 || (error == ERR_OK && batch < store->flush_batch))
         return;
     store->flush_batch = 0;
-    store->budget = budget_of(store);
     if (error == ERR_OK) {
         hot_table_clear(&store->frozen);
         store->has_frozen = false;
@@ -130,6 +149,7 @@ void hot_store_base_done(struct hot_store *store, uint64_t batch, enum err error
     } else {
         hot_store_fail(store, error);
     }
+    hot_store_measure(store);
 }
 
 bool hot_store_awaits_sync(const struct hot_store *store)
@@ -148,7 +168,11 @@ bool hot_store_overflows(const struct hot_store *store, const struct store_batch
 {
     struct store_load load = hot_store_load(store);
     store_load_join(&load, &batch->load);
-    return store_budget_need(&store->budget, &load) > store_budget_left(&store->budget);
+    uint64_t need = store_budget_need(&store->budget, &load);
+    // Once a flush has failed, there is no disk space left to protect, and the WAL takes what fits.
+    return need > store_budget_file_left(&store->budget) ||
+           (!store->lacks_room && !store->replaying &&
+            need + store->floor_bytes > store_budget_disk_left(&store->budget));
 }
 
 size_t hot_store_table_max(const struct hot_store *store)
@@ -205,17 +229,55 @@ enum err hot_store_flush_all(struct hot_store *store)
     return store->failed == ERR_OK && store->lacks_room ? ERR_FULL : store->failed;
 }
 
-enum err hot_store_note_log(struct hot_store *store, bool has_log)
+// Commits the open batch of LMDB with `checkpoint`, and waits for the result.
+static enum err commit_base(struct hot_store *store, struct log_checkpoint checkpoint)
 {
-    if (store->failed != ERR_OK || store->has_log == has_log)
-        return store->failed;
-    CHECK(!store->has_frozen && !hot_store_is_behind(store));
     const struct store *base = &store->config.base;
-    store->has_log = has_log;
-    log_checkpoint_put(base,
-                       (struct log_checkpoint){.sequence = store->sequence, .has_log = has_log});
+    CHECK(!store->has_frozen && !hot_store_is_behind(store));
+    log_checkpoint_put(base, checkpoint);
     store->flush_batch = base->ops->commit(base->self);
     while (store->flush_batch > 0)
         store->config.wait(store->config.context);
     return store->failed;
+}
+
+static void pass_to_base(struct hot_store *store, const struct store_op *op)
+{
+    const struct store *base = &store->config.base;
+    if (op->removes)
+        base->ops->remove(base->self, op->table, op->key);
+    else
+        base->ops->put(base->self, op->table, op->key, op->value);
+    read_cache_forget(&store->cache, hash64(op->key, store->config.seed));
+}
+
+enum err hot_store_write_through(struct hot_store *store)
+{
+    while (store->failed == ERR_OK && !store->lacks_room && hot_store_is_behind(store)) {
+        hot_store_fill(store);
+        store->config.wait(store->config.context);
+    }
+    if (store->failed != ERR_OK || store->lacks_room)
+        return store->failed != ERR_OK ? store->failed : ERR_FULL;
+    struct store_op op;
+    for (size_t position = 0; store_batch_next(&store->open_batch, &position, &op);)
+        pass_to_base(store, &op);
+    struct log_checkpoint checkpoint = {.sequence = store->sequence + 1, .has_log = true};
+    enum err error = commit_base(store, checkpoint);
+    if (error != ERR_OK)
+        return error;
+    store->sequence = store->stored = checkpoint.sequence;
+    hot_shards_release(&store->shards);
+    hot_shards_init(&store->shards, store->config.seed, store->sequence);
+    hot_store_pace(store);
+    return ERR_OK;
+}
+
+enum err hot_store_note_log(struct hot_store *store, bool has_log)
+{
+    if (store->failed != ERR_OK || store->has_log == has_log)
+        return store->failed;
+    store->has_log = has_log;
+    return commit_base(store,
+                       (struct log_checkpoint){.sequence = store->sequence, .has_log = has_log});
 }

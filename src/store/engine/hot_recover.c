@@ -92,6 +92,17 @@ static enum err begin_log(struct hot_store *store, const struct log_end *end)
     return error == ERR_OK ? hot_store_note_log(store, true) : error;
 }
 
+// LMDB needs free pages even to delete. A batch that would take the last ones fails instead. Each
+// opening halves what is held back if necessary, so that the store then has space for deletes.
+static uint64_t choose_floor(const struct hot_store *store)
+{
+    uint64_t usual = store->budget.disk_reserve_bytes / STORE_RESERVE_DELETES_SHARE / 2;
+    uint64_t expected = hot_store_expected_bytes(store);
+    uint64_t disk = store->budget.disk_bytes;
+    uint64_t half_left = disk > expected ? (disk - expected) / 2 : 0;
+    return half_left < usual ? half_left : usual;
+}
+
 enum err hot_store_recover(struct hot_store *store, const char *where, struct errmsg *detail)
 {
     struct log_end end = {0};
@@ -113,6 +124,7 @@ enum err hot_store_recover(struct hot_store *store, const char *where, struct er
         error = errmsg_set(detail, error, "cannot replay the write-ahead log in %s: %s", where,
                            err_sentence(error));
     hot_store_pace(store);
+    store->floor_bytes = choose_floor(store);
 done:
     if (error != ERR_OK)
         hot_store_fail(store, error);

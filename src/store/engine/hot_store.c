@@ -53,12 +53,16 @@ static enum err apply(struct hot_store *store)
     if (store->open_batch.ops.length > 0 && hot_store_overflows(store, &store->open_batch))
         return ERR_FULL;
     enum err error = append(store);
+    if (error == ERR_OK) {
+        store->sequence++;
+        hot_store_add(store);
+    } else if (error == ERR_FULL) {
+        error = hot_store_write_through(store);
+    }
     if (error != ERR_OK)
         return error;
-    store->sequence++;
     store->applied = store->committed;
     CHECK(store->sequence == store->origin + store->applied);
-    hot_store_add(store);
     return ERR_OK;
 }
 
@@ -182,25 +186,35 @@ static enum err scan(void *self, enum store_table table, struct slice first, str
     return error;
 }
 
+// Returns the size of everything that LMDB lacks, including the open batch.
+static struct store_load pending_load(const struct hot_store *store)
+{
+    struct store_load load = hot_store_load(store);
+    store_load_join(&load, &store->open_batch.load);
+    return load;
+}
+
 static enum store_room room(void *self)
 {
     struct hot_store *store = self;
-    const struct hot_store_config *config = &store->config;
-    struct store_load load = hot_store_load(store);
     if (store->failed != ERR_OK)
         return STORE_ROOM_NONE;
-    store_load_join(&load, &store->open_batch.load);
-    if (config->base_budget != NULL)
-        store->budget = config->base_budget(config->context);
-    enum store_room left = store_budget_room(&store->budget, &load);
-    return left == STORE_ROOM_PLENTY && store->lacks_room ? STORE_ROOM_LOW : left;
+    struct store_load load = pending_load(store);
+    hot_store_measure(store);
+    return store->lacks_room ? STORE_ROOM_LOW : store_budget_room(&store->budget, &load);
+}
+
+static uint64_t headroom(void *self)
+{
+    const struct hot_store *store = self;
+    struct store_load load = pending_load(store);
+    return store->lacks_room ? 0 : store_budget_headroom(&store->budget, &load);
 }
 
 static struct store_lack lack(void *self)
 {
     const struct hot_store *store = self;
-    struct store_load load = hot_store_load(store);
-    store_load_join(&load, &store->open_batch.load);
+    struct store_load load = pending_load(store);
     return store_budget_lack(&store->budget, &load);
 }
 
@@ -211,6 +225,7 @@ static const struct store_ops ops = {.put = put,
                                      .expect = expect,
                                      .scan = scan,
                                      .room = room,
+                                     .headroom = headroom,
                                      .lack = lack};
 
 struct store hot_store_port(struct hot_store *store)
@@ -224,8 +239,7 @@ struct hot_store *hot_store_new(const struct hot_store_config *config)
     struct hot_store *store = memory_zeroed(1, sizeof *store);
     store->config = *config;
     store->log_due = UINT64_MAX; // while a former log is read back
-    store->budget =
-        config->base_budget != NULL ? config->base_budget(config->context) : store_budget_endless();
+    hot_store_measure(store);
     hot_shards_init(&store->shards, config->seed, 0);
     hot_table_init(&store->frozen, config->seed);
     store_batch_init(&store->open_batch);
@@ -269,6 +283,7 @@ void hot_store_poll(struct hot_store *store)
     CHECK(!store->visiting);
     if (store->stored < store->wanted || hot_store_is_full(store))
         hot_store_flush_next(store);
+    hot_store_shrink_log(store);
     enum err failed = store->failed;
     if (failed == ERR_OK && is_crowded(store))
         return;
@@ -307,6 +322,12 @@ void hot_store_log_files(const struct hot_store *store, struct file *out[LOG_FIL
 size_t hot_store_bytes(const struct hot_store *store)
 {
     return store->shards.bytes + store->frozen.bytes;
+}
+
+uint64_t hot_store_expected_bytes(const struct hot_store *store)
+{
+    struct store_load load = hot_store_load(store);
+    return store->budget.used_bytes + store_budget_need(&store->budget, &load);
 }
 
 bool hot_store_is_behind(const struct hot_store *store)
@@ -357,7 +378,7 @@ enum err hot_store_settle(struct hot_store *store)
 {
     enum err error = store->failed;
     store->lacks_room = false;
-    if (error == ERR_OK && hot_store_is_behind(store))
+    if (error == ERR_OK && store->synced < store->sequence)
         error = sync_log(store);
     if (error == ERR_OK && leave_log(store))
         return ERR_OK;
@@ -366,7 +387,7 @@ enum err hot_store_settle(struct hot_store *store)
     if (error == ERR_OK)
         error = hot_store_note_log(store, false);
     if (error == ERR_OK)
-        store_log_remove(&store->log);
+        store_log_clear(&store->log);
     return error;
 }
 

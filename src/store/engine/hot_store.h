@@ -21,7 +21,8 @@
 // Invariants
 //  1. Every batch is in the base, or in a log and in hot tables. The base names, with the last part
 //     of a table, a record up to which it has all of them; a part of those after it does no harm,
-//     for they are read back and applied anew.
+//     for they are read back and applied anew. A batch for which the log has no space goes straight
+//     to the base, and uses up a record number.
 //  2. The base is given only what is synced in the log: a loss of power cannot leave a part there
 //     whose rest nobody has.
 //  3. At most one table is frozen. A file of the log is written over only when the base has all of
@@ -148,6 +149,9 @@ void hot_store_log_files(const struct hot_store *store, struct file *out[LOG_FIL
 // The bytes of the hot tables: what the base lacks, or has not yet reported.
 size_t hot_store_bytes(const struct hot_store *store);
 
+// The most that the base's pages in use amount to once it has the hot tables.
+uint64_t hot_store_expected_bytes(const struct hot_store *store);
+
 // Whether the base lacks any record of the log.
 bool hot_store_is_behind(const struct hot_store *store);
 
@@ -158,7 +162,7 @@ bool hot_store_suspect(const struct hot_store *store);
 // Ends the suspicion, synced. ERR_FULL or ERR_IO: it stays.
 WARN_UNUSED enum err hot_store_trust(struct hot_store *store);
 
-// Syncs the log, fills the base (reporting nothing more) and removes the log, or leaves both as
+// Syncs the log, fills the base (reporting nothing more) and empties the log, or leaves both as
 // they are when that would take long. ERR_OK: nothing is missing, and nothing will be suspected.
 // Nobody else syncs the log meanwhile.
 WARN_UNUSED enum err hot_store_settle(struct hot_store *store);

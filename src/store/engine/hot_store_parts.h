@@ -28,7 +28,8 @@ struct hot_store {
     bool lacks_room;            // the last flush failed with ERR_FULL
     bool replaying;             // WAL replay is in progress
     bool has_log;               // LMDB's checkpoint says that a WAL exists
-    struct store_budget budget; // LMDB's used and free space after its last batch
+    struct store_budget budget; // LMDB's used and free space, without the flush in progress
+    uint64_t floor_bytes;       // disk space that no batch may use until the store is reopened
 
     struct read_cache cache; // values read from LMDB, for keys that are not in a memtable
 
@@ -45,6 +46,17 @@ void hot_store_fail(struct hot_store *store, enum err error);
 
 // Applies the open write batch to the memtable. The batch must already be in the WAL.
 void hot_store_add(struct hot_store *store);
+
+// Updates `budget`.
+void hot_store_measure(struct hot_store *store);
+
+// Writes the open batch directly to LMDB, after all earlier ones, and waits for it. This is the
+// fallback for a batch that does not fit into the WAL on a full disk.
+WARN_UNUSED enum err hot_store_write_through(struct hot_store *store);
+
+// Returns the space of WAL files that are too large for the remaining disk space. Must not be
+// called during recovery.
+void hot_store_shrink_log(struct hot_store *store);
 
 // Returns the combined size of the unflushed changes.
 struct store_load hot_store_load(const struct hot_store *store);

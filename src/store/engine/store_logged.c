@@ -4,6 +4,7 @@
 #include "adapter/os/file_os.h"
 #include "store/engine/hot_store.h"
 #include "store/wal/log_syncer.h"
+#include "store/lmdb/store_disk.h"
 #include "store/lmdb/store_env.h"
 #include "store/lmdb/store_lmdb.h"
 #include "base/check.h"
@@ -20,6 +21,9 @@
 // The log takes its room in parts of a table's size.
 enum { LOG_ROOM_SHARE = 64 };
 
+// LMDB's thread is told how much space the memtables need whenever that has changed by this much.
+enum { EXPECTED_STEP_BYTES = 1 << 20 };
+
 _Static_assert(LOG_FILES == LOG_SYNCER_FILES, "the syncer has all files");
 _Static_assert(LOG_MARK_BOOT_BYTES == BOOT_ID_BYTES, "the mark holds a boot's id");
 
@@ -33,6 +37,7 @@ struct store_logged {
     _Atomic bool ticked;
     uint64_t last_at_tick; // record
     unsigned idle_ticks;
+    uint64_t expected_bytes; // as last passed to store_lmdb_expect
     enum err trim; // the result of the last compaction's first phase; ERR_BUSY while it runs
 };
 
@@ -113,6 +118,15 @@ static void hurry(struct store_logged *store)
         log_syncer_hurry(store->syncer);
 }
 
+static void preallocate(struct store_logged *store)
+{
+    uint64_t bytes =
+        hot_store_expected_bytes(store->hot) / EXPECTED_STEP_BYTES * EXPECTED_STEP_BYTES;
+    if (bytes != store->expected_bytes)
+        store_lmdb_expect(store->lmdb, bytes);
+    store->expected_bytes = bytes;
+}
+
 static void wait_for_news(void *context)
 {
     struct store_logged *store = context;
@@ -153,6 +167,7 @@ static uint64_t commit(void *self)
     if (logged)
         log_syncer_appended(store->syncer, position.file, position.sequence, changes);
     hurry(store);
+    preallocate(store);
     if (!logged || store->config.durability == DURABILITY_INTERVAL)
         store->config.notify(store->config.context);
     return batch;
@@ -183,6 +198,12 @@ static enum store_room room(void *self)
     return hot.ops->room(hot.self);
 }
 
+static uint64_t headroom(void *self)
+{
+    struct store hot = hot_of(self);
+    return hot.ops->headroom(hot.self);
+}
+
 static struct store_lack lack(void *self)
 {
     struct store hot = hot_of(self);
@@ -196,6 +217,7 @@ static const struct store_ops ops = {.put = put,
                                      .expect = expect,
                                      .scan = scan,
                                      .room = room,
+                                     .headroom = headroom,
                                      .lack = lack};
 
 struct store store_logged_port(struct store_logged *store)
@@ -326,7 +348,7 @@ static uint64_t disk_bytes(const struct store_logged *store)
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         struct stat file;
         if (fstatat(store->directory.directory_fd, names[i], &file, 0) == 0)
-            bytes += (uint64_t)file.st_blocks * S_BLKSIZE;
+            bytes += (uint64_t)file.st_blocks * STORE_DISK_BLOCK_BYTES;
     }
     return bytes;
 }
@@ -368,6 +390,7 @@ void store_logged_poll(struct store_logged *store)
     continue_trim(store);
     hot_store_poll(store->hot);
     hurry(store);
+    preallocate(store);
 }
 
 size_t store_logged_backlog_bytes(const struct store_logged *store)

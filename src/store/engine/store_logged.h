@@ -56,8 +56,8 @@ struct store_logged_config {
 struct store_logged;
 
 // Gives a store, to be ended by store_logged_close. Errors as of store_lmdb_open; ERR_CORRUPT also
-// when the log is damaged before its end, ERR_FULL also when LMDB has no room for what it holds (a
-// limit lower than before, or a full disk). `detail` (may be NULL) is for people.
+// when the log is damaged before its end, ERR_FULL also when the log has a gap and LMDB has no room
+// for the records before it. `detail` (may be NULL) is for people.
 WARN_UNUSED enum err store_logged_open(const struct store_logged_config *config,
                                        struct store_logged **out, struct errmsg *detail);
 

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 enum {
-    BLOCK_BYTES = 512, // the unit of st_blocks on every file system
     // skip preallocation if at most 1/STEP_SHARE of the preallocated reserve is missing
     STEP_SHARE = 16,
     LEAST_BYTES = 1 << 16
@@ -20,7 +19,7 @@ enum err store_disk_measure(int fd, struct store_budget *budget)
     if (fstat(fd, &file) != 0 || fstatvfs(fd, &disk) != 0)
         return ERR_IO;
     budget->disk_bytes =
-        (uint64_t)file.st_blocks * BLOCK_BYTES + (uint64_t)disk.f_bavail * disk.f_frsize;
+        (uint64_t)file.st_blocks * STORE_DISK_BLOCK_BYTES + (uint64_t)disk.f_bavail * disk.f_frsize;
     return ERR_OK;
 }
 
@@ -43,14 +42,15 @@ static bool take(int fd, uint64_t from, uint64_t to)
     return result == 0 || errno != ENOSPC; // a smaller range cannot fix other errors
 }
 
-void store_disk_reserve(int fd, const struct store_budget *budget)
+void store_disk_reserve(int fd, const struct store_budget *budget, uint64_t expected_bytes)
 {
     struct stat file;
     if (fstat(fd, &file) != 0)
         return;
     uint64_t length = (uint64_t)file.st_size;
-    uint64_t present = (uint64_t)file.st_blocks * BLOCK_BYTES;
-    uint64_t wanted = budget->used_bytes + ahead_of(budget);
+    uint64_t present = (uint64_t)file.st_blocks * STORE_DISK_BLOCK_BYTES;
+    uint64_t used = expected_bytes > budget->used_bytes ? expected_bytes : budget->used_bytes;
+    uint64_t wanted = used + ahead_of(budget);
     uint64_t most = budget->file_bytes_max;
     // The allocated blocks are at the start of the file, unless copying has made it sparse.
     uint64_t from = present < length ? present : length;

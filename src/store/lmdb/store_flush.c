@@ -56,7 +56,10 @@ static int commit(struct store_change *change, struct store_budget *budget, bool
 
 static size_t pages_max_of(const struct store_flush *flush, const struct store_budget *budget)
 {
-    uint64_t share = store_budget_left(budget) / budget->page_bytes / STORE_FLUSH_FREE_SHARE;
+    uint64_t file_left = store_budget_file_left(budget);
+    uint64_t disk_left = store_budget_disk_left(budget);
+    uint64_t left = file_left < disk_left ? file_left : disk_left;
+    uint64_t share = left / budget->page_bytes / STORE_FLUSH_FREE_SHARE;
     if (share >= flush->pages_max)
         return flush->pages_max;
     return share > STORE_FLUSH_PAGES_LEAST ? (size_t)share : STORE_FLUSH_PAGES_LEAST;

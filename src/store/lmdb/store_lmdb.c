@@ -89,6 +89,11 @@ struct store_budget store_lmdb_budget(const struct store_lmdb *store)
     return store_writer_room(store->writer).budget;
 }
 
+void store_lmdb_expect(struct store_lmdb *store, uint64_t used_bytes)
+{
+    store_writer_expect(store->writer, used_bytes);
+}
+
 static enum store_room room(void *self)
 {
     struct store_lmdb *store = self;

@@ -84,6 +84,9 @@ void store_lmdb_poll(struct store_lmdb *store);
 // STORE_ROOM_STALE_MS ago, with nothing taken off for what waits.
 struct store_budget store_lmdb_budget(const struct store_lmdb *store);
 
+// See store_writer_expect.
+void store_lmdb_expect(struct store_lmdb *store, uint64_t used_bytes);
+
 // Starts a compaction, which rewrites the data file without its free pages. Does nothing if one is
 // already running. The compaction advances only while store_lmdb_poll is called.
 void store_lmdb_compact(struct store_lmdb *store);

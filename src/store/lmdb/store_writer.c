@@ -39,6 +39,8 @@ struct store_writer {
     struct store_writer_room room_left;
     struct store_progress progress;
     bool stopping;
+    uint64_t expected_bytes; // see store_writer_expect
+    bool wants_space;        // `expected_bytes` has changed since the last preallocation
     struct compaction_status compaction;
     bool wants_copy;                 // a compaction was requested and has not begun
     struct store_reader *new_reader; // of the compacted file, until the loop takes it
@@ -79,8 +81,12 @@ static void forget_dead_readers(struct store_writer *writer)
 // A disk that cannot be asked is as it was: writing will tell.
 static void look_after_disk(struct store_writer *writer)
 {
+    pthread_mutex_lock(&writer->mutex);
+    uint64_t expected_bytes = writer->expected_bytes;
+    writer->wants_space = false;
+    pthread_mutex_unlock(&writer->mutex);
     (void)!store_disk_measure(writer->config.env->fd, &writer->budget);
-    store_disk_reserve(writer->config.env->fd, &writer->budget);
+    store_disk_reserve(writer->config.env->fd, &writer->budget, expected_bytes);
     if (now_s() != writer->readers_checked_s)
         forget_dead_readers(writer);
 }
@@ -339,7 +345,7 @@ static void *run(void *argument)
     struct store_writer *writer = argument;
     pthread_mutex_lock(&writer->mutex);
     while (!writer->stopping || !list_empty(&writer->waiting)) {
-        if (list_empty(&writer->waiting) && !has_compaction_work(writer))
+        if (list_empty(&writer->waiting) && !has_compaction_work(writer) && !writer->wants_space)
             wait_for_work(writer);
         struct list *next = list_take_first(&writer->waiting);
         pthread_mutex_unlock(&writer->mutex);
@@ -480,6 +486,15 @@ struct store_writer_room store_writer_room(struct store_writer *writer)
     struct store_writer_room room = writer->room_left;
     pthread_mutex_unlock(&writer->mutex);
     return room;
+}
+
+void store_writer_expect(struct store_writer *writer, uint64_t used_bytes)
+{
+    pthread_mutex_lock(&writer->mutex);
+    writer->expected_bytes = used_bytes;
+    writer->wants_space = true;
+    pthread_mutex_unlock(&writer->mutex);
+    pthread_cond_signal(&writer->work);
 }
 
 void store_writer_compact(struct store_writer *writer)

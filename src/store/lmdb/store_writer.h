@@ -66,6 +66,10 @@ size_t store_writer_backlog_bytes(struct store_writer *writer);
 // As of the last transaction; the disk as of at most STORE_ROOM_STALE_MS before.
 struct store_writer_room store_writer_room(struct store_writer *writer);
 
+// Makes the thread preallocate disk space for pages in use of `used_bytes` in total, so that no
+// other program can take the space that a later flush needs.
+void store_writer_expect(struct store_writer *writer, uint64_t used_bytes);
+
 // Starts a compaction (store_copy.h), unless one is running. It proceeds between the batches.
 void store_writer_compact(struct store_writer *writer);
 

@@ -48,7 +48,19 @@ enum err log_file_reserve(struct log_file *log, uint64_t length)
     enum err error = log->files.ops->reserve(log->files.self, log->file, length);
     if (error == ERR_OK)
         log->length = length;
+    else if (error == ERR_FULL) // return the part that was allocated
+        (void)!log->files.ops->cut(log->files.self, log->file, log->length);
     return error;
+}
+
+// Replay ignores the records that the store beneath has, so the cut need not be synced. A file that
+// cannot be cut just stays long.
+void log_file_rewind(struct log_file *log, uint64_t length_max)
+{
+    log->end = 0;
+    if (log->length > length_max &&
+        log->files.ops->cut(log->files.self, log->file, length_max) == ERR_OK)
+        log->length = length_max;
 }
 
 // What is left of the last page behind a record, if that is the first to be written there: what

@@ -41,6 +41,10 @@ WARN_UNUSED enum err log_file_read(const struct log_file *log, uint8_t **out, si
 // Makes the file at least `length` bytes long.
 WARN_UNUSED enum err log_file_reserve(struct log_file *log, uint64_t length);
 
+// Makes the next record the first of the file, and cuts the file to at most `length_max` bytes. The
+// store beneath must have all of the file's records.
+void log_file_rewind(struct log_file *log, uint64_t length_max);
+
 // `head` is that of `ops`. ERR_FULL: nothing was written.
 WARN_UNUSED enum err log_file_append(struct log_file *log, const struct log_head *head,
                                      struct slice ops);

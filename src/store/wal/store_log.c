@@ -1,5 +1,6 @@
 #include "store/wal/store_log.h"
 
+#include "adapter/os/file_note.h"
 #include "base/check.h"
 
 #include <stdlib.h>
@@ -64,16 +65,18 @@ enum err store_log_replay(const struct store_log *log, uint64_t first, log_visit
 static enum err mark(struct store_log *log, uint64_t seed, enum durability durability)
 {
     struct log_mark *mark = &log->former;
-    if (mark->present && mark->same_boot && mark->key.form == LOG_FORM && mark->key.seed == seed &&
-        mark->durability == durability)
-        return log->files.ops->sync_names(log->files.self);
-    enum err error = log_mark_write(&log->files, log->boot, seed, durability);
-    if (error == ERR_OK)
-        *mark = (struct log_mark){.present = true,
-                                  .same_boot = true,
-                                  .key = {.form = LOG_FORM, .seed = seed},
-                                  .durability = durability};
-    return error;
+    bool is_current = mark->present && mark->same_boot && mark->key.form == LOG_FORM &&
+                      mark->key.seed == seed && mark->durability == durability;
+    enum err error = is_current ? log->files.ops->sync_names(log->files.self)
+                                : log_mark_write(&log->files, log->boot, seed, durability);
+    if (error != ERR_OK)
+        return error;
+    *mark = (struct log_mark){.present = true,
+                              .same_boot = true,
+                              .key = {.form = LOG_FORM, .seed = seed},
+                              .durability = durability};
+    file_note_reserve(&log->files, LOG_MARK_FILE);
+    return ERR_OK;
 }
 
 static enum err start(struct store_log *log, uint64_t seed, enum durability durability,
@@ -81,8 +84,10 @@ static enum err start(struct store_log *log, uint64_t seed, enum durability dura
 {
     CHECK(room_bytes > 0 && room_bytes % LOG_RECORD_STEP == 0);
     enum err error = mark(log, seed, durability);
-    for (int i = 0; i < LOG_FILES && error == ERR_OK; i++)
-        error = log_file_reserve(&log->logs[i], room_bytes);
+    for (int i = 0; i < LOG_FILES && error == ERR_OK; i++) {
+        enum err reserved = log_file_reserve(&log->logs[i], room_bytes);
+        error = reserved == ERR_FULL ? ERR_OK : reserved; // appending reports a full disk
+    }
     log->seed = seed;
     log->room_bytes = room_bytes;
     return error;
@@ -147,8 +152,6 @@ void store_log_request_trim(struct store_log *log)
         log->awaits_trim[i] = true;
 }
 
-// Replay ignores the records that the store beneath has, so the cut need not be synced. A file that
-// cannot be cut just stays long.
 bool store_log_trim(struct store_log *log, uint64_t stored)
 {
     bool is_done = true;
@@ -156,14 +159,21 @@ bool store_log_trim(struct store_log *log, uint64_t stored)
         struct log_file *file = &log->logs[i];
         if (log->awaits_trim[i] && file->last <= stored) {
             log->awaits_trim[i] = false;
-            file->end = 0;
-            if (file->length > log->room_bytes &&
-                log->files.ops->cut(log->files.self, file->file, log->room_bytes) == ERR_OK)
-                file->length = log->room_bytes;
+            log_file_rewind(file, log->room_bytes);
         }
         is_done &= !log->awaits_trim[i];
     }
     return is_done;
+}
+
+// A file usually grows a little beyond `bytes`, and cutting it in every round would be wasteful.
+void store_log_shrink(struct store_log *log, uint64_t stored, uint64_t bytes)
+{
+    for (int i = 0; i < LOG_FILES; i++) {
+        struct log_file *file = &log->logs[i];
+        if (file->last <= stored && file->length > bytes + bytes / 2 + 2 * log->room_bytes)
+            log_file_rewind(file, log_record_align(bytes));
+    }
 }
 
 void store_log_turn(struct store_log *log, uint64_t stored)
@@ -196,19 +206,12 @@ enum err store_log_leave(struct store_log *log)
     return mark(log, log->seed, DURABILITY_COMMIT);
 }
 
-// The mark last, and synced after the others: as long as there is a record, it tells how to read
-// it.
-void store_log_remove(struct store_log *log)
+void store_log_clear(struct store_log *log)
 {
-    enum err error = ERR_OK;
-    for (int i = 0; i < LOG_FILES && error == ERR_OK; i++)
-        error = log->files.ops->remove(log->files.self, file_names[i]);
-    if (error == ERR_OK)
-        error = log->files.ops->sync_names(log->files.self);
-    if (error == ERR_OK)
-        error = log->files.ops->remove(log->files.self, LOG_MARK_FILE);
-    if (error == ERR_OK)
-        (void)!log->files.ops->sync_names(log->files.self);
+    for (int i = 0; i < LOG_FILES; i++) {
+        log_file_rewind(&log->logs[i], 0);
+        (void)!log_file_reserve(&log->logs[i], log->room_bytes);
+    }
 }
 
 void store_log_close(struct store_log *log)

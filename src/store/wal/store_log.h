@@ -76,6 +76,10 @@ void store_log_request_trim(struct store_log *log);
 // left to trim.
 bool store_log_trim(struct store_log *log, uint64_t stored);
 
+// Cuts each file that is much longer than `bytes` to that length, if all of its records are at or
+// below `stored`.
+void store_log_shrink(struct store_log *log, uint64_t stored, uint64_t bytes);
+
 // The other file can take the next records once the store beneath has all up to this one.
 uint64_t store_log_waits_for(const struct store_log *log);
 
@@ -88,8 +92,9 @@ bool store_log_is_cramped(const struct store_log *log);
 // Says that nothing is missing in the files, which are synced: the next opening reads them.
 WARN_UNUSED enum err store_log_leave(struct store_log *log);
 
-// Removes the files, as far as it can; what is left reads as what it is.
-void store_log_remove(struct store_log *log);
+// Erases all records, which the store beneath must have. The files keep their initial size, so that
+// the next opening needs no free disk space.
+void store_log_clear(struct store_log *log);
 
 // Safe on zeros.
 void store_log_close(struct store_log *log);

@@ -33,22 +33,39 @@ TEST(test_store_budget__keeps_a_reserve_of_the_limit)
     assert_int_equal(room_with(48 * mebibyte + 1, disk), STORE_ROOM_LOW);
     // Writes that were already accepted may exceed the limit by a few maximum-size values.
     assert_int_equal(room_with(64 * mebibyte + 4 * STORE_VALUE_BYTES_MAX, disk), STORE_ROOM_LOW);
-    assert_int_equal(room_with(store_budget_file_max(64 * mebibyte, 0), disk), STORE_ROOM_NONE);
 }
 
 TEST(test_store_budget__keeps_a_reserve_of_the_disk)
 {
     assert_int_equal(room_with(0, 16 * mebibyte), STORE_ROOM_PLENTY);
     assert_int_equal(room_with(0, 16 * mebibyte - 1), STORE_ROOM_LOW);
-    assert_int_equal(room_with(0, 4 * mebibyte), STORE_ROOM_LOW);
-    assert_int_equal(room_with(0, 4 * mebibyte - 1), STORE_ROOM_NONE);
+    assert_int_equal(room_with(0, 0), STORE_ROOM_LOW);
+}
+
+TEST(test_store_budget__headroom_leaves_space_for_deletes)
+{
+    struct store_load load = {0};
+    struct store_budget budget = budget_with(0);
+    budget.disk_bytes = 14 * mebibyte;
+    uint64_t headroom = store_budget_headroom(&budget, &load);
+    assert_true(headroom > mebibyte);
+    for (uint64_t bytes = 0; bytes < headroom; bytes += 2020) {
+        struct store_load one = store_load_of(20, 2000);
+        store_load_join(&load, &one);
+    }
+    assert_true(store_budget_need(&budget, &load) <= 10 * mebibyte);
+    assert_true(store_budget_headroom(&budget, &load) < headroom);
+    budget.used_bytes = 10 * mebibyte;
+    assert_int_equal(store_budget_headroom(&budget, &(struct store_load){0}), 0);
+    budget = budget_with(store_budget_file_max(64 * mebibyte, 0));
+    assert_int_equal(store_budget_headroom(&budget, &(struct store_load){0}), 0);
 }
 
 // Free pages inside the file count like free space on the disk.
 TEST(test_store_budget__counts_free_pages_of_the_file_on_a_full_disk)
 {
     uint64_t file = 40 * mebibyte;
-    assert_int_equal(room_with(file, file), STORE_ROOM_NONE);
+    assert_int_equal(room_with(file, file), STORE_ROOM_LOW);
     assert_int_equal(room_with(file - 15 * mebibyte, file), STORE_ROOM_LOW);
     assert_int_equal(room_with(file - 16 * mebibyte, file), STORE_ROOM_PLENTY);
 }

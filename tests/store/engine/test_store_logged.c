@@ -373,9 +373,7 @@ TEST_WITH(test_store_logged__a_clean_close_leaves_lmdb_alone, make_scratch, remo
     write_number(1);
     write_number(2);
     store_fixture_close(&fixture);
-    assert_int_equal(length_of(STORE_LOG_FILE_0), -1);
-    assert_int_equal(length_of(STORE_LOG_FILE_1), -1);
-    assert_int_equal(length_of(LOG_MARK_FILE), -1);
+    assert_true(length_of(STORE_LOG_FILE_0) > 0); // it keeps its space for the next opening
     assert_int_equal(store_fixture_open(&fixture, KIND_LMDB_COMMIT, scratch.path, 0, &detail),
                      ERR_OK);
     assert_int_equal(last_number(), 2);

@@ -1,0 +1,140 @@
+"""Queues that fill a disk. The nodes keep running, restart, and let the queue drain."""
+
+import os
+import unittest
+
+import redis  # type: ignore[import]
+
+import cluster
+import daemons
+import ports
+import small_disks
+
+MIB = 1 << 20
+PUSH_BYTES = 300_000
+
+
+class NodesOnDisks(daemons.Daemons):
+    """The directories of these nodes exist before their first start."""
+
+    def role(self, node):
+        return super().role(node) if node in self.processes or node > 1 else ["--init"]
+
+
+class FullQueues(unittest.TestCase):
+    def start(self, *disk_mib, durability="commit"):
+        """Starts a node on each disk."""
+        self.ports = ports.free(len(disk_mib))
+        self.nodes = NodesOnDisks(len(disk_mib), "--durability", durability, "--lease-ms", "10000",
+                                     redis_ports=self.ports)
+        self.addCleanup(self.nodes.end)
+        for node, size in enumerate(disk_mib, 1):
+            small_disks.mount(self, self.home(node), size * MIB)
+        self.nodes.start()
+        self.pushed = 0
+
+    def home(self, node):
+        return self.nodes.path(f"node-{node}")
+
+    def client(self, node=1):
+        client = redis.Redis(port=self.ports[node - 1], password=self.nodes.token, socket_timeout=60)
+        self.addCleanup(client.close)
+        return client
+
+    @staticmethod
+    def job(number, size):
+        return b"%010d" % number + bytes(size - 10)
+
+    def push(self, client, size, push_bytes=PUSH_BYTES):
+        """Returns False if the jobs were refused for lack of space."""
+        count = max(1, push_bytes // size)
+        try:
+            client.rpush("jobs", *(self.job(self.pushed + at, size) for at in range(count)))
+        except redis.ResponseError as error:
+            self.assertIn("space", str(error))
+            return False
+        self.pushed += count
+        return True
+
+    def fill(self, size, push_bytes=PUSH_BYTES):
+        client = self.client()
+        while self.push(client, size, push_bytes):
+            pass
+
+    def drain(self, size, node=1):
+        client = self.client(node)
+        popped = 0
+        while jobs := client.lpop("jobs", max(1, PUSH_BYTES // size)):
+            self.assertTrue(jobs == [self.job(popped + at, size) for at in range(len(jobs))])
+            popped += len(jobs)
+        self.assertEqual(popped, self.pushed)
+        self.pushed = 0
+
+    def assert_all_running(self):
+        self.assertEqual([process.poll() for process in self.nodes.processes.values()], [None] * self.nodes.count)
+
+    def check_fill_and_drain(self, disk_mib, size, push_bytes=PUSH_BYTES):
+        self.start(*disk_mib)
+        self.fill(size, push_bytes)
+        self.assertGreater(self.pushed * size, MIB)
+        self.assert_all_running()
+        self.nodes.kill(1)
+        self.nodes.restart(1)
+        self.drain(size, node=len(disk_mib))
+        cluster.wait_for("there is space again", lambda: self.push(self.client(), size))
+        self.assert_all_running()
+
+    def test_small_jobs(self):
+        self.check_fill_and_drain([48], 300)
+
+    def test_jobs_that_waste_most_of_a_page(self):
+        self.check_fill_and_drain([100], 2100)
+
+    def test_large_jobs(self):
+        self.check_fill_and_drain([100], 4 * MIB)
+
+    def test_three_nodes(self):
+        self.check_fill_and_drain([80, 80, 80], 3000)
+
+    def test_a_node_restarts_after_another_program_filled_its_disk(self):
+        self.start(200, durability="interval")
+        client = self.client()
+        while self.pushed * 3000 < 30 * MIB:
+            self.assertTrue(self.push(client, 3000))
+        small_disks.fill(self.home(1))
+        self.nodes.kill(1)
+        self.nodes.restart(1)
+        self.drain(3000)
+
+    def test_a_stopped_node_starts_on_a_full_disk(self):
+        self.start(60)
+        self.assertTrue(self.push(self.client(), 3000))
+        for _ in range(2):
+            self.nodes.stop_node(1)
+            small_disks.fill(self.home(1))
+            self.nodes.restart(1)
+        self.drain(3000)
+
+    def test_a_write_that_is_larger_than_the_log_survives_a_crash(self):
+        self.start(100)
+        self.assertTrue(self.push(self.client(), 3 * MIB))
+        self.nodes.stop_node(1)
+        small_disks.fill(self.home(1))
+        self.nodes.restart(1)
+        self.client().rename("jobs", "moved")
+        self.assertEqual(len(self.client().lmove("moved", "jobs", "LEFT", "LEFT")), 3 * MIB)
+        self.client().delete("moved")
+        self.assertLess(os.path.getsize(os.path.join(self.home(1), "data", "brusio.log.0")), 3 * MIB)
+        self.nodes.kill(1)
+        self.nodes.restart(1)
+        self.drain(3 * MIB)
+
+    def test_overwrites_do_not_fill_the_disk_with_the_log(self):
+        self.start(80, durability="interval")
+        client = self.client()
+        for _ in range(400):
+            client.set("key", bytes(PUSH_BYTES))
+
+
+if __name__ == "__main__":
+    unittest.main()
