@@ -19,6 +19,13 @@ size_t utf8_read(struct slice text, uint32_t *point);
 // The inverse; `point` is one.
 void utf8_append(struct buf *out, uint32_t point);
 
+// Returns whether a code point embeds, overrides or isolates the direction of the text after it.
+// The marks U+200E, U+200F and U+061C do not count: they act like one letter of their direction.
+static inline bool utf8_is_bidi_control(uint32_t point)
+{
+    return (point >= 0x202A && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069);
+}
+
 bool utf8_is_valid(struct slice text);
 
 // How many of the first bytes of `text`, `bytes_max` at most, can be taken without cutting a

@@ -22,7 +22,7 @@ class AtomTest(cluster.ClusterTest):
         address = self.expect(client.ask("GET", "/v1/atom?channel=odd"), 200).json()["address"]
         feed = ElementTree.fromstring(self.expect(client.ask("GET", address, Authorization=None), 200).body)
         shown = {entry.findtext(ATOM + "content") for entry in feed.iter(ATOM + "entry")}
-        unfit = str.maketrans({"\ufffe": "\ufffd", "\uffff": "\ufffd"})
+        unfit = str.maketrans({"\ufffe": "\ufffd", "\uffff": "\ufffd", "\u202e": "[U+202E]"})
         self.assertEqual(shown, {text.translate(unfit) for text in TEXTS})
         own = feed.find(ATOM + "link")
         self.assertEqual(own is not None and own.get("href"), address)

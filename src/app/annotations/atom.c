@@ -1,6 +1,7 @@
 #include "app/annotations/atom.h"
 
 #include "app/annotations/annotation.h"
+#include "app/annotations/safe_text.h"
 #include "base/check.h"
 #include "base/utf8.h"
 #include "json/members.h"
@@ -29,7 +30,7 @@ static void append_text(struct buf *out, struct slice text)
         else if (point == '"')
             buf_append_slice(out, slice_of_text("&quot;"));
         else
-            buf_append(out, text.bytes, length);
+            safe_text_append(out, slice_of(text.bytes, length));
         length = length > 0 ? length : 1;
         text = slice_of(text.bytes + length, text.length - length);
     }
@@ -67,15 +68,11 @@ static void append_title(struct buf *out, const json_t *annotation)
     buf_append_format(out, "</title>\n");
 }
 
-static void append_link(struct buf *out, const json_t *annotation)
+static void append_link(struct buf *out, const struct link *link)
 {
-    struct link link;
-    struct link_fault fault;
     struct buf uri;
     buf_init(&uri, LINK_IDENTITY_BYTES_MAX);
-    CHECK(link_parse(members_slice(json_object_get(annotation, "link"), "original"), &link,
-                     &fault) == ERR_OK);
-    link_append_uri(&link, &uri);
+    safe_text_append_uri(&uri, link);
     buf_append_format(out, "<link rel=\"alternate\" href=\"");
     append_text(out, buf_slice(&uri));
     buf_append_format(out, "\"/>\n");
@@ -93,7 +90,8 @@ static void append_author(struct buf *out, const json_t *annotation)
     buf_append_format(out, "</author>\n");
 }
 
-static void append_content(struct buf *out, const json_t *annotation)
+// Appends an entry's <content>, which ends with the link if that must not be active.
+static void append_content(struct buf *out, const json_t *annotation, const struct link *link)
 {
     struct slice text = members_slice(annotation, "text");
     buf_append_format(out, "<content type=\"text\">");
@@ -101,6 +99,10 @@ static void append_content(struct buf *out, const json_t *annotation)
     if (text.length > 0 && json_is_integer(json_object_get(annotation, "rating")))
         buf_append_format(out, "\n\n");
     append_rating(out, annotation);
+    if (!safe_text_link_is_active(link)) {
+        buf_append_format(out, "\n\n");
+        append_text(out, link->text);
+    }
     buf_append_format(out, "</content>\n");
 }
 
@@ -108,6 +110,10 @@ static void append_entry(struct buf *out, const json_t *annotation)
 {
     const json_t *tag;
     size_t index;
+    struct link link;
+    struct link_fault fault;
+    CHECK(link_parse(members_slice(json_object_get(annotation, "link"), "original"), &link,
+                     &fault) == ERR_OK);
     buf_append_format(out, "<entry>\n<id>urn:brusio:annotation:");
     append_text(out, members_slice(annotation, "id"));
     buf_append_format(out, "</id>\n");
@@ -115,14 +121,15 @@ static void append_entry(struct buf *out, const json_t *annotation)
     append_element(out, "published", members_slice(annotation, "created"));
     append_element(out, "updated", members_slice(annotation, "modified"));
     append_author(out, annotation);
-    append_link(out, annotation);
+    if (safe_text_link_is_active(&link))
+        append_link(out, &link);
     json_array_foreach(json_object_get(annotation, "tags"), index, tag)
     {
         buf_append_format(out, "<category term=\"");
         append_text(out, slice_of_json(tag));
         buf_append_format(out, "\"/>\n");
     }
-    append_content(out, annotation);
+    append_content(out, annotation, &link);
     buf_append_format(out, "</entry>\n");
 }
 

@@ -10,7 +10,7 @@ void encoding_printable(struct buf *out, struct slice bytes)
         size_t length = utf8_read(slice_of(next, bytes.length - i), &point);
         // U+0080 to U+009F are control characters of a terminal too.
         bool control = point < 0x20 || (point >= 0x7F && point < 0xA0);
-        if (length == 0 || control) {
+        if (length == 0 || control || utf8_is_bidi_control(point)) {
             for (size_t k = 0; k < (length > 0 ? length : 1); k++)
                 buf_append_format(out, "\\x%02X", next[k]);
         } else {

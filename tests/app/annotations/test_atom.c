@@ -51,3 +51,15 @@ TEST(test_atom__shows_what_was_said)
              "</author>\n<link rel=\"alternate\" href=\"http://a\"/>\n"
              "<content type=\"text\">5 of 5</content>\n</entry>\n</feed>\n");
 }
+
+TEST(test_atom__keeps_text_as_text)
+{
+    expect("[{\"id\":\"ab-1\",\"text\":\"\\u202egpj.exe\",\"tags\":[],\"author_name\":\"A\","
+           "\"created\":\"c\",\"modified\":\"m\",\"link\":{\"original\":\"javascript:void(0)\"}}]",
+           HEAD
+           "<updated>m</updated>\n" SELF
+           "<entry>\n<id>urn:brusio:annotation:ab-1</id>\n<title>[U+202E]gpj.exe</title>\n"
+           "<published>c</published>\n<updated>m</updated>\n<author><name>A</name>\n"
+           "</author>\n<content type=\"text\">[U+202E]gpj.exe\n\njavascript:void(0)</content>\n"
+           "</entry>\n</feed>\n");
+}

@@ -1,6 +1,7 @@
 #include "app/annotations/amule/opinion.h"
 
 #include "app/annotations/amule/mule_escape.h"
+#include "app/annotations/safe_text.h"
 #include "base/charset.h"
 #include "base/check.h"
 #include "base/utf8.h"
@@ -18,7 +19,7 @@ static json_t *one_line(struct slice text)
 {
     struct buf line;
     uint32_t point;
-    buf_init(&line, text.length + 1);
+    buf_init(&line, SAFE_TEXT_BYTES(text.length) + 1);
     for (size_t length; text.length > 0;
          text = slice_of(text.bytes + length, text.length - length)) {
         length = utf8_read(text, &point);
@@ -27,7 +28,7 @@ static json_t *one_line(struct slice text)
         else if (point < ' ' || (point >= 0x7F && point < 0xA0))
             buf_append_u8(&line, ' ');
         else
-            buf_append(&line, text.bytes, length);
+            safe_text_append(&line, slice_of(text.bytes, length));
         length = length > 0 ? length : 1;
     }
     json_t *string = members_new_string("", charset_trim(buf_slice(&line)));

@@ -15,6 +15,7 @@
 #include "app/annotations/files/importer_field.h"
 #include "app/annotations/files/note_format.h"
 #include "app/annotations/files/markup.h"
+#include "app/annotations/safe_text.h"
 
 #include "base/charset.h"
 #include "base/check.h"
@@ -290,6 +291,17 @@ static void split(struct slice text, struct slice *title, struct slice *comment)
                                  : slice_of(NULL, 0);
 }
 
+static void append_text(struct buf *out, struct slice text)
+{
+    struct buf shown;
+    buf_init(&shown, SAFE_TEXT_BYTES(text.length) + 1);
+    safe_text_append(&shown, text);
+    markup_append_escaped(out, buf_slice(&shown));
+    buf_release(&shown);
+}
+
+// Writes one bookmark. A link that must not be active (safe_text.h) gets no HREF attribute, and is
+// written as text at the end of the comment.
 static void write_note(struct export_output *output, const struct annotation *annotation)
 {
     struct buf *out = &output->bytes;
@@ -298,14 +310,19 @@ static void write_note(struct export_output *output, const struct annotation *an
     struct slice title;
     struct slice comment;
     struct buf uri;
-    bool is_incomplete = annotation_is_reply(annotation);
     buf_init(&uri, LINK_IDENTITY_BYTES_MAX);
     CHECK(link_parse(annotation->link, &link, &fault) == ERR_OK);
-    link_append_uri(&link, &uri);
+    bool is_active = safe_text_link_is_active(&link);
+    bool is_incomplete = annotation_is_reply(annotation) || !is_active;
+    safe_text_append_uri(&uri, &link);
     split(annotation->text, &title, &comment);
-    buf_append_slice(out, slice_of_text("    <DT><A HREF=\""));
-    markup_append_escaped(out, buf_slice(&uri));
-    buf_append_format(out, "\" ADD_DATE=\"%llu\" LAST_MODIFIED=\"%llu\"",
+    buf_append_slice(out, slice_of_text("    <DT><A"));
+    if (is_active) {
+        buf_append_slice(out, slice_of_text(" HREF=\""));
+        markup_append_escaped(out, buf_slice(&uri));
+        buf_append_u8(out, '"');
+    }
+    buf_append_format(out, " ADD_DATE=\"%llu\" LAST_MODIFIED=\"%llu\"",
                       (unsigned long long)annotation->created_ms / 1000,
                       (unsigned long long)annotation->modified_ms / 1000);
     if (annotation->has_rating) // browsers ignore this attribute
@@ -313,15 +330,19 @@ static void write_note(struct export_output *output, const struct annotation *an
     buf_append_slice(out, slice_of_text(" TAGS=\""));
     for (unsigned i = 0; i < annotation->tag_count; i++) {
         buf_append_slice(out, slice_of_text(i > 0 ? "," : ""));
-        markup_append_escaped(out, annotation->tags[i]);
+        append_text(out, annotation->tags[i]);
         is_incomplete |= memchr(annotation->tags[i].bytes, ',', annotation->tags[i].length) != NULL;
     }
     buf_append_slice(out, slice_of_text("\">"));
-    markup_append_escaped(out, title.length > 0 ? title : buf_slice(&uri));
+    append_text(out, title.length > 0 ? title : buf_slice(&uri));
     buf_append_slice(out, slice_of_text("</A>\n"));
-    if (comment.length > 0) {
+    if (comment.length > 0 || !is_active) {
         buf_append_slice(out, slice_of_text("    <DD>"));
-        markup_append_escaped(out, comment);
+        append_text(out, comment);
+        if (!is_active) {
+            buf_append_slice(out, slice_of_text(comment.length > 0 ? "\n" : ""));
+            append_text(out, link.text);
+        }
         buf_append_u8(out, '\n');
     }
     buf_release(&uri);
@@ -342,4 +363,5 @@ const struct note_format format_bookmarks = {
     .write_head = write_head,
     .write_note = write_note,
     .write_tail = write_tail,
-    .losses = "the link from a reply to its parent, or commas inside tags"};
+    .losses = "the link from a reply to its parent, commas inside tags, or a link that is not "
+              "http, https, ed2k or magnet"};

@@ -6,6 +6,7 @@
 // name is a single byte without a length. A signature may follow the last file; it is ignored.
 #include "app/annotations/annotation_jsonld.h"
 #include "app/annotations/files/note_format.h"
+#include "app/annotations/safe_text.h"
 
 #include "base/check.h"
 #include "base/text.h"
@@ -227,13 +228,16 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
                        const struct ed2k *file)
 {
     struct buf name;
+    struct buf shown;
     struct buf comment;
     unsigned rating = rating_of(annotation);
     buf_init(&name, LINK_BYTES_MAX);
     buf_init(&comment, ANNOTATION_TEXT_BYTES_MAX);
     if (!ed2k_append_name(file, &name))
         text_append_hex(&name, slice_of(file->hash, sizeof file->hash));
-    bool is_complete = append_comment(&comment, annotation->text) &&
+    buf_init(&shown, SAFE_TEXT_BYTES(LINK_BYTES_MAX + ANNOTATION_TEXT_BYTES_MAX));
+    safe_text_append(&shown, annotation->text);
+    bool is_complete = append_comment(&comment, buf_slice(&shown)) &&
                        annotation->tag_count == (rating == FAKE) &&
                        !annotation_is_reply(annotation) &&
                        (!annotation->has_rating || (rating == annotation->rating && rating > FAKE));
@@ -242,7 +246,9 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
     buf_append_u8(out, TAG_MD4);
     buf_append(out, file->hash, sizeof file->hash);
     put_number(out, TAG_SIZE, file->size_bytes);
-    put_string(out, TAG_NAME, buf_slice(&name));
+    buf_clear(&shown);
+    safe_text_append(&shown, buf_slice(&name));
+    put_string(out, TAG_NAME, buf_slice(&shown));
     if (comment.length > 0)
         put_string(out, TAG_COMMENT, buf_slice(&comment));
     if (rating > 0) {
@@ -251,6 +257,7 @@ static bool write_file(struct buf *out, const struct annotation *annotation,
         buf_append_u8(out, (uint8_t)rating);
     }
     buf_release(&name);
+    buf_release(&shown);
     buf_release(&comment);
     return is_complete;
 }

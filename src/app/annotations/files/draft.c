@@ -99,6 +99,8 @@ const char *draft_privacy_of(const struct source_note *note)
     struct slice link = buf_slice(&note->link);
     if (note->is_private)
         return "is marked private";
+    if (note->has_password)
+        return "has a password column, so the file may come from a password manager";
     // Check the parsed link, because link_parse strips quotes and invisible characters that would
     // hide a scheme such as "file:" from the checks below.
     if (link_parse(link, &parsed, &fault) == ERR_OK)

@@ -20,6 +20,9 @@ enum {
     REIMPORT_WINDOW_MS = 1000,
     // Creation times that differ by less than this are equal, because spreadsheets drop seconds.
     TIME_TOLERANCE_MS = 60 * 1000,
+    // Time zones are whole steps from UTC, and at most 14 hours.
+    ZONE_STEP_MS = 15 * 60 * 1000,
+    ZONE_MS_MAX = 14 * 60 * 60 * 1000,
 };
 
 struct entry {
@@ -36,6 +39,7 @@ struct entry {
     size_t place;
     uint64_t likeness;
     bool has_time;
+    bool has_local_time;
     bool is_brusio_export;
 };
 
@@ -162,7 +166,7 @@ enum err import_plan_add_stored(struct import_plan *plan, const struct annotatio
     if (memcmp(stored->id.author, plan->author, sizeof plan->author) != 0)
         return ERR_OK;
     struct entry *entry = find_or_add_entry(plan, &stored->id);
-    entry->is_stored = true;
+    plan->has_stored = entry->is_stored = true;
     entry->stored_created_ms = stored->created_ms;
     entry->stored_modified_ms = stored->modified_ms;
     entry->stored_content = annotation_content_hash(stored);
@@ -200,6 +204,63 @@ static struct annotation_id as_own(const struct import_plan *plan, struct annota
     return is_own ? id : annotation_id_adopted(plan->author, &id);
 }
 
+// How much of a note its id covers: the link, the creation time and the original author; also the
+// text; also the link's #fragment. Each value is the number of pieces that are hashed.
+enum id_basis { BY_TIME = 3, BY_TEXT = 4, BY_FRAGMENT = 5 };
+
+static struct annotation_id derive_id(const struct import_plan *plan,
+                                      const struct annotation *annotation, uint64_t created_ms,
+                                      enum id_basis basis)
+{
+    uint8_t created[8];
+    for (size_t i = 0; i < sizeof created; i++)
+        created[i] = (uint8_t)(created_ms >> (8 * i));
+    const struct slice pieces[] = {annotation_identity(annotation),
+                                   slice_of(created, sizeof created), annotation->via,
+                                   annotation->text, fragment_of(annotation->link)};
+    return hash_id(plan, pieces, basis);
+}
+
+// Returns the stored entry whose id was derived from exactly this creation time and that has this
+// text, or NULL.
+static const struct entry *find_stored_at(const struct import_plan *plan,
+                                          const struct annotation *annotation, uint64_t created_ms,
+                                          uint64_t likeness)
+{
+    for (enum id_basis basis = BY_TIME; basis <= BY_FRAGMENT; basis++) {
+        struct annotation_id id = derive_id(plan, annotation, created_ms, basis);
+        const struct entry *entry = find_entry(plan, &id);
+        if (entry == NULL && basis == BY_TIME)
+            return NULL; // the other ids are used only when this one is taken
+        if (entry != NULL && entry->stored_created_ms == created_ms &&
+            entry->stored_likeness == likeness)
+            return entry;
+    }
+    return NULL;
+}
+
+// Finds the version of a note that an import before release 0.2.0 has stored. For a time without a
+// zone, that import derived the id from the time in its own zone, so this function tries every
+// zone. In this machine's zone, it also finds a note whose text has changed.
+static const struct entry *find_earlier_import(const struct import_plan *plan,
+                                               const struct source_note *note,
+                                               const struct annotation *annotation,
+                                               uint64_t likeness)
+{
+    const struct entry *entry = find_stored_at(plan, annotation, note->created_ms, likeness);
+    for (int64_t zone_ms = -ZONE_MS_MAX; zone_ms <= ZONE_MS_MAX && entry == NULL;
+         zone_ms += ZONE_STEP_MS)
+        entry =
+            find_stored_at(plan, annotation, note->created_wall_ms + (uint64_t)zone_ms, likeness);
+    if (entry != NULL)
+        return entry;
+    struct annotation_id id = derive_id(plan, annotation, note->created_ms, BY_TIME);
+    entry = find_entry(plan, &id);
+    return entry != NULL && entry->value == NULL && entry->stored_created_ms == note->created_ms
+               ? entry
+               : NULL;
+}
+
 // Derives an id for an imported note that has none. The id is a hash of the link, creation time and
 // original author. If the note has no time or another row has that id, the hash also covers the
 // text and, if necessary, the link's #fragment. Among these candidate ids, prefers one that already
@@ -208,24 +269,21 @@ static struct annotation_id choose_id(const struct import_plan *plan,
                                       const struct source_note *note,
                                       const struct annotation *annotation, uint64_t likeness)
 {
-    enum { BY_TIME = 3, BY_TEXT = 4, BY_FRAGMENT = 5 }; // the number of pieces that are hashed
-    uint8_t created[8];
-    for (size_t i = 0; i < sizeof created; i++)
-        created[i] = (uint8_t)(note->created_ms >> (8 * i));
-    const struct slice pieces[] = {annotation_identity(annotation),
-                                   slice_of(created, sizeof created), annotation->via,
-                                   annotation->text, fragment_of(annotation->link)};
-    size_t chosen = 0;
-    for (size_t count = note->created_ms != 0 ? BY_TIME : BY_TEXT; count <= BY_FRAGMENT; count++) {
-        struct annotation_id id = hash_id(plan, pieces, count);
+    uint64_t created_ms = note->created_wall_ms != 0 ? note->created_wall_ms : note->created_ms;
+    enum id_basis chosen = BY_FRAGMENT;
+    for (enum id_basis basis = created_ms != 0 ? BY_TIME : BY_TEXT; basis <= BY_FRAGMENT; basis++) {
+        struct annotation_id id = derive_id(plan, annotation, created_ms, basis);
         const struct entry *entry = find_entry(plan, &id);
         bool is_taken = entry != NULL && entry->value != NULL;
         if (entry != NULL && (is_taken ? entry->likeness : entry->stored_likeness) == likeness)
             return id;
-        if (chosen == 0 && !is_taken)
-            chosen = count;
+        if (basis < chosen && !is_taken)
+            chosen = basis;
     }
-    return hash_id(plan, pieces, chosen != 0 ? chosen : BY_FRAGMENT);
+    const struct entry *earlier = plan->has_stored && note->created_wall_ms != 0
+                                      ? find_earlier_import(plan, note, annotation, likeness)
+                                      : NULL;
+    return earlier != NULL ? earlier->id : derive_id(plan, annotation, created_ms, chosen);
 }
 
 // --- reading the file
@@ -281,6 +339,7 @@ static bool add(struct import_plan *plan, const struct source_note *note,
     entry->place = note->place;
     entry->likeness = likeness;
     entry->has_time = note->created_ms != 0 || note->modified_ms != 0;
+    entry->has_local_time = note->has_local_time;
     entry->is_brusio_export = text_begins(buf_slice(&note->name), ANNOTATION_URN);
     buf_append(&plan->order, &index, sizeof index);
     plan->count++;
@@ -342,6 +401,20 @@ static uint64_t distance(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
+// Moves the times of an annotation, which the file has without a time zone, into the zone in which
+// its stored version was imported.
+static void adopt_stored_zone(const struct entry *entry, struct annotation *annotation)
+{
+    uint64_t apart_ms = distance(annotation->created_ms, entry->stored_created_ms);
+    uint64_t modified_ms =
+        entry->stored_created_ms + (annotation->modified_ms - annotation->created_ms);
+    if (apart_ms > 2 * ZONE_MS_MAX || apart_ms % ZONE_STEP_MS != 0 ||
+        modified_ms > ANNOTATION_TIME_MS_MAX)
+        return;
+    annotation->created_ms = entry->stored_created_ms;
+    annotation->modified_ms = modified_ms;
+}
+
 // Decides whether the imported `annotation` should replace its stored version in the channel. If
 // so, makes its modification time later than the stored one, because the server accepts only newer
 // versions.
@@ -350,6 +423,8 @@ static void compare_with_stored(const struct import_plan *plan, const struct ent
 {
     if (!entry->has_time)
         annotation->created_ms = annotation->modified_ms = entry->stored_created_ms;
+    else if (entry->has_local_time)
+        adopt_stored_zone(entry, annotation);
     if (annotation_content_hash(annotation) == entry->stored_content &&
         distance(annotation->created_ms, entry->stored_created_ms) < TIME_TOLERANCE_MS)
         return;

@@ -8,13 +8,14 @@
 //     by blank lines. A note without content gets the link's file name, or the link, as its text.
 //  2. The id is a hash of the author and the note's id in the file. Without an id, it is a hash of
 //     the link, the creation time and the original author; without a time, the text is hashed too.
-//     Importing a file twice therefore creates nothing the second time.
+//     Importing a file twice therefore creates nothing the second time, in any time zone.
 //  3. A note from a Brusio export keeps its id if the importing user wrote it. Otherwise it gets
 //     the id that annotation_id_adopted assigns. Replies keep their parents.
 //  4. A note that was edited in the file replaces its stored version, unless that version was
 //     edited later in the channel.
 //  5. Private notes are skipped unless `with_private` is set. These are notes that are marked
-//     private, that link to a local file, or that contain a URL with credentials.
+//     private, that link to a local file, that contain a URL with credentials, or that have a
+//     password field.
 //
 // This module does no I/O.
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORT_PLAN_H
@@ -44,6 +45,7 @@ struct import_plan {
 
     const char *unit; // the word for a position in the report, such as "line" or "item"
     size_t rows;
+    bool has_stored;    // the channel has annotations of the importing user
     struct buf entries; // an array with one entry per id, in the file or in the channel
     json_t *indexes;    // maps an id to its index in `entries`
     struct buf order;   // an array of the indexes of the file's entries, in file order

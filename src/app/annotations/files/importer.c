@@ -63,6 +63,7 @@ void importer_begin(struct importer *importer, size_t place)
     note->place = place;
     note->fault = NULL;
     note->is_private = false;
+    note->has_password = false;
     note->has_rating = false;
     note->rating = 0;
     note->created_ms = 0;
@@ -193,12 +194,9 @@ void importer_add_tags(struct importer *importer, struct slice list)
 
 // --- times and ratings
 
-void importer_set_time(struct importer *importer, uint64_t *time_ms, struct slice text)
+static void report_bad_time(struct importer *importer, struct slice trimmed)
 {
-    struct slice trimmed = charset_trim(text);
     struct loose_date date = {0};
-    if (trimmed.length == 0 || loose_time_read(trimmed, importer->date_order, time_ms))
-        return;
     bool is_ambiguous =
         loose_date_read(trimmed, importer->date_order, &date) > 0 && date.is_ambiguous;
     if (!is_ambiguous)
@@ -209,6 +207,15 @@ void importer_set_time(struct importer *importer, uint64_t *time_ms, struct slic
     buf_clear(&importer->note.bad_time);
     importer_append(&importer->note.bad_time, trimmed);
     importer->note.has_ambiguous_date = is_ambiguous;
+}
+
+struct loose_time importer_read_time(struct importer *importer, const struct buf *text)
+{
+    struct slice trimmed = charset_trim(buf_slice(text));
+    struct loose_time time = {0};
+    if (trimmed.length > 0 && !loose_time_read(trimmed, importer->date_order, &time))
+        report_bad_time(importer, trimmed);
+    return time;
 }
 
 void importer_set_rating(struct importer *importer, double value, double best)

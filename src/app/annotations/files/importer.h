@@ -14,7 +14,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 #define BRUSIO_APP_ANNOTATIONS_FILES_IMPORTER_H
 
-#include "app/annotations/files/loose_date.h"
+#include "app/annotations/files/loose_time.h"
 #include "base/buf.h"
 
 #include <jansson.h>
@@ -41,12 +41,15 @@ struct source_note {
     struct buf tags;     // a sequence of length-prefixed strings
     struct buf warnings; // length-prefixed messages, such as "has an invalid rating"
     bool is_private;
+    bool has_password; // the row has a password field, which may be empty
     bool has_rating;
-    uint8_t rating;          // 0 to 5
-    uint64_t created_ms;     // Unix time; 0 if the file has none
-    uint64_t modified_ms;    // Unix time; 0 if the file has none
-    struct buf bad_time;     // the first timestamp that could not be parsed
-    bool has_ambiguous_date; // `bad_time` is ambiguous, like 01/02/2026
+    uint8_t rating;           // 0 to 5
+    uint64_t created_ms;      // Unix time; 0 if the file has none
+    uint64_t modified_ms;     // Unix time; 0 if the file has none
+    uint64_t created_wall_ms; // `wall_ms` (loose_time.h) of the creation time
+    bool has_local_time;      // the time that dates the note has no time zone in the file
+    struct buf bad_time;      // the first timestamp that could not be parsed
+    bool has_ambiguous_date;  // `bad_time` is ambiguous, like 01/02/2026
 };
 
 // Callback for each note that is read. `note` is valid only during the call. Returning an error
@@ -106,8 +109,8 @@ void importer_split_tags(struct importer *importer, struct slice list, uint8_t s
 // separated by commas, `|` or semicolons.
 void importer_add_tags(struct importer *importer, struct slice list);
 
-// Parses `text` into `*time_ms` (loose_time.h), or records it as the note's `bad_time`.
-void importer_set_time(struct importer *importer, uint64_t *time_ms, struct slice text);
+// Parses a time. If it is invalid, records it as the note's `bad_time` and returns zeros.
+struct loose_time importer_read_time(struct importer *importer, const struct buf *text);
 
 // Sets the note's rating to `value` out of `best`, scaled to 0 to 5 stars. Warns if the result has
 // to be rounded.

@@ -35,7 +35,11 @@ static const char *const names_of[FIELD_UNKNOWN] = {
     [FIELD_VISIBILITY] = " visibility privacy access audience sharing permission permissions "
                          "sichtbarkeit ",
     [FIELD_PUBLISHED] = " published ispublished publish ",
+    [FIELD_PASSWORD] = " pass pwd pw ",
 };
+
+static const char *const password_stems[] = {"passwor",    "passwd",   "passphrase", "kennwort",
+                                             "motdepasse", "contrase", "wachtwoord"};
 
 // These substrings identify privacy flags: fields that say who may read a note. They apply only to
 // field names that are not in names_of.
@@ -98,6 +102,8 @@ static enum field_role look_up(struct slice name, size_t *rank)
             return role;
         }
     }
+    if (CONTAINS_ANY(word, password_stems))
+        return FIELD_PASSWORD;
     if (CONTAINS_ANY(word, private_stems))
         return FIELD_PRIVATE;
     return CONTAINS_ANY(word, public_stems) && !CONTAINS_ANY(word, not_mark_stems) ? FIELD_PUBLIC
@@ -207,6 +213,7 @@ void importer_skip_field(struct importer *importer, struct slice name, struct sl
 {
     enum field_role role = field_role_of(name);
     importer->note.is_private |= is_private(role, value);
+    importer->note.has_password |= role == FIELD_PASSWORD;
     if (!field_role_is_mark(role) && charset_trim(value).length > 0)
         importer_count_unused(importer, name);
 }
@@ -290,8 +297,14 @@ void importer_store_choices(struct importer *importer)
     importer_append(&note->via, buf_slice(&choices[FIELD_AUTHOR].value));
     if (choices[FIELD_RATING].value.length > 0)
         importer_parse_rating(importer, buf_slice(&choices[FIELD_RATING].value));
-    importer_set_time(importer, &note->created_ms, buf_slice(&choices[FIELD_CREATED].value));
-    importer_set_time(importer, &note->modified_ms, buf_slice(&choices[FIELD_MODIFIED].value));
+    struct loose_time created = importer_read_time(importer, &choices[FIELD_CREATED].value);
+    struct loose_time modified = importer_read_time(importer, &choices[FIELD_MODIFIED].value);
+    if (created.unix_ms != 0)
+        note->created_ms = created.unix_ms;
+    if (modified.unix_ms != 0)
+        note->modified_ms = modified.unix_ms;
+    note->created_wall_ms = created.wall_ms;
+    note->has_local_time = (created.unix_ms != 0 ? created : modified).wall_ms != 0;
 }
 
 // --- JSON members

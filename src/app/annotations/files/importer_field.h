@@ -32,6 +32,8 @@ enum field_role {
     FIELD_PUBLIC,     // public only if "yes"
     FIELD_VISIBILITY, // public only if "public"
     FIELD_PUBLISHED,  // public only if "yes", empty or a date
+    // The file comes from a password manager. Its notes are private even if the field is empty.
+    FIELD_PASSWORD,
     FIELD_UNKNOWN,
 };
 

@@ -71,7 +71,7 @@ static time_t local_time(struct tm broken)
 }
 
 static bool time_of(const struct loose_date *date, uint64_t clock_ms, bool is_local,
-                    int64_t zone_ms, uint64_t *time_ms)
+                    int64_t zone_ms, struct loose_time *out)
 {
     struct tm broken = {.tm_year = (int)date->year - 1900,
                         .tm_mon = (int)date->month - 1,
@@ -79,28 +79,32 @@ static bool time_of(const struct loose_date *date, uint64_t clock_ms, bool is_lo
                         .tm_hour = (int)(clock_ms / 1000 / 3600),
                         .tm_min = (int)(clock_ms / 1000 / 60 % 60),
                         .tm_sec = (int)(clock_ms / 1000 % 60)};
-    time_t seconds = is_local ? local_time(broken) : timegm(&broken);
+    time_t local = is_local ? local_time(broken) : 0;
+    time_t wall = timegm(&broken);
+    time_t seconds = is_local ? local : wall;
     int64_t unix_ms = (int64_t)seconds * 1000 + (int64_t)(clock_ms % 1000) - zone_ms;
     if (unix_ms <= 0 || unix_ms > (int64_t)UTC_TIME_MS_MAX)
         return false;
-    *time_ms = (uint64_t)unix_ms;
+    out->unix_ms = (uint64_t)unix_ms;
+    out->wall_ms = is_local && wall > 0 ? (uint64_t)wall * 1000 + clock_ms % 1000 : 0;
     return true;
 }
 
 // Converts a spreadsheet's serial date: whole and fractional days since the end of 1899.
-static bool read_days(uint64_t days, double part, uint64_t *time_ms)
+static bool read_days(uint64_t days, double part, struct loose_time *out)
 {
-    time_t seconds =
+    time_t wall =
         (time_t)(days - DAYS_BEFORE_1970) * DAY_SECONDS + (time_t)(part * DAY_SECONDS + 0.5);
+    time_t seconds;
     struct tm broken;
-    if (gmtime_r(&seconds, &broken) == NULL || (seconds = local_time(broken)) <= 0)
+    if (gmtime_r(&wall, &broken) == NULL || (seconds = local_time(broken)) <= 0)
         return false;
-    *time_ms = (uint64_t)seconds * 1000;
+    *out = (struct loose_time){(uint64_t)seconds * 1000, (uint64_t)wall * 1000};
     return true;
 }
 
 // Parses timestamps without separators, such as 20240131 and 20240131123000.
-static bool read_packed(struct slice text, uint64_t *time_ms)
+static bool read_packed(struct slice text, struct loose_time *out)
 {
     char spaced[sizeof "2024-01-31"];
     struct loose_date date;
@@ -114,10 +118,10 @@ static bool read_packed(struct slice text, uint64_t *time_ms)
     uint64_t clock_ms = ((clock / 10000 * 60 + clock / 100 % 100) * 60 + clock % 100) * 1000;
     return loose_date_read(slice_of_text(spaced), DATE_ORDER_UNKNOWN, &date) > 0 &&
            clock / 10000 < 24 && clock / 100 % 100 < 60 && clock % 100 <= 60 &&
-           time_of(&date, clock_ms, true, 0, time_ms);
+           time_of(&date, clock_ms, true, 0, out);
 }
 
-static bool read_number(struct slice text, uint64_t *time_ms)
+static bool read_number(struct slice text, struct loose_time *out)
 {
     struct reader in = {.text = text};
     uint64_t number;
@@ -130,7 +134,7 @@ static bool read_number(struct slice text, uint64_t *time_ms)
             part /= 10;
     if (in.at != text.length)
         return false;
-    if (read_packed(text, time_ms))
+    if (read_packed(text, out))
         return true;
     part *= (double)fraction;
     if (number >= MILLIONTHS_FROM_1601)
@@ -140,10 +144,10 @@ static bool read_number(struct slice text, uint64_t *time_ms)
     else if (number >= SECONDS_FROM && number < THOUSANDTHS_FROM)
         number *= 1000;
     else if (number > DAYS_BEFORE_1970 && number < DAYS_MAX)
-        return read_days(number, part, time_ms);
+        return read_days(number, part, out);
     else if (number != 0 && number < SECONDS_FROM)
         return false;
-    *time_ms = number; // exporters write 0 for a missing time
+    *out = (struct loose_time){.unix_ms = number}; // exporters write 0 for a missing time
     return number <= UTC_TIME_MS_MAX;
 }
 
@@ -246,7 +250,7 @@ static struct slice plain(struct slice text, uint8_t out[TEXT_BYTES_MAX])
     return slice_of(out, text.length == 0 ? length : 0);
 }
 
-bool loose_time_read(struct slice text, enum date_order order, uint64_t *time_ms)
+bool loose_time_read(struct slice text, enum date_order order, struct loose_time *out)
 {
     uint8_t room[TEXT_BYTES_MAX];
     struct reader in = {.text = plain(text, room)};
@@ -254,11 +258,11 @@ bool loose_time_read(struct slice text, enum date_order order, uint64_t *time_ms
     uint64_t clock_ms;
     int64_t zone_ms;
     bool is_local;
-    if (read_number(in.text, time_ms))
+    if (read_number(in.text, out))
         return true;
     in.at = loose_date_read(in.text, order, &date);
     if (in.at == 0 || date.is_ambiguous || !take_clock(&in, &clock_ms) ||
         !take_zone(&in, &is_local, &zone_ms))
         return false;
-    return time_of(&date, clock_ms, is_local, zone_ms, time_ms);
+    return time_of(&date, clock_ms, is_local, zone_ms, out);
 }

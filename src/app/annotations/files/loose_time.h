@@ -11,7 +11,14 @@
 
 #include "app/annotations/files/loose_date.h"
 
-// Stores Unix time in `*time_ms`. Returns false unless `text` is a time between 1970 and 9999.
-bool loose_time_read(struct slice text, enum date_order order, uint64_t *time_ms);
+struct loose_time {
+    uint64_t unix_ms;
+    // Of a time without an offset, the Unix time that it would be in UTC, which is the same on
+    // every machine. Otherwise 0.
+    uint64_t wall_ms;
+};
+
+// Returns false, and leaves `out` unchanged, unless `text` is a time between 1970 and 9999.
+bool loose_time_read(struct slice text, enum date_order order, struct loose_time *out);
 
 #endif

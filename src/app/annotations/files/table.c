@@ -3,6 +3,7 @@
 // Columns are recognized by name (importer_field.h). One of them must hold the links.
 #include "app/annotations/files/importer_field.h"
 #include "app/annotations/files/note_format.h"
+#include "app/annotations/safe_text.h"
 
 #include "base/charset.h"
 #include "base/csv.h"
@@ -98,6 +99,16 @@ static bool is_empty_from(const struct csv *csv, size_t first)
     return true;
 }
 
+// Adds a cell of Brusio's own export, in which append_cell has made control characters visible.
+static void add_original(struct importer *importer, struct slice name, struct slice cell)
+{
+    struct buf original;
+    buf_init(&original, cell.length + 1);
+    safe_text_append_original(&original, cell);
+    importer_add_field(importer, name, buf_slice(&original));
+    buf_release(&original);
+}
+
 static void read_cell(const struct table *table, size_t column, struct importer *importer)
 {
     struct slice name = table->names[column];
@@ -108,6 +119,8 @@ static void read_cell(const struct table *table, size_t column, struct importer 
     // may read the note. In other tables that column is only a category.
     if (table->has_quotes && csv_is_named(name, "group"))
         importer->note.is_private |= cell.length > 0 && !csv_is_named(cell, "public");
+    else if (table->is_own_export)
+        add_original(importer, name, cell);
     else
         importer_add_field(importer, name, cell);
 }
@@ -126,6 +139,8 @@ static void read_row(const struct table *table, struct importer *importer)
     for (size_t i = 0; i < table->column_count; i++)
         if (i < csv->cell_count)
             read_cell(table, i, importer);
+        else if (table->roles[i] == FIELD_PASSWORD)
+            importer->note.has_password = true;
         else
             importer->note.is_private |= field_role_is_mark(table->roles[i]);
     importer_end(importer);
@@ -183,6 +198,15 @@ static void read(const struct source_file *file, struct importer *importer)
 
 // --- writing
 
+static void append_cell(struct buf *out, struct slice text)
+{
+    struct buf shown;
+    buf_init(&shown, SAFE_TEXT_BYTES(text.length) + 1);
+    safe_text_append(&shown, text);
+    csv_append(out, buf_slice(&shown));
+    buf_release(&shown);
+}
+
 static bool is_plain_tag(struct slice tag)
 {
     for (size_t i = 0; i < tag.length; i++)
@@ -209,7 +233,7 @@ static void append_tags(struct buf *out, const struct annotation *annotation)
         buf_clear(&cell);
         members_write(&cell, json_incref(array));
     }
-    csv_append(out, buf_slice(&cell));
+    append_cell(out, buf_slice(&cell));
     json_decref(array);
     buf_release(&cell);
 }
@@ -224,9 +248,9 @@ static void write_row(struct export_output *output, const struct annotation *ann
                       uint8_t separator)
 {
     struct buf *out = &output->bytes;
-    csv_append(out, annotation->link);
+    append_cell(out, annotation->link);
     buf_append_u8(out, separator);
-    csv_append(out, annotation->text);
+    append_cell(out, annotation->text);
     buf_append_u8(out, separator);
     append_tags(out, annotation);
     buf_append_u8(out, separator);
@@ -234,7 +258,7 @@ static void write_row(struct export_output *output, const struct annotation *ann
         buf_append_u8(out, (uint8_t)('0' + annotation->rating));
     buf_append_u8(out, separator);
     if (annotation->via.length > 0) {
-        csv_append(out, annotation->via);
+        append_cell(out, annotation->via);
     } else {
         buf_append_slice(out, slice_of_text(AUTHOR_URN));
         text_append_hex(out, slice_of(annotation->id.author, sizeof annotation->id.author));

@@ -3,6 +3,8 @@
 #include "imported.h"
 #include "testing.h"
 
+#include <stdlib.h>
+
 #include <stdio.h>
 
 static void expect_import(const char *file, const char *texts, const char *warnings)
@@ -182,4 +184,42 @@ TEST(test_import_plan__truncates_long_fields_and_says_so)
                          "bytes\"]");
     import_plan_release(&plan);
     buf_release(&file);
+}
+
+static void import_in_zone(struct import_plan *plan, const char *zone, const char *file,
+                           const struct import_plan *stored)
+{
+    struct errmsg problem;
+    imported_init(plan);
+    setenv("TZ", zone, 1);
+    for (size_t i = 0; stored != NULL && i < stored->count; i++)
+        assert_int_equal(import_plan_add_stored(plan, imported_at(stored, i), &problem), ERR_OK);
+    assert_int_equal(imported_try(plan, slice_of_text(file), &problem), ERR_OK);
+}
+
+static void expect_same_notes_in_another_zone(const char *first_file)
+{
+    struct import_plan first, second;
+    import_in_zone(&first, "CET-1", first_file, NULL);
+    import_in_zone(&second, "NPT-5:45",
+                   "url,title,date\nhttp://a,A,2024-03-25\nhttp://a,B,2024-03-25 01:00\n", &first);
+    assert_int_equal(second.count, 2);
+    for (size_t i = 0; i < second.count; i++) {
+        struct annotation_id id = imported_at(&first, i)->id;
+        uint64_t modified_ms = imported_at(&first, i)->modified_ms;
+        assert_true(annotation_id_equal(&imported_at(&second, i)->id, &id));
+        assert_int_equal(imported_at(&second, i)->modified_ms, modified_ms);
+    }
+    imported_expect_json(second.report.warnings, "[]");
+    import_plan_release(&first);
+    import_plan_release(&second);
+}
+
+TEST(test_import_plan__finds_its_notes_from_another_time_zone)
+{
+    expect_same_notes_in_another_zone(
+        "url,title,date\nhttp://a,A,2024-03-25\nhttp://a,B,2024-03-25 01:00\n");
+    // With offsets, the rows get the ids that earlier releases gave them in that zone.
+    expect_same_notes_in_another_zone("url,title,date\nhttp://a,A,2024-03-25T00:00+01:00\n"
+                                      "http://a,B,2024-03-25T01:00+01:00\n");
 }

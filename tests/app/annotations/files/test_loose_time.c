@@ -8,10 +8,10 @@
 
 static void expect(const char *text, uint64_t expected_ms)
 {
-    uint64_t time_ms = 7;
-    bool is_time = loose_time_read(slice_of_text(text), DATE_ORDER_UNKNOWN, &time_ms);
-    if (is_time != (expected_ms != 7) || time_ms != expected_ms)
-        fail_msg("%s: %d %llu", text, is_time, (unsigned long long)time_ms);
+    struct loose_time time = {.unix_ms = 7};
+    bool is_time = loose_time_read(slice_of_text(text), DATE_ORDER_UNKNOWN, &time);
+    if (is_time != (expected_ms != 7) || time.unix_ms != expected_ms)
+        fail_msg("%s: %d %llu", text, is_time, (unsigned long long)time.unix_ms);
 }
 
 #define AT UINT64_C(1793383331000) // 2026-10-30T18:02:11Z

@@ -121,3 +121,15 @@ TEST(test_privacy__survives_broken_html)
             import_plan_release(&plan);
         }
 }
+
+TEST(test_privacy__skips_every_row_of_a_table_with_a_password_column)
+{
+    struct import_plan plan;
+    imported_from(&plan,
+                  "name,url,note,Login Password\nBank,http://a,PIN 1234,secret\n"
+                  "Shop,http://b,,\nShort,http://c\n",
+                  NULL);
+    assert_int_equal(plan.count, 0);
+    assert_int_equal(json_array_size(plan.report.private_notes), 3);
+    import_plan_release(&plan);
+}

@@ -84,3 +84,13 @@ TEST(test_written__collections_have_each_file_once)
                    "3 link=<ed2k://|file|d|7|31d6cfe0d16ae931b73c59d7e0c089c2|/> tags=<fake>\n");
     json_decref(items);
 }
+
+TEST(test_written__text_stays_text)
+{
+    json_t *items = json_array();
+    add(items, "javascript:void(0)", "Film\n\xe2\x80\xaegpj.exe\xe2\x80\xac", 0, "");
+    expect_written(&format_bookmarks, items, 1,
+                   "6 title=<Film> text=<[U+202E]gpj.exe[U+202C]\njavascript:void(0)\n> "
+                   "created=<2023-11-14T22:13:20.000Z> modified=<2023-11-14T22:13:21.000Z>\n");
+    json_decref(items);
+}
