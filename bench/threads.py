@@ -91,7 +91,7 @@ def main() -> None:
     parser.add_argument("--links", type=int, default=30000)
     parser.add_argument("--asked", type=int, default=1000)
     arguments = parser.parse_args()
-    node = daemons.Daemons(2)
+    node = daemons.Daemons(2, lease_ms=cluster.DEFAULT_LEASE_MS)
     try:
         node.spawn(1)
         node.await_serving(1)

@@ -230,9 +230,13 @@ def run_program(program, *words, standard_input=b"", environment=None, seconds=C
 
 
 class Cluster:
-    """A local cluster with nodes 1 to `nodes` at first, each with its own HTTP port."""
+    """A local cluster with nodes 1 to `nodes` at first, each with its own HTTP port.
 
-    def __init__(self, nodes, *arguments):
+    The first `start` gives it a lease of `lease_ms`. A test of failure detection passes DEFAULT_LEASE_MS.
+    """
+
+    def __init__(self, nodes, *arguments, lease_ms=LONG_LEASE_MS):
+        self.lease_ms = lease_ms
         self.scratch = tempfile.mkdtemp(prefix="brusio-process-")
         self.directory = os.path.join(self.scratch, "cluster")
         self.arguments = arguments
@@ -259,6 +263,8 @@ class Cluster:
         made = ["--nodes", str(self.count), "--http-port", "0", *self.arguments] if new else []
         self.succeed("cluster", "start", *made)
         self.learn()
+        if new:
+            self.set_lease(self.lease_ms)
         return self
 
     def learn(self):
@@ -462,17 +468,16 @@ class ClusterTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         if cls.NODES > 0:
-            cls.cluster = Cluster(cls.NODES, *cls.ARGUMENTS)
+            cls.cluster = Cluster(cls.NODES, *cls.ARGUMENTS, lease_ms=cls.LEASE_MS)
             cls.addClassCleanup(cls.cluster.end)
-            cls.cluster.start().set_lease(cls.LEASE_MS)
+            cls.cluster.start()
 
     def new_cluster(self, nodes, *arguments):
         """A cluster for this test alone."""
-        cluster = Cluster(nodes, *(arguments or self.ARGUMENTS))
+        cluster = Cluster(nodes, *(arguments or self.ARGUMENTS), lease_ms=self.LEASE_MS)
         self.own_clusters = [*getattr(self, "own_clusters", []), cluster]
         self.addCleanup(cluster.end)
-        cluster.start().set_lease(self.LEASE_MS)
-        return cluster
+        return cluster.start()
 
     def use_default_lease(self):
         """Gives the shared cluster the default lease for the rest of this test, which must leave every node running."""

@@ -15,8 +15,9 @@ class Daemons(cluster.Cluster):
     """Nodes 1 to `nodes`; `hosts` and `prefixes` say where each listens, and what its command line begins with;
     `redis_ports` and `redis_cluster_ports`, where each listens for Redis clients."""
 
-    def __init__(self, nodes, *options, hosts=None, prefixes=None, redis_ports=(), redis_cluster_ports=()):
-        super().__init__(nodes)
+    def __init__(self, nodes, *options, hosts=None, prefixes=None, redis_ports=(), redis_cluster_ports=(),
+                 lease_ms=cluster.LONG_LEASE_MS):
+        super().__init__(nodes, lease_ms=lease_ms)
         self.options = options
         self.hosts = hosts or ["127.0.0.1"] * nodes
         self.prefixes = prefixes or [[]] * nodes
@@ -96,6 +97,8 @@ class Daemons(cluster.Cluster):
             self.spawn(node)
             self.await_serving(node)
         self.settle()
+        # Set last, because each new voter waits for one lease.
+        self.set_lease(self.lease_ms)
         return self
 
     def send(self, node, number):

@@ -10,7 +10,10 @@ END_SECONDS = 30
 
 
 class Fleet(daemons.Daemons):
-    """Nodes that are launched, killed and destroyed one by one. Node N has the id N if they joined in this order."""
+    """Nodes that are launched, killed and destroyed one by one. Node N has the id N if they joined in this order.
+
+    They keep the default lease, because most tests that use them depend on failure detection.
+    """
 
     def __init__(self):
         super().__init__(0)

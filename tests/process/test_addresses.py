@@ -47,7 +47,7 @@ class Equals(Movers):
 
 class AddressesTest(cluster.ClusterTest):
     def begin(self, nodes: int) -> Movers:
-        movers = Movers(nodes, "--durability", "interval")
+        movers = Movers(nodes, "--durability", "interval", lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [movers]
         self.addCleanup(movers.end)
         return movers.start()

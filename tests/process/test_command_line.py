@@ -152,7 +152,8 @@ class CommandLine(cluster.ClusterTest):
     def test_a_new_cluster_has_a_lease_of_one_second(self):
         made = cluster.Cluster(1)
         self.addCleanup(made.end)
-        self.assertEqual(made.start().succeed("--json", "lease").json()["lease_ms"], 1000)
+        made.succeed("cluster", "start", "--nodes", "1", "--http-port", "0")
+        self.assertEqual(made.succeed("--json", "lease").json()["lease_ms"], 1000)
 
     def test_lease(self):
         self.use_default_lease()

@@ -26,7 +26,7 @@ class FaultTest(cluster.ClusterTest):
     """Each test has a cluster of its own, under load from beginning to end."""
 
     def begin(self, nodes=3, durability="commit", *options):
-        self.nodes = daemons.Daemons(nodes, "--durability", durability, *options)
+        self.nodes = daemons.Daemons(nodes, "--durability", durability, *options, lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()

@@ -31,9 +31,8 @@ class LargeValues(cluster.ClusterTest):
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()
-        # The last map for now, but for that of the leases' length.
+        # The last map for now.
         cluster.wait_for("all to vote", lambda: all(node["voter"] for node in self.describe()["nodes"]))
-        self.nodes.set_lease(cluster.LONG_LEASE_MS)
 
     def describe(self) -> dict[str, typing.Any]:
         return self.expect(self.nodes.client(1).ask("GET", "/v1/nodes"), 200).json()

@@ -19,6 +19,7 @@ class Moderation(people.PeopleTest):
         cls.cluster = fleet.Fleet()
         cls.addClassCleanup(cls.cluster.end)
         cls.cluster.begin(2)
+        cls.cluster.set_lease(cls.LEASE_MS)
         people.write(cls.cluster.client(1), "start", "creates the keyspace")
         cls.start_roaming_peer()
 

@@ -392,6 +392,7 @@ class Restarts(OptimisticTest):
             self.assertEqual([value for _, value in self.versions(node, "crash/1", "slow")], ["after"])
 
     def test_another_primary_goes_on(self):
+        self.use_default_lease()
         old = self.keyspaces(self.cluster.client(1))["fast"]["primary"]
         through = old % 3 + 1
         self.put(through, "primary/1", b"1", "fast")

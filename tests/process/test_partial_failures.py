@@ -35,7 +35,7 @@ class PartialFailuresTest(cluster.ClusterTest):
         cluster.wait_for(f"a write through node {node}", lambda: self.nodes.client(node).put("key", b"v").status < 300)
 
     def test_the_only_voter_hands_its_vote_over_when_it_stops(self) -> None:
-        self.adopt(daemons.Daemons(2, "--durability", "interval"))
+        self.adopt(daemons.Daemons(2, "--durability", "interval", lease_ms=cluster.DEFAULT_LEASE_MS))
         self.nodes.start()
         for stopped, other in ((1, 2), (2, 1)):
             self.nodes.stop_node(stopped)
@@ -46,7 +46,7 @@ class PartialFailuresTest(cluster.ClusterTest):
             self.nodes.settle()
 
     def test_a_node_with_a_slow_disk_is_excluded_and_forwards_writes(self) -> None:
-        self.adopt(daemons.Daemons(3))
+        self.adopt(daemons.Daemons(3, lease_ms=cluster.DEFAULT_LEASE_MS))
         disks = slow_disks.SlowDisks(self.nodes)
         self.nodes.start()
         disks.set_slow(3)
@@ -90,7 +90,8 @@ class PartialFailuresTest(cluster.ClusterTest):
         except namespaces.Impossible as why:
             self.skipTest(f"no network of its own for each node: {why}")
         self.addCleanup(network.end)
-        self.adopt(daemons.Daemons(3, "--durability", "interval", hosts=network.hosts(), prefixes=network.prefixes()))
+        self.adopt(daemons.Daemons(3, "--durability", "interval", hosts=network.hosts(), prefixes=network.prefixes(),
+                                   lease_ms=cluster.DEFAULT_LEASE_MS))
         self.nodes.start()
         network.cut([1], [3])
         for through in (2, 3):

@@ -27,7 +27,7 @@ class PartitionTest(cluster.ClusterTest):
             self.skipTest(f"no network of its own for each node: {why}")
         self.addCleanup(self.network.end)
         self.nodes = daemons.Daemons(nodes, "--durability", "interval", *options, hosts=self.network.hosts(),
-                                     prefixes=self.network.prefixes())
+                                     prefixes=self.network.prefixes(), lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()

@@ -46,7 +46,7 @@ class Waiting:
 
 class PauseTest(cluster.ClusterTest):
     def setUp(self) -> None:
-        self.nodes = daemons.Daemons(3, "--durability", "interval")
+        self.nodes = daemons.Daemons(3, "--durability", "interval", lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()

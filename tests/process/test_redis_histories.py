@@ -97,7 +97,8 @@ def can_be_ordered(operations: list[Operation]) -> bool:
 class HistoriesTest(cluster.ClusterTest):
     def setUp(self) -> None:
         self.ports = ports.free(NODES)
-        self.nodes = daemons.Daemons(NODES, "--durability", "interval", redis_ports=self.ports)
+        self.nodes = daemons.Daemons(NODES, "--durability", "interval", redis_ports=self.ports,
+                                     lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()

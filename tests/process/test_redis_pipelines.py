@@ -112,7 +112,8 @@ class PipelinesTest(cluster.ClusterTest):
 class PausedNodeTest(cluster.ClusterTest):
     def test_no_write_of_a_pipeline_follows_a_refused_one(self) -> None:
         redis_ports = ports.free(3)
-        nodes = daemons.Daemons(3, "--durability", "interval", redis_ports=redis_ports)
+        nodes = daemons.Daemons(3, "--durability", "interval", redis_ports=redis_ports,
+                                lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [nodes]
         self.addCleanup(nodes.end)
         nodes.start()

@@ -17,7 +17,7 @@ class Returns(cluster.ClusterTest):
     nodes: daemons.Daemons
 
     def begin(self, nodes: int, *options: str) -> None:
-        self.nodes = daemons.Daemons(nodes, *options)
+        self.nodes = daemons.Daemons(nodes, *options, lease_ms=cluster.DEFAULT_LEASE_MS)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         self.nodes.start()
