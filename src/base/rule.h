@@ -60,7 +60,12 @@
     X(GUEST_REPAIR, "guest-repair")         /* a guest repairs its replica from a member */        \
     X(GUEST_KEEP_UNKNOWN, "guest-keep-unknown") /* a repair keeps notes new to the member */       \
     X(GUEST_QUOTA, "guest-quota")               /* uploads are limited for each person */          \
-    X(MOST_CLOCKS, "most-clocks")               /* what has expired goes when most clocks say so */
+    X(GUEST_RELAY_ORIGIN, "guest-relay-origin") /* a relayed dot is in its author's range */       \
+    X(GUEST_RELAY_BAN, "guest-relay-ban")       /* only authors who may write are relayed */       \
+    X(GUEST_RELAY_DEVICE, "guest-relay-device") /* nor those who have a revoked device */          \
+    X(GUEST_RECOVER, "guest-recover") /* a guest writes its notes again after a restore */         \
+    X(GUEST_RECOVER_OBSOLETE, "guest-recover-obsolete") /* and repeats its deletions */            \
+    X(MOST_CLOCKS, "most-clocks") /* what has expired goes when most clocks say so */
 
 enum rule {
 #define X(name, text) RULE_##name,
