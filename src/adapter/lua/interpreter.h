@@ -2,6 +2,7 @@
 #ifndef BRUSIO_ADAPTER_LUA_INTERPRETER_H
 #define BRUSIO_ADAPTER_LUA_INTERPRETER_H
 
+#include "adapter/lua/json_codec.h"
 #include "adapter/lua/meter.h"
 
 #include <lauxlib.h>
@@ -22,8 +23,7 @@ struct interpreter {
     const struct script_call *call;
     bool wants_resp3; // set by redis.setresp
     unsigned short random_state[3];
-    // The script has changed a setting of cjson, so the interpreter must not run another script.
-    bool is_reconfigured;
+    struct json_settings json;
 };
 
 static inline struct interpreter *interpreter_of(lua_State *lua)

@@ -49,8 +49,6 @@ static void set_verdict(struct meter *meter, enum script_outcome verdict)
         return;
     meter->verdict = verdict;
     set_hook(meter);
-    if (meter->shielded_input.length > 0)
-        memset((void *)meter->shielded_input.bytes, 0, meter->shielded_input.length);
 }
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -110,7 +108,7 @@ static bool may_grow(struct meter *meter, size_t bytes)
         meter->steps += ALLOCATION_STEPS + bytes / METER_BYTES_PER_STEP;
     if (meter->steps >= CHECK_STEPS)
         check_budget(meter);
-    return meter->verdict == SCRIPT_DONE || meter->is_shielded;
+    return meter->verdict == SCRIPT_DONE;
 }
 
 static size_t large_part(size_t bytes)
@@ -172,7 +170,7 @@ void meter_switch(struct meter *meter, lua_State *thread)
 
 static void raise_if_stopped(lua_State *lua, const struct meter *meter)
 {
-    if (meter->verdict != SCRIPT_DONE && !meter->is_shielded)
+    if (meter->verdict != SCRIPT_DONE)
         // This allocation fails and raises a memory error, which bypasses xpcall handlers
         // (invariant 2).
         (void)lua_newuserdata(lua, 1);
@@ -207,17 +205,4 @@ void meter_stop(lua_State *lua, enum script_outcome verdict)
     struct meter *meter = meter_of(lua);
     set_verdict(meter, verdict);
     raise_if_stopped(lua, meter);
-}
-
-int meter_call_shielded(lua_State *lua, int argument_count, struct slice input)
-{
-    struct meter *meter = meter_of(lua);
-    raise_if_stopped(lua, meter);
-    meter->is_shielded = true;
-    meter->shielded_input = input;
-    int status = lua_pcall(lua, argument_count, 1, 0);
-    meter->is_shielded = false;
-    meter->shielded_input = (struct slice){0};
-    raise_if_stopped(lua, meter);
-    return status;
 }

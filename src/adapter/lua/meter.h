@@ -39,8 +39,6 @@ struct meter {
     uint64_t busy_us;    // the part of `elapsed_us` in which the script had the CPU
     uint64_t sampled_us; // when the CPU clock was last read
     uint64_t sampled_cpu_us;
-    bool is_shielded;
-    struct slice shielded_input;
 };
 
 // Creates a Lua interpreter whose memory use `meter` tracks. The address of `meter` must not
@@ -74,11 +72,5 @@ void meter_charge(lua_State *lua, uint64_t steps);
 // comparison during a sort. The call may take as long as a Lua instruction.
 void meter_count_call(lua_State *lua);
 void meter_stop(lua_State *lua, enum script_outcome verdict);
-
-// Like lua_pcall, for a C function that leaks memory if an allocation fails. Allocations always
-// succeed during the call. If the script is stopped meanwhile, the Lua string `input` is
-// overwritten with zeros, so that the function fails with a normal parse error. That is safe
-// because the interpreter of a stopped script is never used again (invariant 3).
-int meter_call_shielded(lua_State *lua, int argument_count, struct slice input);
 
 #endif

@@ -67,6 +67,7 @@ static bool execute(lua_State *lua, bool is_dry_run)
     if (!call->execute(call->context, &command, &reply))
         meter_stop(lua, SCRIPT_CANCELED);
     meter_check(lua, COMMAND_STEPS + reply.length / METER_BYTES_PER_STEP);
+    lua_settop(lua, 0); // the arguments may have filled the stack
     replies_push(lua, reply);
     return reply.bytes[0] != '-';
 }

@@ -145,6 +145,7 @@ enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *
     runtime->error_line = 0;
     interpreter->call = call;
     interpreter->wants_resp3 = false;
+    json_library_reset(interpreter);
     standard_library_seed(interpreter, (uint32_t)call->seed);
 
     lua_pushvalue(lua, STACK_RUN);
@@ -248,7 +249,7 @@ void runtime_free(struct runtime *runtime)
 bool runtime_recycle(struct runtime *runtime)
 {
     struct interpreter *interpreter = &runtime->interpreter;
-    if (interpreter->meter.verdict != SCRIPT_DONE || interpreter->is_reconfigured)
+    if (interpreter->meter.verdict != SCRIPT_DONE)
         return false;
     if (interpreter->encoded.capacity > SCRATCH_BYTES_KEPT) {
         buf_release(&interpreter->encoded);

@@ -21,7 +21,7 @@ enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *
                                 struct buf *reply);
 
 // Releases the memory that the last script no longer needs. Returns false if the runtime must be
-// freed instead: a script was stopped or has changed a setting, or the cache has grown too large.
+// freed instead: a script was stopped, or the cache has grown too large.
 bool runtime_recycle(struct runtime *runtime);
 
 #endif

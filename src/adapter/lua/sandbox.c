@@ -4,15 +4,16 @@
 #include "adapter/lua/read_only.h"
 
 static const char *const allowed_globals[] = {
-    "_VERSION",     "assert", "bit",    "collectgarbage", "coroutine", "error", "gcinfo",
-    "getmetatable", "ipairs", "math",   "next",           "pairs",     "pcall", "rawequal",
-    "rawget",       "rawset", "select", "setmetatable",   "string",    "table", "tonumber",
-    "tostring",     "type",   "unpack", "xpcall"};
+    "_VERSION",     "assert",   "collectgarbage", "coroutine", "error",        "gcinfo",
+    "getmetatable", "ipairs",   "math",           "next",      "pairs",        "pcall",
+    "rawequal",     "rawget",   "rawset",         "select",    "setmetatable", "string",
+    "table",        "tonumber", "tostring",       "type",      "unpack",       "xpcall"};
 
 static const struct {
     const char *name;
     void (*push)(lua_State *lua);
 } libraries[] = {{"redis", redis_library_push},
+                 {"bit", bit_library_push},
                  {"cjson", json_library_push},
                  {"cmsgpack", msgpack_library_push},
                  {"struct", struct_library_push}};

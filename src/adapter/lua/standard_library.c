@@ -1,16 +1,15 @@
-// Guards around Lua's standard libraries and `bit`.
+// Guards around Lua's standard libraries.
 //
 // The hook that enforces the budget does not fire inside a C function. A function needs a guard if
 // its work can exceed the size of its arguments, or if it calls other C functions in a loop.
 #include "adapter/lua/libraries.h"
 #include "adapter/lua/read_only.h"
 
-#include <lua-bitop.h>
 #include <lualib.h>
 #include <math.h>
 #include <stdlib.h>
 
-enum { MOVE_STEPS = 4, HEX_DIGITS_MAX = 8 };
+enum { MOVE_STEPS = 4 };
 
 // Calls the wrapped library function (upvalue 1) directly, in the wrapper's stack frame, so that
 // its error messages still name the function and the script's line.
@@ -189,18 +188,6 @@ static int wrap(lua_State *lua)
     return 1;
 }
 
-// Wraps bit.tohex and checks the number of digits first. The original function reads outside its
-// buffer if that number is INT32_MIN.
-static int guard_tohex(lua_State *lua)
-{
-    if (!lua_isnone(lua, 2)) {
-        lua_Number digits = luaL_checknumber(lua, 2);
-        lua_pushnumber(lua, fmax(-HEX_DIGITS_MAX, fmin(digits, HEX_DIGITS_MAX)));
-        lua_replace(lua, 2);
-    }
-    return call_original(lua);
-}
-
 // The generator is that of srand48, so a seed gives the same numbers as in Redis.
 void standard_library_seed(struct interpreter *interpreter, uint32_t seed)
 {
@@ -246,7 +233,6 @@ static const struct {
     {"_G", "rawset", "rawset", guard_write},
     {"_G", "setmetatable", "setmetatable", guard_write},
     {"_G", "unpack", "unpack", guard_unpack},
-    {"bit", "tohex", "tohex", guard_tohex},
     {"coroutine", "wrap", "resume", wrap},
     {"coroutine", "resume", "resume", guard_resume},
     {"math", "random", "random", draw_random},
@@ -262,7 +248,7 @@ static const struct {
 void standard_library_open(lua_State *lua)
 {
     static const lua_CFunction openers[] = {luaopen_base, luaopen_table, luaopen_string,
-                                            luaopen_math, luaopen_bit};
+                                            luaopen_math};
     for (size_t i = 0; i < sizeof openers / sizeof *openers; i++) {
         lua_pushcfunction(lua, openers[i]);
         lua_call(lua, 0, 0);
