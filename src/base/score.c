@@ -39,7 +39,14 @@ static bool encode(double value, uint64_t *out)
     return !isnan(value);
 }
 
-static double decode(uint64_t score)
+uint64_t score_of_double(double value)
+{
+    uint64_t score;
+    (void)encode(value, &score);
+    return score;
+}
+
+double score_to_double(uint64_t score)
 {
     uint64_t bits = score & SIGN_BIT ? score & ~SIGN_BIT : ~score;
     double value;
@@ -139,7 +146,7 @@ static int write_digits(const struct digits *digits, char *out, size_t size)
 
 size_t score_format(uint64_t score, char out[SCORE_TEXT_BYTES_MAX])
 {
-    double value = decode(score);
+    double value = score_to_double(score);
     struct digits digits;
     size_t sign = value < 0;
     if (!isfinite(value))
@@ -154,10 +161,10 @@ size_t score_format(uint64_t score, char out[SCORE_TEXT_BYTES_MAX])
 
 bool score_add(uint64_t left, uint64_t right, uint64_t *out)
 {
-    return encode(decode(left) + decode(right), out);
+    return encode(score_to_double(left) + score_to_double(right), out);
 }
 
 bool score_multiply(uint64_t left, uint64_t right, uint64_t *out)
 {
-    return encode(decode(left) * decode(right), out);
+    return encode(score_to_double(left) * score_to_double(right), out);
 }

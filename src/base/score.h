@@ -19,6 +19,10 @@ static inline bool score_is_valid(uint64_t score)
     return score >= SCORE_MINUS_INFINITY && score <= SCORE_INFINITY && score != SCORE_ZERO - 1;
 }
 
+// Convert between a score and its number. NaN becomes the score 0.
+uint64_t score_of_double(double value);
+double score_to_double(uint64_t score);
+
 // Parses a score as ZADD does: the syntax of strtod, without leading spaces, overflow or underflow.
 bool score_parse(struct slice text, uint64_t *out);
 // Parses the end of a range as ZCOUNT does. It also accepts empty text, leading spaces and numbers

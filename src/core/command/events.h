@@ -62,7 +62,9 @@
     X(XGROUP_SETID, "xgroup-setid", 't')                                                           \
     X(XGROUP_DESTROY, "xgroup-destroy", 't')                                                       \
     X(XGROUP_CREATECONSUMER, "xgroup-createconsumer", 't')                                         \
-    X(XGROUP_DELCONSUMER, "xgroup-delconsumer", 't')
+    X(XGROUP_DELCONSUMER, "xgroup-delconsumer", 't')                                               \
+    X(GEORADIUSSTORE, "georadiusstore", 'z')                                                       \
+    X(GEOSEARCHSTORE, "geosearchstore", 'z')
 
 enum event {
     EVENT_BEFORE_FIRST = KEY_EVENT_FIRST_FREE - 1,
