@@ -56,7 +56,8 @@ class DifferentialTest(cluster.ClusterTest):
         cls.addClassCleanup(server.kill)
         cluster.wait_for("redis-server listens", lambda: not ports.is_free(cls.redis_port))
         connection = Connection(cls.redis_port, None, 2)
-        version = re.search(rb"redis_version:([\d.]+)", connection.require(b"INFO", b"server"))
+        info = connection.require(b"INFO", b"server")
+        version = re.search(rb"valkey_version:([\d.]+)", info) or re.search(rb"redis_version:([\d.]+)", info)
         cls.version = tuple(map(int, version.group(1).split(b".")))
         connection.close()
 

@@ -95,6 +95,7 @@ struct scan {
     const struct member_index *index;
     struct slice pattern;
     int64_t count;
+    bool has_values;
     size_t written;
 };
 
@@ -107,13 +108,20 @@ static bool parse_scan_cursor(struct call *call, uint64_t *out)
 
 static bool parse_scan_options(struct call *call, struct scan *scan)
 {
-    for (size_t i = 3; i < call_count(call); i += 2) {
+    const char *without_values = scan->index->without_values;
+    for (size_t i = 3; i < call_count(call); i++) {
         bool has_value = i + 1 < call_count(call);
-        if (has_value && call_is(call, i, "match"))
-            scan->pattern = call_argument(call, i + 1);
+        if (without_values != NULL && call_is(call, i, without_values))
+            scan->has_values = false;
+        else if (call_is(call, i, "novalues"))
+            return call_error(call, "NOVALUES option can only be used in HSCAN");
+        else if (call_is(call, i, "noscores"))
+            return call_error(call, "NOSCORES option can only be used in ZSCAN");
+        else if (has_value && call_is(call, i, "match"))
+            scan->pattern = call_argument(call, ++i);
         else if (!has_value || !call_is(call, i, "count"))
             return call_syntax_error(call);
-        else if (!call_integer(call, i + 1, &scan->count))
+        else if (!call_integer(call, ++i, &scan->count))
             return false;
         if (scan->count < 1)
             return call_syntax_error(call);
@@ -129,7 +137,7 @@ static void write_if_matching(void *context, const struct tree_cursor *at)
         return;
     writer_bytes(scan->out, member);
     scan->written++;
-    if (scan->index->write_value != NULL) {
+    if (scan->has_values) {
         scan->index->write_value(scan->out, at);
         scan->written++;
     }
@@ -159,7 +167,11 @@ static void write_scan_step(struct scan *scan, struct collection *collection, ui
 
 void call_scan_members(struct call *call, const struct member_index *index)
 {
-    struct scan scan = {call->out, index, slice_of_text("*"), SCAN_DEFAULT_COUNT, 0};
+    struct scan scan = {.out = call->out,
+                        .index = index,
+                        .pattern = slice_of_text("*"),
+                        .count = SCAN_DEFAULT_COUNT,
+                        .has_values = index->write_value != NULL};
     struct collection collection;
     uint64_t position = 0;
     if (!parse_scan_cursor(call, &position) ||

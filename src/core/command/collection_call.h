@@ -54,6 +54,8 @@ struct member_index {
     enum value_type type;
     // The lowercase option that adds values to a random sample, such as "withvalues"; or NULL.
     const char *with_values;
+    // The lowercase option that omits the values from a scan, such as "novalues"; or NULL.
+    const char *without_values;
     // Writes the value of an entry. It is NULL for sets.
     void (*write_value)(struct writer *out, const struct tree_cursor *at);
 };

@@ -8,7 +8,7 @@ static void write_value(struct writer *out, const struct tree_cursor *at)
     writer_bytes(out, tree_value(at));
 }
 
-static const struct member_index fields = {VALUE_HASH, "withvalues", write_value};
+static const struct member_index fields = {VALUE_HASH, "withvalues", "novalues", write_value};
 
 // Finds the field in argument `i`.
 static bool find_field(struct call *call, struct collection *hash, size_t i, struct tree_cursor *at)
@@ -267,7 +267,8 @@ const struct command hash_commands[] = {
      .summary = "Set fields of a hash"},
     {"hrandfield", hrandfield, -2, READS, {1, 1, 1}, .syntax = "key [count [WITHVALUES]]",
      .summary = "Return random fields of a hash"},
-    {"hscan", hscan, -3, READS, {1, 1, 1}, .syntax = "key cursor [MATCH pattern] [COUNT count]",
+    {"hscan", hscan, -3, READS, {1, 1, 1},
+     .syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
      .summary = "Iterate over the fields and values of a hash"},
     {"hset", hset, -4, WRITES | GROWS, {1, 1, 1}, .syntax = "key field value [field value ...]",
      .summary = "Set fields of a hash, and return how many are new"},

@@ -200,8 +200,10 @@ static void write_score_at(struct writer *out, const struct tree_cursor *at)
     writer_score(out, sorted_set_score(at));
 }
 
-static const struct member_index members = {
-    .type = VALUE_SORTED_SET, .with_values = "withscores", .write_value = write_score_at};
+static const struct member_index members = {.type = VALUE_SORTED_SET,
+                                            .with_values = "withscores",
+                                            .without_values = "noscores",
+                                            .write_value = write_score_at};
 
 static void zscan(struct call *call)
 {
@@ -349,7 +351,8 @@ const struct command sorted_set_commands[] = {
      .summary = "Return the position of a member, counted from the lowest score"},
     {"zrevrank", zrevrank, -3, READS, {1, 1, 1}, .syntax = "key member [WITHSCORE]",
      .summary = "Return the position of a member, counted from the highest score"},
-    {"zscan", zscan, -3, READS, {1, 1, 1}, .syntax = "key cursor [MATCH pattern] [COUNT count]",
+    {"zscan", zscan, -3, READS, {1, 1, 1},
+     .syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
      .summary = "Iterate over the members and scores of a sorted set"},
     {"zrandmember", zrandmember, -2, READS, {1, 1, 1}, .syntax = "key [count [WITHSCORES]]",
      .summary = "Return random members of a sorted set"},

@@ -40,12 +40,6 @@ static bool parse_block(struct read *read, size_t i)
 {
     struct call *call = read->call;
     int64_t timeout_ms = 0;
-    if (call->origin >= ORIGIN_SCRIPT) {
-        writer_error(call->out, "ERR %.*s command is not allowed with BLOCK option from scripts",
-                     (int)call_argument(call, 0).length,
-                     (const char *)call_argument(call, 0).bytes);
-        return false;
-    }
     if (!integer_read(call_argument(call, i), &timeout_ms))
         return call_error(call, "timeout is not an integer or out of range");
     if (timeout_ms < 0)
@@ -120,6 +114,12 @@ static bool check_id(const struct read *read, size_t i)
                                 "read the history of this consumer by specifying a proper ID, or "
                                 "use the > ID to get new messages. The $ ID would just return an "
                                 "empty result set.");
+    if (call_is(call, i, "+"))
+        return !read->is_for_group ||
+               call_error(call, "The + ID is meaningless in the context of XREADGROUP: you want to "
+                                "read the history of this consumer by specifying a proper ID, or "
+                                "use the > ID to get new messages. The + ID would just return an "
+                                "empty result set.");
     if (call_is(call, i, ">"))
         return read->is_for_group ||
                call_error(call, "The > ID can be specified only when calling XREADGROUP using the "
@@ -175,11 +175,14 @@ static struct rank_range entries_after(struct stream *stream, struct stream_id i
 static void read_entries(struct read *read, size_t key, struct stream *stream)
 {
     struct stream_id id;
-    // The ID "$" fails to parse. It asks only for future entries, so there is nothing to return
-    // yet.
-    if (!stream_id_parse(call_argument(read->call, id_position(read, key)), 0, &id))
-        return;
-    struct rank_range range = entries_after(stream, id, read->count);
+    struct rank_range range = {0};
+    uint64_t length = stream_length(stream);
+    // The ID "+" asks for the last entry. The ID "$" fails to parse: it asks only for future
+    // entries, so there is nothing to return yet.
+    if (call_is(read->call, id_position(read, key), "+"))
+        range = rank_range_of(-1, -1, length);
+    else if (stream_id_parse(call_argument(read->call, id_position(read, key)), 0, &id))
+        range = entries_after(stream, id, read->count);
     if (range.count > 0) {
         begin_stream(read, key);
         write_stream_entries(read->call->out, stream, range, false);
@@ -282,8 +285,13 @@ static bool read_as_consumer(struct read *read, size_t key, struct stream_group 
 
 // --- blocking
 
-// Blocks an XREAD. The ID "$" means the stream's last ID at the time of the first attempt, so it is
-// replaced with that ID in the command that is retried.
+static bool is_relative_id(const struct call *call, size_t i)
+{
+    return call_is(call, i, "$") || call_is(call, i, "+");
+}
+
+// Blocks an XREAD. The ID "$", and "+" for an empty stream, mean the stream's last ID at the time
+// of the first attempt, so they are replaced with that ID in the command that is retried.
 static void block_with_resolved_ids(const struct read *read)
 {
     struct call *call = read->call;
@@ -292,7 +300,7 @@ static void block_with_resolved_ids(const struct read *read)
     struct stream stream;
     for (size_t i = 0; i < read->key_count; i++) {
         size_t key = read->first_key + i;
-        if (call_is(call, id_position(read, key), "$") &&
+        if (is_relative_id(call, id_position(read, key)) &&
             stream_open(call->txn, call_argument(call, key), &stream)) {
             items[id_position(read, key)] = stream_id_format(stream.last_id, texts[i]);
             collection_close(&stream.collection);
@@ -306,7 +314,7 @@ static void block_with_resolved_ids(const struct read *read)
 static void block(const struct read *read)
 {
     for (size_t i = id_position(read, read->first_key); i < call_count(read->call); i++) {
-        if (call_is(read->call, i, "$")) {
+        if (is_relative_id(read->call, i)) {
             block_with_resolved_ids(read);
             return;
         }

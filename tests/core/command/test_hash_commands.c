@@ -91,3 +91,10 @@ COMMAND_TEST(test_hash_commands__a_write_over_the_limit_changes_nothing)
     EXPECT("hgetall h", "[a, 1]");
     free(large);
 }
+
+COMMAND_TEST(test_hash_commands__hscan_can_omit_the_values)
+{
+    EXPECT("hset h a 1 b 2", ":2");
+    EXPECT("hscan h 0 novalues count 5", "[0, [a, b]]");
+    EXPECT("hscan h 0 noscores", "-ERR NOSCORES option can only be used in ZSCAN");
+}

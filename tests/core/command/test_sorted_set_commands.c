@@ -106,3 +106,10 @@ COMMAND_TEST(test_sorted_set_commands__scanning_and_sampling_work_with_and_witho
     EXPECT("zscan large 0 match m0123 count 1000", "[0, [m0123, 61]]");
     EXPECT("zrandmember large", "m0...");
 }
+
+COMMAND_TEST(test_sorted_set_commands__zscan_can_omit_the_scores)
+{
+    EXPECT("zadd z 1 a 2 b", ":2");
+    EXPECT("zscan z 0 match b noscores", "[0, [b]]");
+    EXPECT("zscan z 0 novalues", "-ERR NOVALUES option can only be used in HSCAN");
+}

@@ -93,3 +93,18 @@ COMMAND_TEST(test_stream_commands__a_large_backlog_is_delivered_in_parts)
     EXPECT("xtrim s maxlen 0", ":10050");
     assert_null(verify_collections(memory_source_begin(&fixture.source)));
 }
+
+COMMAND_TEST(test_stream_commands__xread_plus_returns_the_last_entry)
+{
+    EXPECT("xread streams s +", "nil");
+    EXPECT("xadd s 1-1 a 1", "1-1");
+    EXPECT("xadd s 2-1 b 2", "2-1");
+    EXPECT("xread count 5 block 0 streams s +", "[[s, [[2-1, [b, 2]]]]]");
+    EXPECT("xdel s 2-1", ":1");
+    EXPECT("xread streams s +", "[[s, [[1-1, [a, 1]]]]]");
+    EXPECT("xdel s 1-1", ":1");
+    EXPECT("xread block 7 streams s +", "blocked 7: nil");
+    assert_non_null(memmem(fixture.result.retry.bytes, fixture.result.retry.length, "2-1", 3));
+    EXPECT("xgroup create s g 0", "+OK");
+    EXPECT("xreadgroup group g c streams s +", "-ERR The + ID is meaningless...");
+}

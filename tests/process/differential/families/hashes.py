@@ -1,7 +1,7 @@
 """Hash commands."""
 
 from ..grammar import Command, Family
-from ..replies import scanned_pairs, shape, unordered, unordered_pairs
+from ..replies import scanned, scanned_pairs, shape, unordered, unordered_pairs
 
 FAMILY = Family(
     type="hash",
@@ -26,6 +26,8 @@ FAMILY = Family(
         Command("HRANDFIELD <hash> [<sample> [WITHVALUES]]", 2, normalize=shape),
         Command("HSCAN <hash> 0 [MATCH <pattern>] COUNT 10000 [COUNT 0 | TYPE hash | MATCH]", 2,
                 normalize=scanned_pairs, may_mutate=False),
+        Command("HSCAN <hash> 0 NOVALUES [MATCH <pattern>] COUNT 10000 [NOSCORES]", normalize=scanned,
+                may_mutate=False, since=(8,)),
         Command("HSCAN <hash> (x | 1x | 99999999999999999999)", 0.3, may_mutate=False),
     ],
 )

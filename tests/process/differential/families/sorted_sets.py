@@ -55,6 +55,8 @@ FAMILY = Family(
         Command("ZRANK <zset> <member> [WITHSCORE]", since=(7, 2)),
         Command("ZREVRANK <zset> <member> [WITHSCORE]", since=(7, 2)),
         Command("ZSCAN <zset> 0 [MATCH <pattern>] COUNT 100000", normalize=replies.scanned_pairs, may_mutate=False),
+        Command("ZSCAN <zset> 0 NOSCORES COUNT 100000 [NOVALUES]", normalize=replies.scanned, may_mutate=False,
+                since=(8,)),
         Command("ZRANDMEMBER <zset> [<draws> [WITHSCORES]]", normalize=replies.shape),
         Command("ZPOPMIN <zset> [<count>]"),
         Command("ZPOPMAX <zset> [<count>]"),

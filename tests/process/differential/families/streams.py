@@ -5,7 +5,7 @@ from ..replies import shape
 
 LAST_ID = f"{2 ** 64 - 1}-{2 ** 64 - 1}"
 TRIM = "MAXLEN [=] <length> | MINID [=] <id>"
-READ_OPTIONS = "[COUNT <count>] [BLOCK (2 | 2 | 2 | -1)]"
+BLOCK = "BLOCK (2 | 2 | 2 | -1)"
 CLAIM_OPTIONS = "[IDLE <idle> | TIME (1000 | -5)] [RETRYCOUNT <count>] [FORCE] [JUSTID] [LASTID <id>]"
 TIME_FIELDS = (b"$idle", b"$inactive", b"$seen-time", b"$active-time")
 INTERNAL_FIELDS = (b"$radix-tree-keys", b"$radix-tree-nodes")
@@ -84,9 +84,12 @@ FAMILY = Family(
         Command("XRANGE <stream> (<bound> <bound> | - +) [COUNT <count>]", 2),
         Command("XREVRANGE <stream> (<bound> <bound> | + -) [COUNT <count>]", 2),
         Command("XSETID <stream> <id> [ENTRIESADDED <length>] [MAXDELETEDID <id>]"),
-        Command(f"XREAD {READ_OPTIONS} STREAMS (<stream> (<id> | $) | <stream>*2 (<id> | $)*2)", 3),
+        Command("XREAD [COUNT <count>] STREAMS (<stream> (<id> | $) | <stream>*2 (<id> | $)*2)", 3),
+        Command(f"XREAD {BLOCK} STREAMS (<stream> (<id> | $) | <stream>*2 (<id> | $)*2)", 0.5),
         Command("XREAD (NOACK | GROUP g1 alice) STREAMS <stream> 0", 0.2),
-        Command(f"XREADGROUP GROUP <group> <consumer> {READ_OPTIONS} [NOACK] STREAMS"
+        Command(f"XREAD [COUNT <count>] [{BLOCK}] STREAMS <stream>*2 + (+ | <id>)", 2, since=(9,)),
+        Command(f"XREADGROUP GROUP <group> <consumer> {BLOCK} STREAMS <stream> (> | <id>)", 0.5),
+        Command("XREADGROUP GROUP <group> <consumer> [COUNT <count>] [NOACK] STREAMS"
                 " (<stream> (> | > | 0 | <id>) | <stream>*2 (> | <id>)*2)", 6),
         Command("XREADGROUP COUNT 1 NOACK STREAMS <stream> >", 0.1),
         Command("XACK <stream> <group> <id>...", 2),
@@ -110,6 +113,8 @@ FAMILY = Family(
         Difference("The lag is never negative", "^XINFO", redis=r"lag', b':-"),
         Difference("An empty read creates the consumer", "^XINFO GROUPS|^XGROUP CREATECONSUMER", until=(7, 2)),
         Difference("An empty read creates the consumer", "^events", brusio="createconsumer", until=(7, 2)),
+        Difference("XREAD accepts the id +", r"^XREAD.* \+", redis="Invalid stream ID", until=(9,)),
+        Difference("Scripts may use BLOCK", "^XREAD", redis="not allowed with BLOCK", until=(8,)),
         Difference("The error was reworded", "^XREAD", redis="Unbalanced XREAD", brusio="Unbalanced", until=(7, 2)),
         Difference("The error was corrected", "^XADD", redis="too large", brusio="equal or smaller", until=(7, 2)),
         Difference("XSETID checks the deleted ids", "^XSETID", brusio="current max_deleted", until=(7, 2)),
