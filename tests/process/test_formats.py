@@ -6,6 +6,11 @@ by a drill, one for each durability. Their log is of another boot of the machine
 
 format-3-in-flight.tar.xz is a cluster of commit 27053bd that was killed during a transaction. Nodes 1 (the primary) and
 2 had logged the transaction, node 3 had not received it, and the client had no reply.
+
+27053bd-member-gone.tar.xz has nodes 1 and 2 of three nodes of that commit, which were killed together.
+
+51c1fb7.tar.xz is a killed cluster of two nodes of that commit, with every data type, and a guest that has written a
+note since. 51c1fb7.backup is a backup of the same cluster, in format 2.
 """
 
 import os
@@ -13,19 +18,34 @@ import shutil
 import tarfile
 import unittest
 import urllib.parse
+from typing import Any
+
+import redis  # type: ignore[import]
 
 import cluster
 import daemons
+import guests
+import namespaces
+import people
+import ports
 
 FORMATS = os.path.join(cluster.ROOT, "tests", "formats")
 
+# What the fixtures that are named after a commit contain.
+IDEMPOTENCY_KEY = "00000000-0000-4000-8000-000000000001"
+EXPIRY_S = 4_000_000_000
+ELEMENTS = 300
+READER_TOKEN = "brusio_b82a643f6fb4b3dd581ae3ee8f79f42d769a7e15"
+MEMBER_HOSTS = ["127.0.51.1", "127.0.51.2"]
 
-class OldDirectories(cluster.ClusterTest):
+
+class ArchiveTest(cluster.ClusterTest):
     """Each test starts this release on the directories of an older one."""
 
-    def open_archive(self, name: str, durability: str) -> None:
+    def open_archive(self, name: str, durability: str, *options: str, count: int = 3, **places: Any) -> None:
         """Starts all nodes together, as one does after an upgrade, at other addresses than before."""
-        self.nodes = daemons.Daemons(3, "--durability", durability)
+        self.nodes = daemons.Daemons(count, "--durability", durability, *options, redis_ports=ports.free(count + 1),
+                                     **places)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
         with tarfile.open(os.path.join(FORMATS, name)) as archive:
@@ -39,6 +59,29 @@ class OldDirectories(cluster.ClusterTest):
             self.nodes.spawn(node)
         cluster.wait_for("nodes 1 and 2 serve", lambda: self.nodes.serves(1) and self.nodes.serves(2))
 
+    def connect(self, node: int, database: int = 0) -> redis.Redis:
+        client = redis.Redis(port=self.nodes.redis_ports[node - 1], password=self.nodes.token, db=database,
+                             socket_timeout=cluster.ANSWER_SECONDS)
+        self.addCleanup(client.close)
+        return client
+
+    def expect_keys(self, node: int) -> None:
+        """Checks the strings, the expiry time and the other keyspaces that both named fixtures have."""
+        client, http = self.connect(node), self.nodes.client(node)
+        self.assertEqual(client.mget("string", "counter", "expiring", "once"), [b"text", b"41", b"later", None])
+        self.assertEqual(client.execute_command("EXPIRETIME", "expiring"), EXPIRY_S)
+        for number in range(20):
+            self.assertEqual(http.get(f"entry-{number}", keyspace="ledger").body, b"%d" % number)
+        cluster.wait_for("the note", lambda: http.get("shopping", keyspace="notes").body == b"bread")
+
+    def expect_idempotency_key(self) -> None:
+        """The key `once` was written with the idempotency key, and then deleted."""
+        client = self.nodes.client(1)
+        self.expect(client.put("once", b"first", Idempotency_Key=IDEMPOTENCY_KEY), 201)
+        self.expect(client.get("once"), 404)
+
+
+class OldDirectories(ArchiveTest):
     def expect_format(self, name: str, durability: str, **more: str) -> None:
         """All that was acknowledged is there, through each node, and the drill goes on until it is ended."""
         self.open_archive(name, durability)
@@ -91,6 +134,76 @@ class OldDirectories(cluster.ClusterTest):
                            self.nodes)
         self.write_all({"left": "new", "ticket": "new too"}, self.nodes)
         self.expect_values({"left": "new", "right": "30", "ticket": "new too"}, self.nodes)
+
+
+class EveryDataType(ArchiveTest):
+    def expect_collections(self, client: redis.Redis) -> None:
+        numbers = [b"%d" % number for number in range(ELEMENTS)]
+        self.assertEqual(client.lrange("list", 0, -1), [*numbers, b"late"])
+        self.assertEqual(client.smembers("set"), set(numbers))
+        self.assertEqual(client.hgetall("hash"), {b"field-" + number: number for number in numbers})
+        self.assertEqual(client.zrange("zset", 0, -1, withscores=True),
+                         [(b"member-" + number, int(number) / 2) for number in numbers])
+        self.assertEqual(client.execute_command("EXPIRETIME", "zset"), EXPIRY_S)
+        self.assertEqual([client.lrange("small-list", 0, -1), client.smembers("small-set"),
+                          client.hgetall("small-hash"), client.zscore("small-zset", "a")],
+                         [[b"a", b"b"], {b"a"}, {b"a": b"b"}, 1.5])
+        self.assertEqual(client.xrange("stream"), [(number + b"-0", {b"n": number}) for number in numbers[1:150]])
+        self.assertEqual(client.xpending("stream", "workers"),
+                         {"pending": 2, "min": b"2-0", "max": b"3-0", "consumers": [{"name": b"ada", "pending": 2}]})
+
+    def expect_data(self, node: int) -> None:
+        client, http = self.connect(node), self.nodes.client(node)
+        self.expect_keys(node)
+        self.expect_collections(client)
+        self.assertEqual([client.get(""), client.get("k" * 5000), client.bitpos("bitmap", 1),
+                          client.pfcount("visitors"), client.dbsize()], [b"empty", b"long", 100, 3, 16])
+        self.assertEqual(self.connect(node, database=3).keys(), [b"kept"])  # the others were flushed
+        self.expect(http.get("string", Authorization=f"Bearer {READER_TOKEN}"), 200)
+        people.await_texts(http, "films", "welcome", "by Anna")
+        self.assertEqual([person["name"] for person in people.ask(http, "GET", "/v1/people")["people"]], ["Anna"])
+
+    def expect_writes(self, client: redis.Redis) -> None:
+        """The collections continue from their stored state."""
+        self.assertEqual([client.lpop("list"), client.srem("set", 7), client.hincrby("hash", "field-7", 1),
+                          client.zpopmax("zset"), client.xreadgroup("workers", "bob", {"stream": ">"}, count=1)],
+                         [b"0", 1, 8, [(b"member-299", 149.5)], [[b"stream", [(b"4-0", {b"n": b"4"})]]]])
+        self.assertRaisesRegex(redis.ResponseError, "equal or smaller", client.xadd, "stream", {"n": 0}, id="150-0")
+
+    def test_the_directories_of_51c1fb7_open_whole(self) -> None:
+        # The members would otherwise listen on their old guest ports, which may be taken.
+        self.open_archive("51c1fb7.tar.xz", "commit", "--guest-listen", "off", count=2)
+        self.nodes.set_lease(cluster.LONG_LEASE_MS)
+        for node in self.nodes.numbers():
+            self.expect_data(node)
+        self.expect_idempotency_key()
+        self.expect_writes(self.connect(2))
+
+    def test_a_backup_of_51c1fb7_restores_whole(self) -> None:
+        self.nodes = daemons.Daemons(1, redis_ports=ports.free(1))
+        self.own_clusters = [self.nodes]
+        self.addCleanup(self.nodes.end)
+        self.nodes.start()
+        ran = cluster.run_program(cluster.BRUSIO, "--endpoint", f"http://127.0.0.1:{self.nodes.http_port(1)}",
+                                  "--token", self.nodes.token, "restore", os.path.join(FORMATS, "51c1fb7.backup"))
+        self.assertEqual(ran.status, 0, ran)
+        self.expect_data(1)
+        self.expect_writes(self.connect(1))
+
+    def test_a_guest_of_51c1fb7_uploads_what_it_wrote_offline(self) -> None:
+        try:
+            namespaces.leave_for_own_network()  # the guest knows the members only by their old addresses
+        except namespaces.Impossible as why:
+            self.skipTest(str(why))
+        self.open_archive("51c1fb7.tar.xz", "commit", count=2, hosts=MEMBER_HOSTS)
+        guest = guests.Guest()
+        self.own_clusters.append(guest)
+        self.addCleanup(guest.end)
+        shutil.move(os.path.join(self.nodes.scratch, "guest"), guest.directory)
+        guest.join()
+        people.write(self.nodes.client(2), "films", "after the upgrade")
+        for client in (*self.nodes.all_clients(), guest.own()):
+            people.await_texts(client, "films", "welcome", "by Anna", "by Anna, offline", "after the upgrade")
 
 
 if __name__ == "__main__":
