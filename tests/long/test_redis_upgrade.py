@@ -5,6 +5,8 @@ BRUSIO_OLDER_DIR contains the brusiod of that release, as in test_upgrade.py.
 
 import os
 import unittest
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any
 
 import redis  # type: ignore[import]
 
@@ -16,6 +18,7 @@ OLDER = os.path.join(os.environ.get("BRUSIO_OLDER_DIR", ""), "brusiod")
 SECONDS = 60
 WRITERS = 4
 ROUNDS = 25
+ELEMENTS = 1000
 
 
 @unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
@@ -27,7 +30,8 @@ class RedisUpgrade(cluster.ClusterTest):
         self.addCleanup(self.nodes.end)
         self.nodes.programs = {node: OLDER for node in self.nodes.numbers()}
         self.nodes.start()
-        self.upgrade(3)
+        self.pool = ThreadPoolExecutor()
+        self.addCleanup(self.pool.shutdown, wait=False)
 
     def upgrade(self, node: int) -> None:
         self.nodes.stop_node(node)
@@ -68,21 +72,75 @@ class RedisUpgrade(cluster.ClusterTest):
                 self.assertEqual(left + right, 0)
 
         for writer in range(WRITERS):
-            threads.start(transfer, self.connect(3 if writer > 0 else 1))
+            threads.start(transfer, self.connect(writer % 3 + 1))
         threads.stop()
         self.assertEqual(int(self.connect(2).get("right")), WRITERS * ROUNDS)
 
-    def test_commands_work_before_and_after_the_last_member_is_upgraded(self) -> None:
-        new, old = self.connect(3), self.connect(1)
+    def check_collections_and_scripts(self, one: redis.Redis, other: redis.Redis) -> None:
+        """The collections have several pages."""
+        numbers = [b"%d" % number for number in range(ELEMENTS)]
+        fields = dict(zip(numbers, numbers))
+        transaction = one.pipeline().delete("list", "set", "hash", "zset", "stream")
+        transaction.rpush("list", *numbers).sadd("set", *numbers).hset("hash", mapping=fields)
+        transaction.zadd("zset", fields).xadd("stream", {"a": 1}, id="1-0").execute()
+        self.assertEqual([other.lrange("list", 0, -1), other.smembers("set"), other.hgetall("hash"),
+                          other.zrange("zset", 0, -1), other.xrange("stream")],
+                         [numbers, set(numbers), fields, numbers, [(b"1-0", {b"a": b"1"})]])
+        script = one.script_load("return {redis.call('LPOP', KEYS[1]), redis.call('HINCRBY', KEYS[2], '7', 1)}")
+        self.assertEqual(one.evalsha(script, 2, "list", "hash"), [b"0", 8])
+
+    def check_messages(self, publisher: redis.Redis, subscriber: redis.Redis) -> None:
+        with subscriber.pubsub() as subscription:
+            subscription.subscribe("news")
+            self.assertEqual(subscription.get_message(timeout=SECONDS)["type"], "subscribe")
+            publisher.publish("news", "hello")
+            self.assertEqual(subscription.get_message(timeout=SECONDS)["data"], b"hello")
+
+    def block(self, node: int, key: str) -> Future[Any]:
+        """Starts a BLPOP, and returns its future reply once the node counts the client as blocked."""
+        observer = self.connect(node)
+        cluster.wait_for("no blocked client", lambda: observer.info("clients")["blocked_clients"] == 0)
+        reply = self.pool.submit(self.connect(node).blpop, key, SECONDS)
+        cluster.wait_for("a blocked client", lambda: observer.info("clients")["blocked_clients"] == 1)
+        return reply
+
+    def check_mixed_cluster(self, new_node: int, old_node: int) -> None:
+        new, old = self.connect(new_node), self.connect(old_node)
+        self.assertTrue(new.flushdb())
         self.check_single_commands(new, old)
         self.check_watch(new, old)
         self.check_concurrent_transactions()
-        with self.assertRaisesRegex(redis.ResponseError, "^'hset' is not available yet: some members still run"):
-            new.hset("hash", "field", 1)
-        self.upgrade(1)
-        self.upgrade(2)
-        cluster.wait_for("the upgrade to end", lambda: "all members run the new release" in self.nodes.log(3))
-        self.assertEqual([new.hset("hash", "field", 1), new.incr("right")], [1, WRITERS * ROUNDS + 1])
+        for one, other, other_node in ((new, old, old_node), (old, new, new_node)):
+            self.check_collections_and_scripts(one, other)
+            self.check_messages(one, other)
+            reply = self.block(other_node, "jobs")
+            one.rpush("jobs", "job")
+            self.assertEqual(reply.result(), (b"jobs", b"job"))
+
+    def primary(self) -> int:
+        return int(self.nodes.client(3).replicas("any")[0])
+
+    def test_commands_work_with_a_primary_of_either_release(self) -> None:
+        first = self.primary()
+        second, third = (node for node in self.nodes.numbers() if node != first)
+        self.upgrade(second)
+        self.assertEqual(self.primary(), first)
+        self.check_mixed_cluster(second, third)
+
+        # A client stays blocked while its primary is upgraded, and another while the cluster version rises.
+        on_old_node = self.block(third, "for-old")
+        self.upgrade(first)
+        self.connect(first).rpush("for-old", "job")
+        self.assertEqual(on_old_node.result(), (b"for-old", b"job"))
+        cluster.wait_for("a primary of the new release", lambda: self.primary() != third)
+        self.check_mixed_cluster(second, third)
+
+        on_new_node = self.block(second, "for-new")
+        self.upgrade(third)
+        cluster.wait_for("the upgrade to end", lambda: "all members run the new release" in self.nodes.log(second))
+        self.connect(third).rpush("for-new", "job")
+        self.assertEqual(on_new_node.result(), (b"for-new", b"job"))
+        self.assertEqual(self.connect(second).incr("right"), WRITERS * ROUNDS + 1)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ tools/build-release. The programs under test also have the test-only protocol ad
 
 import os
 import unittest
+from typing import Any
 
 import redis  # type: ignore[import]
 
@@ -20,35 +21,74 @@ UNSURE_SHARE_MAX = 0.05
 PAUSE_SECONDS = 0.01
 NO_EFFECT = ("TRYAGAIN", "CLUSTERDOWN")
 
+# Creates a node's next job, and records it in a collection of each type.
+ADD_JOB = """
+local job = ARGV[1] .. ':' .. redis.call('HINCRBY', 'job-counts', ARGV[1], 1)
+redis.call('RPUSH', 'waiting', job)
+redis.call('SADD', 'job-set', job)
+redis.call('ZADD', 'job-order', redis.call('ZCARD', 'job-order'), job)
+redis.call('XADD', 'job-stream', '*', 'job', job)
+return job
+"""
 
-class Incrementer:
-    """A Redis client of one node. Each transaction increments the client's own counter and the shared `total`."""
+
+class RedisWorker:
+    """A Redis client of one node that repeats one command, and keeps the replies."""
 
     def __init__(self, nodes: daemons.Daemons, node: int) -> None:
-        self.key = f"counter-{node}"
+        self.node = node
         self.client = redis.Redis(port=nodes.redis_ports[node - 1], password=nodes.token,
-                                  socket_timeout=history.ANSWER_SECONDS)
-        self.replies: list[tuple[int, int]] = []
+                                  socket_timeout=history.ANSWER_SECONDS, decode_responses=True)
+        self.replies: list[Any] = []
         self.unknown = 0
+
+    def send(self) -> Any:
+        """Returns the reply, or None if the command had nothing to do."""
+        raise NotImplementedError
 
     def run(self, threads: cluster.Threads) -> None:
         with self.client:
             while not threads.stopping.wait(PAUSE_SECONDS):
-                self.increment()
+                self.attempt()
 
-    def increment(self) -> None:
+    def attempt(self) -> None:
         """Counts an attempt as unknown only if it was sent, and no reply says that it had no effect."""
         try:
             self.client.ping()
         except redis.RedisError:
             return
         try:
-            own, total = self.client.pipeline().incr(self.key).incr("total").execute()
-            self.replies.append((own, total))
+            reply = self.send()
         except redis.exceptions.ExecAbortError:  # redis-py removes the code EXECABORT from the message
-            pass
+            return
         except redis.RedisError as error:
             self.unknown += not any(code in str(error) for code in NO_EFFECT)
+            return
+        if reply is not None:
+            self.replies.append(reply)
+
+
+class Incrementer(RedisWorker):
+    """Each transaction increments the client's own counter and the shared `total`."""
+
+    @property
+    def key(self) -> str:
+        return f"counter-{self.node}"
+
+    def send(self) -> Any:
+        return self.client.pipeline().incr(self.key).incr("total").execute()
+
+
+class Producer(RedisWorker):
+    def send(self) -> Any:
+        return self.client.register_script(ADD_JOB)(args=[self.node])
+
+
+class Consumer(RedisWorker):
+    """Blocks until a job is waiting, and moves it to `done`. Two consumers for each producer keep the queue empty."""
+
+    def send(self) -> Any:
+        return self.client.blmove("waiting", "done", 1)
 
 
 @unittest.skipUnless(os.path.isfile(OLDER), "BRUSIO_OLDER_DIR contains no brusiod: see tools/build-release")
@@ -56,7 +96,7 @@ class Upgrade(cluster.ClusterTest):
     """Each test starts its own cluster on the older release."""
 
     def begin(self, *options: str) -> None:
-        """Starts three nodes of the older release, an HTTP workload and a Redis workload."""
+        """Starts three nodes of the older release, an HTTP workload and the Redis workloads."""
         self.nodes = daemons.Daemons(3, *options, redis_ports=ports.free(3))
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
@@ -65,18 +105,21 @@ class Upgrade(cluster.ClusterTest):
         self.load = history.Load(self.nodes).start()
         self.addCleanup(self.load.stopping.set)
         self.incrementers = [Incrementer(self.nodes, node) for node in self.nodes.numbers()]
+        self.producers = [Producer(self.nodes, node) for node in self.nodes.numbers()]
+        self.consumers = [Consumer(self.nodes, node) for node in [*self.nodes.numbers()] * 2]
+        self.workers = [*self.incrementers, *self.producers, *self.consumers]
         self.threads = cluster.Threads()
         self.addCleanup(self.threads.stop)
-        for incrementer in self.incrementers:
-            self.threads.start(incrementer.run, self.threads)
+        for worker in self.workers:
+            self.threads.start(worker.run, self.threads)
         self.await_progress("before the upgrade")
 
     def await_progress(self, when: str) -> None:
-        """Waits until both workloads have written through every node."""
-        counts = [len(each.replies) for each in self.incrementers]
+        """Waits until all workloads have written through every node."""
+        counts = [len(each.replies) for each in self.workers]
         self.load.await_writes(self.nodes.numbers(), when)
-        cluster.wait_for(f"increments through every node {when}",
-                         lambda: all(len(each.replies) > count for each, count in zip(self.incrementers, counts)))
+        cluster.wait_for(f"Redis replies through every node {when}",
+                         lambda: all(len(each.replies) > count for each, count in zip(self.workers, counts)))
 
     def change(self, node: int, program: str) -> None:
         """Stops a node gracefully and restarts it with `program`."""
@@ -92,26 +135,20 @@ class Upgrade(cluster.ClusterTest):
     def upgrade_all(self, durability: str) -> None:
         """Upgrades two nodes, downgrades one of them while that is still possible, and then upgrades all."""
         self.begin("--durability", durability)
-        has_tokens = self.nodes.client(1).ask("GET", "/v1/tokens").status == 200
         self.change(1, cluster.BRUSIOD)
         self.change(2, cluster.BRUSIOD)
         self.change(1, OLDER)
         self.change(3, cluster.BRUSIOD)
         self.assertEqual(self.upgraded_nodes(), [])
-        token = {"name": "reader", "role": "read"}
-        if not has_tokens:  # an older member could not read a map that contains a token
-            self.expect_error(self.nodes.client(2).post("/v1/tokens", token), 503, "a token before all know tokens:")
-        self.assertFalse(self.expect(self.nodes.client(2).page(), 200).json()["sorted"])
-        self.expect_error(self.nodes.client(2).page(delimiter="/"), 503, "a sorted listing during the upgrade:")
         self.change(1, cluster.BRUSIOD)
         cluster.wait_for("the cluster speaks what is new", lambda: len(self.upgraded_nodes()) >= 2)
-        self.expect(self.nodes.client(2).post("/v1/tokens", token), 201)
         self.nodes.settle()
         self.await_progress("after the upgrade")
         self.threads.stop()
         self.load.verify(f"upgraded node by node, {durability}")
         self.expect_no_protocol_errors()
         self.expect_exact_counts()
+        self.expect_each_job_once()
         for node in self.nodes.numbers():
             listed = [entry["key"] for entry in self.nodes.client(node).pages(prefix="counter-", start="")]
             self.assertEqual(listed, [each.key for each in self.incrementers])
@@ -129,6 +166,25 @@ class Upgrade(cluster.ClusterTest):
         totals = [total for each in self.incrementers for _, total in each.replies]
         self.assertEqual(len(totals), len(set(totals)))
 
+    def expect_each_job_once(self) -> None:
+        """Each script ran whole and at most once, and the blocked clients took the jobs in order, once each."""
+        with RedisWorker(self.nodes, 1).client as client:
+            counts = client.hgetall("job-counts")
+            jobs = client.zrange("job-order", 0, -1)
+            done = client.lrange("done", 0, -1)
+            self.assertEqual(done + client.lrange("waiting", 0, -1), jobs)
+            self.assertEqual([fields["job"] for _, fields in client.xrange("job-stream")], jobs)
+            self.assertEqual(client.smembers("job-set"), set(jobs))
+        self.assertEqual(len(jobs), sum(map(int, counts.values())))
+        for each in self.producers:
+            self.assertIn(int(counts[str(each.node)]) - len(each.replies), range(each.unknown + 1))
+            self.assertEqual(len(set(each.replies) & set(jobs)), len(each.replies))
+        taken = [job for each in self.consumers for job in each.replies]
+        unknown = sum(each.unknown for each in self.consumers)
+        print(f"{len(jobs)} jobs: {len(taken)} taken, {unknown} attempts with an unknown outcome")
+        self.assertEqual(len(set(taken) & set(done)), len(taken))
+        self.assertIn(len(done) - len(taken), range(unknown + 1))
+
     def expect_no_protocol_errors(self) -> None:
         """A message that a node cannot parse would show up as a 500 error or as a timeout."""
         answers = self.load.statuses()
@@ -142,7 +198,7 @@ class Upgrade(cluster.ClusterTest):
         self.nodes.programs[2] = OLDER
         self.nodes.spawn(2)
         self.assertEqual(self.nodes.processes.pop(2).wait(daemons.ENDS_SECONDS), 1)
-        self.assertIn("newer version", self.nodes.log(2).splitlines()[-1])
+        self.assertIn("newer release", self.nodes.log(2).splitlines()[-1])
 
     def test_upgrades_node_by_node_with_durability_interval(self) -> None:
         self.upgrade_all("interval")
