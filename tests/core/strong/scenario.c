@@ -45,6 +45,14 @@ void scenario_map(struct strong_bench *bench, node_set live, struct replica_set 
     tell_live(bench, live);
 }
 
+void scenario_map_slot(struct strong_bench *bench, node_set live, node_set in_sync,
+                       node_set learners)
+{
+    uint64_t join_epoch = learners != 0 ? bench->map.epoch + 1 : 0;
+    struct replica_set set = bench_set(in_sync, learners, join_epoch, P);
+    bench_map(bench, live, &set);
+}
+
 void scenario_map_two_primaries(struct strong_bench *bench)
 {
     struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
@@ -244,7 +252,7 @@ void scenario_set_clocks(struct strong_bench *bench, node_set nodes, uint64_t ut
 void scenario_set_full(struct strong_bench *bench, node_id id, bool is_full)
 {
     bench->nodes[id]->memory.is_full = is_full;
-    for (node_id other = 1; other <= bench->node_count; other++)
+    for (node_id other = P; other <= (node_id)J; other++)
         if (other != id)
             strong_on_room(strong_of(bench, other), id, is_full);
 }
@@ -291,9 +299,48 @@ void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keys
     bench_absorb(bench, id);
 }
 
+void scenario_report_open_request(struct strong_bench *bench, node_id id, uint64_t open)
+{
+    struct gateway gateway = {BENCH_STORE_ID(J), bench->nodes[J]->incarnation};
+    struct buf numbers;
+    buf_init(&numbers, VALUE_BYTES_MAX);
+    if (open != 0)
+        buf_append_varint(&numbers, open);
+    struct message_requests_open report = {.highest = bench->last_number,
+                                           .numbers = buf_slice(&numbers)};
+    strong_on_open_requests(strong_of(bench, id), effects_of(bench, id), gateway, &report);
+    bench_absorb(bench, id);
+    buf_release(&numbers);
+}
+
 void scenario_follow(struct strong_bench *bench, node_id id)
 {
     strong_follow(strong_of(bench, id));
+}
+
+void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
+                           const struct record *record)
+{
+    struct store_key name;
+    struct buf bytes;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
+    buf_init(&bytes, VALUE_BYTES_MAX);
+    record_encode(&bytes, record);
+    memory_disk_put(&bench->nodes[id]->memory, STORE_RECORDS, store_key_slice(&name),
+                    buf_slice(&bytes));
+    buf_release(&bytes);
+}
+
+struct stamp scenario_store_many(struct strong_bench *bench, node_id id, unsigned count)
+{
+    struct record record = {.value = slice_of_text("value")};
+    char key[16];
+    for (unsigned i = 1; i <= count; i++) {
+        snprintf(key, sizeof key, BENCH_TAG "%06u", i);
+        record.stamp = stamp_make(1, i, P);
+        scenario_store_record(bench, id, key, &record);
+    }
+    return record.stamp;
 }
 
 // --- what a node shows
@@ -316,7 +363,7 @@ node_set scenario_stuck(const struct strong_bench *bench, node_id id)
 {
     struct wants *wants = wants_of(bench, id);
     node_set stuck = 0;
-    for (node_id member = 1; member <= bench->node_count; member++)
+    for (node_id member = P; member <= (node_id)J; member++)
         stuck |= node_set_has(wants->stuck_by[member], id) ? node_bit(member) : 0;
     free(wants);
     return stuck;

@@ -21,6 +21,10 @@
 struct strong_bench *scenario_new_spread(void);
 // Creates the next map with `set` for every slot, and delivers it to the live nodes.
 void scenario_map(struct strong_bench *bench, node_set live, struct replica_set set);
+// Creates and delivers the next map, with the given replicas for the slot of BENCH_TAG. P is the
+// primary, and the learners begin a new catch-up.
+void scenario_map_slot(struct strong_bench *bench, node_set live, node_set in_sync,
+                       node_set learners);
 // Creates and delivers the next map, in which P, B and Q replicate all slots. P is the primary of
 // the slot of BENCH_TAG, and B of all others.
 void scenario_map_two_primaries(struct strong_bench *bench);
@@ -91,8 +95,18 @@ void scenario_limit_catch_up(struct strong_bench *bench, node_id id, uint64_t by
 // Asks a node for the prefixes of the slots from `first_slot` on. The answer is sent to J.
 void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keyspace,
                            uint64_t first_slot);
+// J, the gateway of shard_numbered, tells a node that all of its requests have ended except the one
+// numbered `open`. 0 means that none is open.
+void scenario_report_open_request(struct strong_bench *bench, node_id id, uint64_t open);
 // Starts the node's change feed.
 void scenario_follow(struct strong_bench *bench, node_id id);
+
+// Puts a record into a node's durable store, past the protocol.
+void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
+                           const struct record *record);
+// Gives a node's store `count` keys in the slot of BENCH_TAG, with rising versions of epoch 1.
+// Returns the last version.
+struct stamp scenario_store_many(struct strong_bench *bench, node_id id, unsigned count);
 
 // --- what a node shows
 

@@ -63,6 +63,33 @@ TEST(test_availability__a_read_is_immediate_unless_its_key_is_uncommitted)
     bench_free(bench);
 }
 
+// The down replica may lack the write that the takeover has found.
+TEST(test_availability__a_takeover_commits_only_after_a_down_replica_is_dropped)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)bench_put(bench, P, KEY, "value");
+    bench_lose_all(bench);
+    group_next_map(bench, WITHOUT(Q), ALL, P);
+    uint64_t read = bench_read(bench, B, OTHER);
+    assert_int_equal(scenario_result(bench, read), ERR_NOT_FOUND);
+    read = bench_read(bench, B, KEY);
+    assert_int_equal(scenario_result(bench, read), ERR_COUNT);
+    assert_true(scenario_wants_shrink(bench, P));
+    group_next_map(bench, WITHOUT(Q), WITHOUT(Q), P);
+    assert_int_equal(scenario_result(bench, read), ERR_OK);
+    bench_free(bench);
+}
+
+TEST(test_availability__a_stuck_shard_does_not_delay_another)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    bench->cut[Q] = node_bit(P);
+    uint64_t stuck = bench_put(bench, P, KEY, "value");
+    (void)scenario_put(bench, ONE, "value");
+    assert_int_equal(bench_error(bench, stuck), ERR_COUNT);
+    bench_free(bench);
+}
+
 // --- stuck replicas (rule 12)
 
 TEST(test_availability__a_replica_that_does_not_acknowledge_is_reported_until_it_does)

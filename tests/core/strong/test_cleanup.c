@@ -84,6 +84,21 @@ TEST(test_cleanup__a_sweep_removes_a_record_that_was_still_queued)
     bench_free(bench);
 }
 
+TEST(test_cleanup__a_large_slot_is_swept_in_steps)
+{
+    enum { KEYS = 4200 };
+    struct strong_bench *bench = scenario_new_spread();
+    finish_sweeps(bench);
+    (void)scenario_store_many(bench, B, KEYS);
+    map_slot(bench, WITHOUT(B), WITHOUT(B));
+    bench_run(bench);
+    bench_live(bench, 1, TICK_US);
+    assert_in_range(scenario_stored(bench, B, STORE_RECORDS), 1, KEYS / 2);
+    bench_live(bench, 1, TICK_US);
+    assert_int_equal(count_data(bench, B), 0);
+    bench_free(bench);
+}
+
 TEST(test_cleanup__a_sweep_resumes_after_a_restart)
 {
     struct strong_bench *bench = scenario_new_spread();

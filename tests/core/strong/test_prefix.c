@@ -9,13 +9,17 @@
 #define NO_PREFIX UINT64_MAX
 #define MARK_OF(last_id_byte) slice_of("prefix:\0\0\0" last_id_byte, 11)
 
-// Returns the version counter at which the node's prefix of the key's slot ends, or NO_PREFIX.
-static uint64_t prefix_end(struct strong_bench *bench, node_id id, const char *key)
+static void ask(struct strong_bench *bench, node_id id, unsigned slot)
 {
-    unsigned slot = slot_of_key(slice_of_text(key));
+    scenario_ask_prefixes(bench, id, BENCH_KEYSPACE, slot - slot % PREFIX_SLOTS);
+}
+
+// Takes the node's answer. Returns the version counter at which its prefix of the slot ends, or
+// NO_PREFIX.
+static uint64_t take_answer(struct strong_bench *bench, node_id id, unsigned slot)
+{
     uint64_t end = NO_PREFIX;
     struct message message;
-    scenario_ask_prefixes(bench, id, BENCH_KEYSPACE, slot - slot % PREFIX_SLOTS);
     struct bench_message *answer = bench_take(bench, id, J, MESSAGE_PREFIX);
     assert_int_equal(message_decode(buf_slice(&answer->bytes), &message), ERR_OK);
     struct cursor in = cursor_of(message.prefix.greatest);
@@ -26,11 +30,11 @@ static uint64_t prefix_end(struct strong_bench *bench, node_id id, const char *k
     return end;
 }
 
-static void map_slot(struct strong_bench *bench, node_set live, node_set in_sync, node_set joining)
+static uint64_t prefix_end(struct strong_bench *bench, node_id id, const char *key)
 {
-    struct replica_set set =
-        bench_set(in_sync, joining, joining != 0 ? bench->map.epoch + 1 : 0, P);
-    bench_map(bench, live, &set);
+    unsigned slot = slot_of_key(slice_of_text(key));
+    ask(bench, id, slot);
+    return take_answer(bench, id, slot);
 }
 
 TEST(test_prefix__only_in_sync_slots_have_one)
@@ -61,7 +65,7 @@ static bool learner_claims_a_prefix(void)
 {
     struct strong_bench *bench = scenario_new_spread();
     (void)scenario_put(bench, OTHER, "old");
-    map_slot(bench, EVERYONE, ALL, node_bit(J));
+    scenario_map_slot(bench, EVERYONE, ALL, node_bit(J));
     bench_run_until(bench, P, J, MESSAGE_RANGE_RECORDS);
     bench_lose(bench, P, J, MESSAGE_RANGE_RECORDS);
     (void)scenario_put(bench, KEY, "new");
@@ -83,10 +87,10 @@ TEST(test_prefix__a_promoted_learner_reaches_as_far_as_the_primary)
     struct strong_bench *bench = scenario_new_spread();
     (void)scenario_put(bench, KEY, "value");
     struct stamp deleted = scenario_delete(bench, KEY);
-    map_slot(bench, EVERYONE, ALL, node_bit(J));
+    scenario_map_slot(bench, EVERYONE, ALL, node_bit(J));
     bench_run(bench);
     assert_true(bench_wants_promotion(bench, J));
-    map_slot(bench, EVERYONE, EVERYONE, 0);
+    scenario_map_slot(bench, EVERYONE, EVERYONE, 0);
     assert_int_equal(prefix_end(bench, J, KEY), NO_PREFIX);
     bench_durable(bench, J);
     assert_in_range(prefix_end(bench, J, KEY), deleted.counter, NO_PREFIX - 1);
@@ -100,9 +104,9 @@ TEST(test_prefix__is_withdrawn_before_a_catch_up_writes_anything)
     struct strong_bench *bench = scenario_new_spread();
     struct memory_disk *disk = &bench->nodes[B]->memory;
     struct stamp old = scenario_put(bench, OTHER, "old");
-    map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
+    scenario_map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
     (void)scenario_put(bench, OTHER, "missed");
-    map_slot(bench, EVERYONE, WITHOUT(B), node_bit(B));
+    scenario_map_slot(bench, EVERYONE, WITHOUT(B), node_bit(B));
     scenario_deliver(bench, P, B, MESSAGE_TAIL_WANT);
     scenario_deliver(bench, B, P, MESSAGE_TAIL);
     scenario_deliver(bench, P, Q, MESSAGE_TAIL_WANT);
@@ -122,11 +126,11 @@ TEST(test_prefix__a_down_replica_keeps_it_until_a_map_drops_the_replica)
 {
     struct strong_bench *bench = scenario_new_spread();
     struct stamp last = scenario_put(bench, KEY, "value");
-    map_slot(bench, WITHOUT(B), ALL, 0);
+    scenario_map_slot(bench, WITHOUT(B), ALL, 0);
     bench_tell(bench, B);
     bench_durable(bench, B);
     assert_int_equal(prefix_end(bench, B, KEY), last.counter);
-    map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
+    scenario_map_slot(bench, WITHOUT(B), WITHOUT(B), 0);
     bench_tell(bench, B);
     bench_durable(bench, B);
     assert_int_equal(prefix_end(bench, B, KEY), NO_PREFIX);
@@ -172,6 +176,18 @@ TEST(test_prefix__a_delete_that_is_sent_again_does_not_shorten_it)
     assert_int_equal(scenario_stored(bench, Q, STORE_RECORDS), 0);
     assert_int_equal(prefix_end(bench, B, KEY), end);
     assert_int_equal(prefix_end(bench, Q, KEY), end);
+    bench_free(bench);
+}
+
+TEST(test_prefix__a_large_slot_is_scanned_in_steps)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    unsigned slot = slot_of_key(slice_of_text(KEY));
+    struct stamp last = scenario_store_many(bench, B, 33000);
+    ask(bench, B, slot);
+    assert_true(scenario_is_silent(bench, B, J));
+    bench_pass(bench, 0);
+    assert_int_equal(take_answer(bench, B, slot), last.counter);
     bench_free(bench);
 }
 

@@ -1,0 +1,74 @@
+// What the releases up to 27053bd left in a store: a write intent for each key, tombstones, and the
+// idempotency keys of deleted keys.
+
+#include "scenario.h"
+#include "testing.h"
+
+enum { TICK_US = 1000, IDEMPOTENCY_KEY = 5 };
+
+static void store_intent(struct strong_bench *bench, node_id id, const char *key)
+{
+    struct store_key name;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
+    memory_disk_put(&bench->nodes[id]->memory, STORE_MARKS, store_key_slice(&name),
+                    slice_of_text("\1"));
+}
+
+// Stores the tombstone of KEY, and the note that makes a node sweep its slot. The delete had an
+// idempotency key.
+static void store_tombstone(struct strong_bench *bench, node_id id)
+{
+    const struct record tombstone = {.stamp = stamp_make(1, 2, P),
+                                     .dead = true,
+                                     .replaced = true,
+                                     .repeatable = true,
+                                     .operation = {.high = 1, .low = IDEMPOTENCY_KEY}};
+    uint8_t note[14] = "unswept:";
+    put_be(note + 8, 4, BENCH_KEYSPACE);
+    put_be(note + 12, 2, slot_of_key(slice_of_text(KEY)));
+    scenario_store_record(bench, id, KEY, &tombstone);
+    memory_disk_put(&bench->nodes[id]->memory, STORE_META, slice_of(note, sizeof note),
+                    slice_of(NULL, 0));
+}
+
+static void restart_all(struct strong_bench *bench)
+{
+    for (node_id id = P; id <= (node_id)Q; id++)
+        bench_restart(bench, id);
+    group_next_map(bench, EVERYONE, ALL, P);
+    bench_run(bench);
+}
+
+// Only Q had received the write of OTHER and the delete of KEY.
+TEST(test_old_records__writes_that_were_in_flight_commit_everywhere)
+{
+    struct strong_bench *bench = shard_bench_new();
+    const struct record put = {.stamp = stamp_make(1, 3, P), .value = slice_of_text("value")};
+    (void)scenario_put(bench, KEY, "value");
+    store_tombstone(bench, Q);
+    store_intent(bench, Q, KEY);
+    scenario_store_record(bench, Q, OTHER, &put);
+    store_intent(bench, Q, OTHER);
+    restart_all(bench);
+    for (node_id id = P; id <= (node_id)Q; id++) {
+        assert_true(shard_reads(bench, id, OTHER, "value") && shard_reads(bench, id, KEY, NULL));
+        assert_int_equal(bench_kept(bench, id), 1);
+    }
+    bench_free(bench);
+}
+
+TEST(test_old_records__a_tombstone_is_swept_and_its_idempotency_key_remains)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)scenario_put(bench, OTHER, "value");
+    store_tombstone(bench, P);
+    restart_all(bench);
+    assert_true(shard_reads(bench, P, KEY, NULL));
+    bench_live(bench, 1, TICK_US);
+    assert_int_equal(bench_kept(bench, P), 1);
+    (void)scenario_put(bench, KEY, "later");
+    uint64_t repeat = scenario_write_once(bench, P, KEY, NULL, IDEMPOTENCY_KEY);
+    assert_int_equal(scenario_result(bench, repeat), ERR_OK);
+    assert_true(shard_reads(bench, P, KEY, "later"));
+    bench_free(bench);
+}

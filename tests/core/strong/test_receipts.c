@@ -1,0 +1,72 @@
+// How long the replicas keep the replies that make a gateway's retries safe (rule 26).
+
+#include "scenario.h"
+#include "testing.h"
+
+enum { ASK_US = 50 * 1000 };
+
+// Pushes a job at P, and returns the request with which the gateway J has popped it.
+static struct request push_and_pop(struct strong_bench *bench, const char *key, const char *job)
+{
+    struct request pop = shard_pop(bench, key, 0);
+    (void)scenario_put(bench, key, job);
+    assert_int_equal(scenario_result(bench, bench_request(bench, P, &pop)), ERR_OK);
+    return pop;
+}
+
+TEST(test_receipts__each_replica_asks_the_gateway_until_the_request_has_ended)
+{
+    struct strong_bench *bench = shard_bench_new();
+    (void)push_and_pop(bench, KEY, "job");
+    bench_pass(bench, 0);
+    bench_pass(bench, ASK_US);
+    for (node_id id = P; id <= (node_id)Q; id++)
+        assert_int_equal(bench_lose(bench, id, J, MESSAGE_REQUESTS_ASK), 1);
+    scenario_report_open_request(bench, B, 0);
+    bench_pass(bench, ASK_US);
+    assert_true(scenario_is_silent(bench, B, J));
+    assert_int_equal(bench_count(bench, Q, J, MESSAGE_REQUESTS_ASK), 1);
+    bench_run(bench);
+    assert_int_equal(scenario_stored(bench, B, STORE_MARKS), 0);
+    bench_free(bench);
+}
+
+TEST(test_receipts__an_open_request_keeps_its_reply_when_later_ones_end)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request open = push_and_pop(bench, KEY, "first");
+    struct request ended = push_and_pop(bench, KEY, "second");
+    scenario_report_open_request(bench, P, 1);
+    assert_true(bench_gave(bench, bench_request(bench, P, &open), "first"));
+    assert_int_equal(bench_error(bench, bench_request(bench, P, &ended)), ERR_UNKNOWN);
+    bench_free(bench);
+}
+
+TEST(test_receipts__those_of_a_restarted_gateway_are_removed_and_its_retries_refused)
+{
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop = push_and_pop(bench, KEY, "first");
+    (void)scenario_put(bench, KEY, "second");
+    bench_restart(bench, J);
+    group_next_map(bench, EVERYONE, ALL, P);
+    assert_int_equal(scenario_result(bench, bench_request(bench, P, &pop)), ERR_UNKNOWN);
+    assert_true(shard_reads(bench, B, KEY, "second"));
+    assert_int_equal(scenario_stored(bench, B, STORE_MARKS), 0);
+    bench_free(bench);
+}
+
+TEST(test_receipts__a_node_that_loses_one_slot_keeps_those_of_its_other_slots)
+{
+    struct strong_bench *bench = scenario_new_spread();
+    struct replica_set without_p = bench_set(WITHOUT(P), 0, 0, B);
+    (void)push_and_pop(bench, KEY, "moves");
+    struct request pop = push_and_pop(bench, ONE, "stays");
+    bench_map(bench, EVERYONE, &without_p);
+    bench_run(bench);
+    bench_restart(bench, P);
+    bench_map(bench, EVERYONE, &without_p);
+    uint64_t retry = bench_request(bench, P, &pop);
+    bench_run(bench);
+    assert_true(bench_gave(bench, retry, "stays"));
+    bench_free(bench);
+}
