@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     key_reader_init(&reader, NULL, 1, check_entry, NULL);
     input_init_slice(&reader.input, slice_of(bytes, length));
     if (rdb_file_is_next(&reader.input))
-        CHECK(rdb_file_read(&reader) == ERR_OK || reader.problem.text[0] != '\0');
+        CHECK(rdb_file_read(&reader, 1 + length % 2) == ERR_OK || reader.problem.text[0] != '\0');
     key_reader_release(&reader);
     return 0;
 }

@@ -126,6 +126,14 @@ class Backup(cluster.ClusterTest):
         self.cluster.succeed("restore", "-", "--keyspace", "bad", standard_input=whole)
         self.assertEqual(self.digests()["bad"], self.digests()["good"])
 
+    def test_a_piped_backup_is_copied_to_tmpdir(self) -> None:
+        self.make("piped")
+        with tempfile.TemporaryDirectory() as directory:
+            os.utime(directory, (0, 0))
+            self.cluster.succeed("restore", "-", "--keyspace", "repiped", environment={"TMPDIR": directory},
+                                 standard_input=self.backed_up("--keyspace", "piped"))
+            self.assertEqual((os.stat(directory).st_mtime > 0, os.listdir(directory)), (True, []))
+
     def test_existing_keys_are_replaced_only_with_the_option(self) -> None:
         self.make("kept")
         self.cluster.succeed("put", "--keyspace", "kept", "a", "1")

@@ -11,7 +11,7 @@ import typing
 import redis  # type: ignore[import]
 
 import cluster
-import ports
+import redis_servers
 import test_redis
 
 PASSWORD = "p@ss"
@@ -86,20 +86,10 @@ class MigrationTest(test_redis.RedisTest):
     cluster: cluster.Cluster
 
     def setUp(self) -> None:
-        # One binary acts according to the name that it is run as. Debian's redis-tools has it under the second name.
-        program = shutil.which("redis-server") or shutil.which("redis-check-rdb")
-        if program is None:
-            self.skipTest("Redis is not installed: run tools/install-deps test")
-        self.source_port = ports.free(1)[0]
         self.scratch = tempfile.mkdtemp(prefix="brusio-redis-")
         self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
-        server = subprocess.Popen(["redis-server", "--port", str(self.source_port), "--bind", "127.0.0.1",
-                                   "--save", "", "--dir", self.scratch, "--requirepass", PASSWORD,
-                                   "--repl-diskless-sync-delay", "0", "--sanitize-dump-payload", "yes"],
-                                  executable=program, stdout=subprocess.DEVNULL)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
-        cluster.wait_for("redis-server listens", lambda: not ports.is_free(self.source_port))
+        self.source_port = redis_servers.start(self, self.scratch, "--requirepass", PASSWORD,
+                                               "--sanitize-dump-payload", "yes").port
         self.url = f"redis://:p%40ss@127.0.0.1:{self.source_port}"
         self.source, self.target = self.clients(0)
         self.target.flushall()
@@ -209,6 +199,32 @@ class MigrationTest(test_redis.RedisTest):
         subprocess.run(["redis-cli", "-p", str(self.source_port), "--pipe"], input=pathlib.Path(path).read_bytes(),
                        env={**os.environ, "REDISCLI_AUTH": PASSWORD}, check=True, capture_output=True)
         self.assertEqual(contents(self.source), contents(self.target))
+
+    def test_the_manual_moves_all_databases_back(self) -> None:
+        fill(self.target, 20)
+        source, target = self.clients(3)
+        target.hset("third", "a", 1)
+        manual = pathlib.Path(cluster.ROOT, "docs", "import-export.md").read_text(encoding="utf-8")
+        script = manual.split("## Moving back to Redis")[1].split("```sh")[1].split("```")[0]
+        subprocess.run(["sh", "-c", script], cwd=self.scratch, check=True, capture_output=True, env={
+            **os.environ, "PATH": os.path.dirname(cluster.BRUSIO) + ":" + os.environ["PATH"],
+            "BRUSIO_ENDPOINT": f"http://127.0.0.1:{self.cluster.http_port(1)}", "BRUSIO_TOKEN": self.cluster.token,
+            "BRUSIO_URL": f"redis://default:{self.cluster.token}@127.0.0.1:{self.port(1)}",
+            "REDIS_URL": self.url.replace("//:", "//default:")})
+        self.assertEqual((contents(self.source), contents(source)), (contents(self.target), contents(target)))
+
+    def test_an_export_refuses_what_redis_could_not_load(self) -> None:
+        for target in (os.path.join(self.scratch, "dump.rdb"), os.path.join(self.scratch, "all.AOF"), self.url):
+            ran = self.cluster.command("export", target)
+            self.assertEqual((ran.status != 0, "redis-cli --pipe" in ran.errors, "p%40ss" in ran.errors),
+                             (True, True, False), ran)
+        self.assertEqual(os.listdir(self.scratch), [])
+
+    def test_small_collections_are_exported_many_at_a_time(self) -> None:
+        self.target.hset("hash", "a", 1)
+        self.target.rpush("large", *["x" * 10000] * 300)
+        body = self.cluster.client(1).ask("GET", "/v1/values/default?collections=small&key=hash&key=large").body
+        self.assertEqual((body[0], body.count(b"\xff"), len(body) < 200), (2, 1, True), body)
 
     def test_a_large_collection_is_exported_as_it_was_at_one_moment(self) -> None:
         jobs = [f"{number:03}" + "x" * 10000 for number in range(300)]

@@ -1,6 +1,7 @@
 #include "cli/backup/backup_reader.h"
 
 #include "cli/backup/backup_file.h"
+#include "cli/util/file.h"
 #include "cli/util/interrupt.h"
 #include "json/members.h"
 #include "model/value_type.h"
@@ -21,20 +22,21 @@ static enum err open_seekable(struct backup_reader *reader, const char *path, st
         return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
     if (S_ISREG(status.st_mode))
         return ERR_OK;
-    FILE *copy = tmpfile();
-    if (copy == NULL)
-        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    FILE *copy;
+    enum err error = file_open_temporary(&copy, detail);
+    if (error != ERR_OK)
+        return error;
     char bytes[COPY_BYTES];
     size_t length;
     bool good = true;
     while (good && (length = fread(bytes, 1, sizeof bytes, stream)) > 0)
         good = fwrite(bytes, 1, length, copy) == length;
-    enum err error = ERR_OK;
     if (ferror(stream))
         error = errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", path, strerror(errno));
     else if (!good || fflush(copy) != 0)
-        error = errmsg_set(detail, ERR_IO, "cannot copy the backup to a temporary file: %s",
-                           strerror(errno));
+        error =
+            errmsg_set(detail, ERR_IO, "cannot copy the backup to a temporary file in $TMPDIR: %s",
+                       strerror(errno));
     if (stream != stdin)
         fclose(stream);
     reader->stream = copy;

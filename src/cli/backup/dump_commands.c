@@ -7,6 +7,7 @@
 #include "cli/backup/convergence.h"
 #include "cli/backup/cut.h"
 #include "cli/client/kv.h"
+#include "cli/client/redis_url.h"
 #include "cli/client/space.h"
 #include "cli/client/values.h"
 #include "cli/keyfile/key_file.h"
@@ -214,14 +215,18 @@ static enum err export_values(struct dump *dump, struct client *client, struct s
     struct cursor in = cursor_of(entries);
     struct snapshot_entry entry;
     enum err error = ERR_OK;
-    for (const uint8_t *start = in.next; error == ERR_OK && snapshot_entry_next(&in, &entry);
-         start = in.next) {
+    const uint8_t *start = in.next; // of the current key's entries, which are written together
+    while (error == ERR_OK && snapshot_entry_next(&in, &entry)) {
         skip_to(keys, entry.key);
-        error = entry.type == VALUE_STRING
-                    ? write_entries(dump, slice_of(start, (size_t)(in.next - start)), detail)
-                    : export_pages(dump, client, entry.key, false, detail);
+        if (entry.type == VALUES_TYPE_OMITTED)
+            error = export_pages(dump, client, entry.key, false, detail);
+        else if (snapshot_entry_chunk(&entry).is_last)
+            error = write_entries(dump, slice_of(start, (size_t)(in.next - start)), detail);
+        else
+            continue;
+        start = in.next;
     }
-    return in.failed ? malformed(detail) : error;
+    return in.failed || (error == ERR_OK && start != in.next) ? malformed(detail) : error;
 }
 
 static enum err export_keys(void *context, struct client *client, const struct worker_job *job,
@@ -337,6 +342,11 @@ enum exit_code export_command(struct session *session)
                         .mutex = PTHREAD_MUTEX_INITIALIZER};
     if (part_file_is_stdout(path) && session->output.json)
         return session_usage(session, "an export to standard output is JSON already; omit --json");
+    if (redis_url_is_url(path) || key_file_is_redis_storage(path))
+        return session_usage(session,
+                             "cannot export to a server, an RDB file or an append-only file; to "
+                             "move keys to Redis, export them to keys.resp and run "
+                             "'redis-cli --pipe <keys.resp'");
     interrupt_init();
     enum err error = part_file_begin(&file, path, &detail);
     if (error == ERR_OK) {

@@ -1,24 +1,25 @@
 // `brusio import`. It reads the file twice: the first pass checks every row and finds the repeated
-// keys, and the second pass writes. A file with an error therefore changes nothing. The snapshot of
-// a Redis server is first downloaded to a temporary file.
+// keys, and the second pass writes. A file with an error therefore changes nothing. The snapshots
+// of a Redis server or cluster are first downloaded to a temporary file.
 #include "cli/backup/dump_commands.h"
 
 #include "base/check.h"
 #include "cli/backup/import_databases.h"
 #include "cli/client/redis_snapshot.h"
+#include "cli/client/redis_url.h"
+#include "cli/keyfile/append_only.h"
 #include "cli/keyfile/key_file.h"
 #include "cli/keyfile/repeated_keys.h"
 #include "cli/session/batch.h"
+#include "cli/util/file.h"
 #include "cli/util/interrupt.h"
 #include "cli/util/progress.h"
 #include "json/members.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -36,8 +37,8 @@ struct import {
     off_t start;    // the offset at which the second pass begins
     uint64_t bytes; // the size of the input, measured in the first pass
     struct repeated_keys repeated;
-    bool is_snapshot;      // the input is an RDB file
-    int64_t only_database; // the database in a Redis URL, or -1
+    bool is_snapshot;             // the input is an RDB file
+    struct redis_snapshot source; // describes a download, and has the defaults for a file
     struct import_databases databases;
     // An already expired entry for the file's first collection, empty key or long key. Writing it
     // tests whether the keyspace supports such keys, without storing anything (check_keyspace).
@@ -61,30 +62,15 @@ static uint64_t wall_clock_ms(void)
 
 // --- the input
 
-// Returns a file without a name in $TMPDIR, or in memory if that directory is not writable.
-static FILE *open_temporary(void)
-{
-    const char *directory = getenv("TMPDIR");
-    int descriptor = open(directory != NULL ? directory : "/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC,
-                          S_IRUSR | S_IWUSR);
-    if (descriptor < 0)
-        descriptor = memfd_create("import", MFD_CLOEXEC);
-    FILE *file = descriptor < 0 ? NULL : fdopen(descriptor, "w+");
-    if (file == NULL && descriptor >= 0)
-        close(descriptor);
-    return file;
-}
-
 static enum err download_input(struct import *import, struct errmsg *detail)
 {
     const char *url = import->path;
     import->path = "the snapshot"; // the URL may contain a password
-    import->file = open_temporary();
-    if (import->file == NULL)
-        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    enum err error = file_open_temporary(&import->file, detail);
+    if (error != ERR_OK)
+        return error;
     progress_init(&import->progress, &import->session->output, "bytes to download");
-    enum err error = redis_snapshot_download(url, import->file, &import->progress,
-                                             &import->only_database, detail);
+    error = redis_snapshot_download(url, import->file, &import->progress, &import->source, detail);
     progress_end(&import->progress);
     return error;
 }
@@ -92,18 +78,16 @@ static enum err download_input(struct import *import, struct errmsg *detail)
 static enum err open_input(struct import *import, struct errmsg *detail)
 {
     struct stat status;
-    if (redis_snapshot_is_url(import->path))
+    if (redis_url_is_url(import->path) && access(import->path, F_OK) != 0)
         return download_input(import, detail);
+    if (append_only_is_path(import->path))
+        return append_only_refuse(detail);
     import->file = strcmp(import->path, "-") == 0 ? stdin : fopen(import->path, "re");
     if (import->file == NULL || fstat(fileno(import->file), &status) != 0)
         return errmsg_set(detail, ERR_IO, "cannot read %.300s: %s", import->path, strerror(errno));
-    if (S_ISREG(status.st_mode)) {
-        import->start = ftello(import->file);
-        return ERR_OK;
-    }
-    import->copy = open_temporary();
-    if (import->copy == NULL)
-        return errmsg_set(detail, ERR_IO, "cannot create a temporary file: %s", strerror(errno));
+    if (!S_ISREG(status.st_mode))
+        return file_open_temporary(&import->copy, detail);
+    import->start = ftello(import->file);
     return ERR_OK;
 }
 
@@ -124,7 +108,8 @@ static enum err read_input(struct import *import)
     if (import->is_snapshot && import->if_absent)
         return errmsg_set(&reader->problem, ERR_INVALID,
                           "--if-absent is not supported for Redis snapshots");
-    return import->is_snapshot ? rdb_file_read(reader) : key_file_read(reader, import->path);
+    return import->is_snapshot ? rdb_file_read(reader, import->source.count)
+                               : key_file_read(reader, import->path);
 }
 
 // --- the first pass
@@ -147,7 +132,7 @@ static enum err note_key(void *context, struct key_reader *reader,
     struct import *import = context;
     if (import->is_snapshot) { // an RDB file has no repeated keys
         import->databases.is_wanted[entry->keyspace] =
-            import->only_database < 0 || import->only_database == entry->keyspace;
+            import->source.database < 0 || import->source.database == entry->keyspace;
         return ERR_OK;
     }
     bool is_special = entry->type != VALUE_STRING || !key_is_valid(entry->key);
@@ -379,6 +364,10 @@ static enum exit_code print_report(struct import *import)
     struct buf message;
     key_report_add(&import->reader.report, KEY_WARNING_EXPIRED, 0,
                    import->submitted - import->written - import->existing);
+    key_report_add(&import->reader.report, KEY_WARNING_MISSING_SLOTS, 0,
+                   import->source.missing_slots);
+    key_report_add(&import->reader.report, KEY_WARNING_UNKNOWN_SHARDS, 0,
+                   import->source.may_be_shard);
     buf_init(&message, MESSAGE_BYTES_MAX);
     if (import->session->output.json)
         print_json(import, &message);
@@ -401,7 +390,7 @@ enum exit_code import_command(struct session *session)
     struct errmsg detail = {0};
     struct import import = {.session = session,
                             .path = session->words[0],
-                            .only_database = -1,
+                            .source = {.count = 1, .database = -1},
                             .if_absent = options_have(&session->options, OPTION_IF_ABSENT),
                             .dry_run = options_have(&session->options, OPTION_DRY_RUN)};
     buf_init(&import.probe, SIZE_MAX);

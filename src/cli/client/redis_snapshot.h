@@ -1,8 +1,7 @@
-// Downloads a point-in-time RDB snapshot from a running Redis or Valkey server, with the
-// replication command SYNC.
+// Downloads point-in-time RDB snapshots from a running Redis or Valkey server, as a replica does.
+// If the server belongs to a Redis Cluster, it downloads one snapshot from each primary.
 //
-// The URL is redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE], or rediss://... for TLS. If it has
-// no password, $REDISCLI_AUTH is used. Error messages never contain the password.
+// Error messages never contain the password.
 #ifndef BRUSIO_CLI_CLIENT_REDIS_SNAPSHOT_H
 #define BRUSIO_CLI_CLIENT_REDIS_SNAPSHOT_H
 
@@ -10,11 +9,16 @@
 
 #include <stdio.h>
 
-bool redis_snapshot_is_url(const char *text);
+struct redis_snapshot {
+    size_t count;           // the number of snapshots in the file
+    int64_t database;       // the number in the URL, or -1
+    unsigned missing_slots; // hash slots of a Redis Cluster that no primary serves
+    bool may_be_shard;      // the server did not say whether it belongs to a Redis Cluster
+};
 
-// Writes the snapshot of all databases to `file`, which must be empty and seekable, and rewinds it.
-// Sets `database` to the number in the URL, or to -1 if the URL has none.
+// Writes the snapshots of all databases to `file`, one after another, and rewinds it. The file must
+// be empty and seekable. redis_url.h describes `url`.
 WARN_UNUSED enum err redis_snapshot_download(const char *url, FILE *file, struct progress *progress,
-                                             int64_t *database, struct errmsg *detail);
+                                             struct redis_snapshot *out, struct errmsg *detail);
 
 #endif

@@ -15,7 +15,7 @@ static size_t append_path(struct buf *path, const char *keyspace, struct cursor 
     buf_append_slice(path, slice_of_text("/v1/values/"));
     percent_append(path, slice_of_text(keyspace));
     do {
-        buf_append_slice(path, slice_of_text(count == 0 ? "?key=" : "&key="));
+        buf_append_slice(path, slice_of_text(count == 0 ? "?collections=small&key=" : "&key="));
         percent_append(path, cursor_counted(&keys));
     } while (++count < VALUES_KEYS_MAX && cursor_left(&keys) > 0 && path->length < PATH_BYTES_FULL);
     buf_append_u8(path, 0);

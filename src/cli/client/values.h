@@ -7,9 +7,12 @@
 // The most keys that the server accepts in one GET /v1/values request.
 enum { VALUES_KEYS_MAX = 128 };
 
+// The type of an entry that stands for a collection, which must be read with values_read_page.
+enum { VALUES_TYPE_OMITTED = 255 };
+
 // Reads the values of one or more keys from the front of `keys`, and advances `keys` past them. The
-// keys are encoded by buf_append_counted. `entries` must be empty, and receives one entry (see
-// snapshot_entry_append) for each key that exists; that of a collection has no value. After an
+// keys are encoded by buf_append_counted. `entries` must be empty, and receives the entries (see
+// snapshot_entry_append) of each key that exists, or one of type VALUES_TYPE_OMITTED. After an
 // error, `keys` and `entries` are unchanged.
 //
 // Older servers lack /v1/values. The caller initializes `*has_route` to true. After a 404 reply it

@@ -17,6 +17,13 @@ const struct key_format *key_file_format(const char *path)
     return &key_format_json;
 }
 
+bool key_file_is_redis_storage(const char *path)
+{
+    const char *extension = strrchr(path, '.');
+    return extension != NULL &&
+           (strcasecmp(extension, ".rdb") == 0 || strcasecmp(extension, ".aof") == 0);
+}
+
 // Returns NULL if no file format matches the leading bytes `start`.
 static const struct key_format *recognize(struct slice start)
 {

@@ -75,11 +75,14 @@ const char *key_warning_code(const struct key_warning *warning)
     return texts[warning->kind].code;
 }
 
-void key_warning_append(struct buf *out, const struct key_report *report,
-                        const struct key_warning *warning)
+// Appends the keys, rows or lines that a warning is about.
+static void append_subject(struct buf *out, const struct key_report *report,
+                           const struct key_warning *warning)
 {
     if (warning->names_key)
         buf_append_format(out, "key \"%s\": ", warning->field);
+    else if (warning->kind == KEY_WARNING_MISSING_SLOTS)
+        buf_append_format(out, "%" PRIu64 " of the hash slots: ", warning->count);
     else if (warning->first_line == 0)
         buf_append_format(out, "%" PRIu64 " %s%s: ", warning->count,
                           report->is_of_snapshot ? "record" : "row",
@@ -89,6 +92,13 @@ void key_warning_append(struct buf *out, const struct key_report *report,
     else
         buf_append_format(out, "line %" PRIu64 " and %" PRIu64 " more: ", warning->first_line,
                           warning->count - 1);
+}
+
+void key_warning_append(struct buf *out, const struct key_report *report,
+                        const struct key_warning *warning)
+{
+    if (warning->kind != KEY_WARNING_UNKNOWN_SHARDS)
+        append_subject(out, report, warning);
     if (warning->kind == KEY_WARNING_IGNORED_FIELD)
         buf_append_format(out, "the field \"%s\" ", warning->field);
     buf_append_slice(out, slice_of_text(texts[warning->kind].message));

@@ -40,6 +40,10 @@
     X(PRODUCERS, "stream_producers", "imported without the ids of its idempotent producers")       \
     X(FIELD_TTL, "field_ttl", "imported without the TTLs of its hash fields")                      \
     X(OTHER_DATABASE, "other_database", "skipped because only one database is imported")           \
+    X(MISSING_SLOTS, "missing_slots", "not imported because no Redis Cluster node serves them")    \
+    X(UNKNOWN_SHARDS, "unknown_shards",                                                            \
+      "the server refused CLUSTER NODES; if it is part of a Redis Cluster, only its own shard "    \
+      "was imported")                                                                              \
     X(FUNCTION, "function", "skipped because function libraries are not supported")                \
     X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
 

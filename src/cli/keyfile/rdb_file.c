@@ -1,9 +1,11 @@
 #include "cli/keyfile/rdb_file.h"
 
 #include "base/text.h"
+#include "cli/keyfile/append_only.h"
 #include "model/rdb_value.h"
 #include "model/request.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 
 enum opcode {
@@ -20,12 +22,13 @@ enum opcode {
     OPCODE_END = 255,
 };
 
-enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5 };
+enum { HEADER_BYTES = 9, FIRST_VERSION_WITH_CHECKSUM = 5, END_MARK_BYTES = 40 };
 
 struct parser {
     struct key_reader *reader;
     struct rdb_reader rdb;
     uint64_t opcode;
+    uint64_t start;   // the offset of the current snapshot in the input
     bool has_problem; // reader->problem describes the error
 
     struct buf key;
@@ -60,13 +63,20 @@ static void refuse(struct parser *parser, const char *problem)
     parser->has_problem = true;
 }
 
+static void refuse_append_only(struct parser *parser)
+{
+    struct errmsg problem;
+    (void)append_only_refuse(&problem);
+    refuse(parser, problem.text);
+}
+
 // --- keys
 
 static enum err visit(void *context, const struct snapshot_entry *entry)
 {
     struct parser *parser = context;
     struct key_reader *reader = parser->reader;
-    reader->input.bytes_read = parser->rdb.offset;
+    reader->input.bytes_read = parser->start + parser->rdb.offset;
     enum err error = reader->visit(reader->context, reader, entry);
     parser->has_problem = error != ERR_OK;
     reader->entry_count += snapshot_entry_chunk(entry).is_last;
@@ -154,9 +164,34 @@ static void read_end(struct parser *parser)
     // Redis writes a checksum of 0 when checksums are disabled.
     if (stored != 0 && stored != expected)
         refuse(parser, "the RDB file is damaged: its checksum is wrong");
-    else if (input_peek(&rdb->input, 1).length > 0)
-        refuse(parser, "other data follows the RDB snapshot; if this is an append-only file, load "
-                       "it into Redis and import the result of SAVE");
+}
+
+// `redis-cli --rdb -` copies the random hexadecimal mark that ends a diskless transfer, and any
+// newlines that the server sends after it.
+static void read_trailer(struct parser *parser)
+{
+    struct input *input = &parser->rdb.input;
+    struct slice rest = input_peek(input, END_MARK_BYTES);
+    size_t digits = 0;
+    while (digits < rest.length && digits < END_MARK_BYTES && isxdigit(rest.bytes[digits]))
+        digits++;
+    if (digits == END_MARK_BYTES)
+        input_skip(input, digits);
+    while ((rest = input_peek(input, 1)).length > 0 && rest.bytes[0] == '\n')
+        input_skip(input, 1);
+    if (rest.length > 0 && rest.bytes[0] == '*')
+        refuse_append_only(parser);
+    else if (rest.length > 0)
+        refuse(parser, "the RDB file is damaged: other data follows the snapshot");
+}
+
+static void read_property(struct parser *parser)
+{
+    rdb_read_string(&parser->rdb, &parser->key);
+    bool is_about_aof = slice_equal(buf_slice(&parser->key), slice_of_text("aof-base"));
+    rdb_read_string(&parser->rdb, &parser->key);
+    if (is_about_aof && slice_equal(buf_slice(&parser->key), slice_of_text("1")))
+        refuse_append_only(parser);
 }
 
 static void read_record(struct parser *parser)
@@ -176,8 +211,7 @@ static void read_record(struct parser *parser)
         (void)rdb_read_bytes(rdb, 1);
         break;
     case OPCODE_PROPERTY:
-        rdb_skip_string(rdb);
-        rdb_skip_string(rdb);
+        read_property(parser);
         break;
     case OPCODE_FUNCTION:
         rdb_skip_string(rdb);
@@ -223,18 +257,30 @@ static enum err describe_error(const struct parser *parser)
                       rdb->is_truncated ? "truncated or damaged" : "damaged", rdb->offset);
 }
 
-enum err rdb_file_read(struct key_reader *reader)
+static void read_snapshot(struct parser *parser, struct input input)
+{
+    parser->start += parser->rdb.offset;
+    parser->chunker.entry.keyspace = 0;
+    rdb_reader_init(&parser->rdb, input, parser->reader->now_ms);
+    parser->rdb.version = version_of(rdb_read_bytes(&parser->rdb, HEADER_BYTES));
+    for (bool is_over = !rdb_require(&parser->rdb, parser->rdb.version != 0); !is_over;) {
+        parser->opcode = rdb_read_little_endian(&parser->rdb, 1);
+        read_record(parser);
+        is_over = parser->rdb.error != ERR_OK || parser->opcode == OPCODE_END;
+    }
+}
+
+enum err rdb_file_read(struct key_reader *reader, size_t count)
 {
     struct parser parser = {.reader = reader, .value.context = &parser};
     buf_init(&parser.key, LONG_KEY_BYTES_MAX);
     chunker_init(&parser.chunker, reader->now_ms, visit, &parser);
     reader->report.is_of_snapshot = true;
-    rdb_reader_init(&parser.rdb, reader->input, reader->now_ms);
-    parser.rdb.version = version_of(rdb_read_bytes(&parser.rdb, HEADER_BYTES));
-    while (parser.rdb.error == ERR_OK && parser.opcode != OPCODE_END) {
-        parser.opcode = rdb_read_little_endian(&parser.rdb, 1);
-        read_record(&parser);
-    }
+    read_snapshot(&parser, reader->input);
+    for (size_t i = 1; i < count && parser.rdb.error == ERR_OK; i++)
+        read_snapshot(&parser, parser.rdb.input);
+    if (parser.rdb.error == ERR_OK)
+        read_trailer(&parser);
     reader->input = parser.rdb.input;
     buf_release(&parser.key);
     chunker_release(&parser.chunker);

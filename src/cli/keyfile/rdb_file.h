@@ -17,8 +17,9 @@
 // Returns true if the input starts like an RDB file. Consumes nothing.
 bool rdb_file_is_next(struct input *input);
 
-// Reads an input that rdb_file_is_next has accepted. On an error, sets `reader->problem`. The
-// checksum is verified only after the last entry has been visited.
-WARN_UNUSED enum err rdb_file_read(struct key_reader *reader);
+// Reads an input that rdb_file_is_next has accepted, and that consists of `count` snapshots, such
+// as one for each shard of a Redis Cluster. On an error, sets `reader->problem`. A snapshot's
+// checksum is verified only after its last entry has been visited.
+WARN_UNUSED enum err rdb_file_read(struct key_reader *reader, size_t count);
 
 #endif

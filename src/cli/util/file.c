@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -159,4 +160,32 @@ enum err file_remove_tree(const char *path, struct errmsg *detail)
     if (nftw(path, remove_entry, DESCRIPTORS_MAX, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT)
         return ERR_OK;
     return errmsg_set(detail, ERR_IO, "cannot remove %s: %s", path, strerror(errno));
+}
+
+static int open_unnamed(const char *directory)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    if (file_path(path, NULL, "%s/brusio-XXXXXX", directory) != ERR_OK)
+        return -1;
+    int descriptor = mkostemp(path, O_CLOEXEC);
+    if (descriptor >= 0)
+        unlink(path);
+    return descriptor;
+}
+
+enum err file_open_temporary(FILE **out, struct errmsg *detail)
+{
+    const char *directory = getenv("TMPDIR");
+    int descriptor = open_unnamed(directory != NULL && directory[0] != '\0' ? directory : "/tmp");
+    if (descriptor < 0)
+        descriptor = memfd_create("brusio", MFD_CLOEXEC);
+    *out = descriptor < 0 ? NULL : fdopen(descriptor, "w+");
+    if (*out != NULL)
+        return ERR_OK;
+    enum err error = errmsg_set(
+        detail, ERR_IO, "cannot create a temporary file: %s; set TMPDIR to a writable directory",
+        strerror(errno));
+    if (descriptor >= 0)
+        close(descriptor);
+    return error;
 }

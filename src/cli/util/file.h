@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 
+#include <stdio.h>
 #include <sys/types.h>
 
 enum { FILE_PATH_BYTES_MAX = 4096, SECRET_BYTES_MAX = 4096 };
@@ -42,6 +43,10 @@ WARN_UNUSED enum err file_path(char path[FILE_PATH_BYTES_MAX], struct errmsg *de
 // `bytes` random bytes of the operating system as lower-case hexadecimal digits: 2 * `bytes` + 1
 // with the NUL.
 WARN_UNUSED enum err file_random_hex(char *hex, size_t bytes, struct errmsg *detail);
+
+// Creates a private file without a name in $TMPDIR or /tmp, or in memory if that directory is not
+// writable. The caller closes `*out`. ERR_IO.
+WARN_UNUSED enum err file_open_temporary(FILE **out, struct errmsg *detail);
 
 // Removes a directory and all that is in it; what is not there is fine.
 WARN_UNUSED enum err file_remove_tree(const char *path, struct errmsg *detail);

@@ -2,9 +2,11 @@
 //
 // Each key is a separate read, so the result is not a snapshot. The reads run one at a time,
 // because the reply to a read does not say which key was read. A key that holds a collection
-// is returned with the type TYPE_COLLECTION and no value.
+// is returned with the type TYPE_COLLECTION and no value. With `collections=small`, a collection
+// that fits into one page of POST /v1/values is returned whole instead.
 #include "base/check.h"
 #include "base/percent.h"
+#include "core/command/entry_page.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "model/snapshot_entry.h"
@@ -21,6 +23,8 @@ struct work {
     struct buf keys;        // the requested keys, each prefixed with its length
     size_t key_count;
     bool has_bad_key;
+    bool wants_collections;
+    bool needs_page;      // the current key holds a collection, whose first page is read next
     struct cursor unread; // cursor over the keys not yet read
     struct buf response;  // the number of keys read, in one byte, and then the entries
     uint64_t deadline_us;
@@ -37,12 +41,45 @@ static void end_work(void *context)
 
 static void read_more(struct exchange *exchange);
 
+static void omit_collection(struct work *work)
+{
+    const struct snapshot_entry entry = {.type = TYPE_COLLECTION, .key = work->request.key};
+    snapshot_entry_append(&work->response, &entry);
+}
+
+static void respond_page(struct exchange *exchange, const struct reply *reply)
+{
+    struct work *work = exchange->work;
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    struct cursor page = cursor_of(reply->value);
+    if (cursor_counted(&page).length > 0)
+        omit_collection(work);
+    else
+        buf_append_slice(&work->response, cursor_bytes(&page, cursor_left(&page)));
+    if (!work->in_loop)
+        read_more(exchange);
+}
+
+static void ask_for_page(struct exchange *exchange, struct work *work)
+{
+    struct buf value;
+    struct request request =
+        entry_page_request(work->request.keyspace, work->request.key, slice_of(NULL, 0), &value);
+    work->needs_page = false;
+    exchange_ask(exchange, &request, respond_page);
+    buf_release(&value);
+}
+
 static void respond_read(struct exchange *exchange, const struct reply *reply)
 {
     struct work *work = exchange->work;
-    if (reply->error == ERR_TYPE) {
-        const struct snapshot_entry entry = {.type = TYPE_COLLECTION, .key = work->request.key};
-        snapshot_entry_append(&work->response, &entry);
+    if (reply->error == ERR_TYPE && work->wants_collections) {
+        work->needs_page = true;
+    } else if (reply->error == ERR_TYPE) {
+        omit_collection(work);
     } else if (reply->error != ERR_OK && reply->error != ERR_NOT_FOUND) {
         exchange_fail_reply(exchange, reply);
         return;
@@ -68,7 +105,9 @@ static void read_more(struct exchange *exchange)
     struct work *work = exchange->work;
     work->in_loop = true;
     while (exchange->asked == 0 && !exchange_is_answered(exchange)) {
-        if (is_complete(exchange, work)) {
+        if (work->needs_page) {
+            ask_for_page(exchange, work);
+        } else if (is_complete(exchange, work)) {
             exchange_bytes(exchange, 200, "application/octet-stream", buf_slice(&work->response));
         } else {
             work->request.key = cursor_counted(&work->unread);
@@ -78,11 +117,13 @@ static void read_more(struct exchange *exchange)
     work->in_loop = false;
 }
 
-static bool add_key(void *context, struct slice name, struct slice value)
+static bool take_argument(void *context, struct slice name, struct slice value)
 {
     struct work *work = context;
     uint8_t key[KEY_BYTES_MAX];
     size_t length = 0;
+    if (slice_equal(name, slice_of_text("collections")))
+        work->wants_collections = slice_equal(value, slice_of_text("small"));
     if (!slice_equal(name, slice_of_text("key")))
         return true;
     work->has_bad_key = ++work->key_count > KEYS_MAX || value.length == 0 ||
@@ -109,7 +150,7 @@ void handle_values(struct exchange *exchange)
                                      .now_ms = clock.ops->wall_ms(clock.self)};
     buf_init(&work->keys, SIZE_MAX);
     buf_init(&work->response, SIZE_MAX);
-    exchange_arguments(exchange, add_key, work);
+    exchange_arguments(exchange, take_argument, work);
     if (work->has_bad_key || work->key_count == 0) {
         exchange_fail(
             exchange, 400, "invalid",
