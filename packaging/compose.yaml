@@ -7,6 +7,7 @@ x-node: &node
   environment:
     BRUSIOD_DATA: /var/lib/brusio/node
     BRUSIOD_HTTP: ":5000"
+    BRUSIOD_REDIS: ":6379"
     BRUSIOD_LISTEN: "0.0.0.0:5100"
     BRUSIOD_TOKEN_FILE: /run/secrets/token
     BRUSIOD_KEY_FILE: /run/secrets/key
@@ -33,17 +34,17 @@ services:
   node1:
     <<: *node
     command: [--init, --advertise-peer, "node1:5100"]
-    ports: ["127.0.0.1:5000:5000"]
+    ports: ["127.0.0.1:5000:5000", "127.0.0.1:6379:6379"]
     volumes: ["node1:/var/lib/brusio"]
   node2:
     <<: *node
     command: [--init, --advertise-peer, "node2:5100"]
-    ports: ["127.0.0.1:5001:5000"]
+    ports: ["127.0.0.1:5001:5000", "127.0.0.1:6380:6379"]
     volumes: ["node2:/var/lib/brusio"]
   node3:
     <<: *node
     command: [--init, --advertise-peer, "node3:5100"]
-    ports: ["127.0.0.1:5002:5000"]
+    ports: ["127.0.0.1:5002:5000", "127.0.0.1:6381:6379"]
     volumes: ["node3:/var/lib/brusio"]
 
 volumes:

@@ -39,9 +39,11 @@ metadata:
 spec:
   serviceName: brusio-peers
   replicas: 3
-  # One pod cannot become ready without the others, so all must start together. Updates still
-  # replace one pod at a time.
+  # One pod cannot become ready without the others, so all must start together.
   podManagementPolicy: Parallel
+  # With parallel pods, a rolling update would delete a pod while another one is down, and the
+  # cluster would lose its quorum. Run packaging/kubernetes-rollout after each change instead.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app.kubernetes.io/name: brusio}
   template:
@@ -77,6 +79,7 @@ spec:
             - --redis=:6379
             - --listen=0.0.0.0:5100
             - --advertise-peer=$(POD_NAME).$(PEERS):5100
+            - --advertise-http=$(POD_NAME).$(PEERS):5000
             - --init
             # The service name lists only pods that already have an address. Naming the first three
             # pods keeps one of them from bootstrapping a cluster on its own.
@@ -93,6 +96,10 @@ spec:
             - {name: http, containerPort: 5000}
             - {name: peer, containerPort: 5100}
             - {name: redis, containerPort: 6379}
+          # A pod serves on until the Service has stopped sending new connections to it.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           # A node replays its WAL before it answers HTTP requests.
           startupProbe:
             httpGet: {path: /livez, port: http}
@@ -116,7 +123,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/brusio}
             - {name: secrets, mountPath: /etc/brusio, readOnly: true}
+            - {name: temporary, mountPath: /tmp}
       volumes:
+        # `brusio restore -` and `brusio import -` copy their input here.
+        - name: temporary
+          emptyDir: {}
         - name: secrets
           secret: {secretName: brusio, defaultMode: 0440}
   volumeClaimTemplates:

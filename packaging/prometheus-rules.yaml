@@ -2,6 +2,20 @@
 groups:
   - name: brusio
     rules:
+      - alert: BrusioClusterDown
+        expr: max by (job) (up{job=~"brusio.*"}) == 0 or on () absent(brusio_keyspace_served)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus cannot scrape any Brusio node.
+          description: Start the nodes, or check the network and the token that Prometheus uses.
+      - alert: BrusioNodeDown
+        expr: up{job=~"brusio.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus cannot scrape the node at {{ $labels.instance }}.
+          description: Start the node, or remove it from the cluster and from the scrape targets.
       - alert: BrusioKeyspaceUnavailable
         expr: brusio_keyspace_served == 0
         for: 1m

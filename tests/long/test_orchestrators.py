@@ -10,6 +10,7 @@ import re
 import unittest
 from typing import Any
 
+import redis  # type: ignore[import]
 import yaml  # type: ignore[import]
 
 import cluster
@@ -51,7 +52,7 @@ class Compose(cluster.ClusterTest):
             mounts[service["volumes"][0].split(":")[1]] = volume(self.nodes, node)
             self.nodes.commands[node] = command_line(service["entrypoint"] + service["command"],
                                                      service["environment"], mounts)
-            self.assertTrue(service["ports"][0].endswith(f":{containers.HTTP_PORT}"))
+            self.assertEqual([port.split(":")[-1] for port in service["ports"]], [str(containers.HTTP_PORT), "6379"])
 
     def is_healthy(self, node: int) -> bool:
         kind, *check = list(self.services.values())[node - 1]["healthcheck"]["test"]
@@ -72,6 +73,9 @@ class Compose(cluster.ClusterTest):
         self.nodes.stop()
         self.up(1, 2, 3)
         self.assertEqual([client.get("key").body for client in self.nodes.all_clients()], [b"value"] * 3)
+        for host in self.nodes.hosts:
+            with redis.Redis(host=host, password=self.nodes.token) as client:
+                self.assertEqual(client.get("key"), b"value")
 
 
 class Kubernetes(cluster.ClusterTest):
@@ -90,7 +94,7 @@ class Kubernetes(cluster.ClusterTest):
         for variable in self.container["env"]:
             environment[variable["name"]] = (expand(variable["value"]) if "value" in variable
                                              else fields[variable["valueFrom"]["fieldRef"]["fieldPath"]])
-        directories = {"data": volume(nodes, node), "secrets": nodes.directory}
+        directories = {"data": volume(nodes, node), "secrets": nodes.directory, "temporary": nodes.directory}
         mounts = {mount["mountPath"]: directories[mount["name"]] for mount in self.container["volumeMounts"]}
         words = [expand(word) for word in self.container["command"] + self.container["args"]]
         nodes.commands[node] = command_line(words, environment, mounts)
@@ -125,6 +129,7 @@ class Kubernetes(cluster.ClusterTest):
         # The rollout test starts pods and publishes names as these settings demand.
         self.assertEqual((headless["clusterIP"], headless["publishNotReadyAddresses"],
                           self.stateful_set["podManagementPolicy"]), ("None", True, "Parallel"))
+        self.assertEqual(self.stateful_set["updateStrategy"]["type"], "OnDelete")
 
     def test_a_rollout_onto_empty_volumes_keeps_the_data(self) -> None:
         nodes = containers.Containers(self, self.stateful_set["replicas"], spare_addresses=1)
@@ -138,6 +143,8 @@ class Kubernetes(cluster.ClusterTest):
             self.create_pod(nodes, node)
         for node in nodes.numbers():
             self.await_ready(nodes, node)
+        self.assertEqual(sorted(node["address"].split(".")[0] for node in nodes.client(1).nodes()),
+                         ["brusio-0", "brusio-1", "brusio-2"])
         values = {f"key-{number}": os.urandom(30000) for number in range(100)}
         for key, value in values.items():
             self.expect(nodes.client(1).put(key, value), 201)
