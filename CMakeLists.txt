@@ -20,6 +20,7 @@ option(BRUSIO_WERROR "treat compiler warnings as errors" ${BRUSIO_SANITIZE})
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
                     $<$<BOOL:${BRUSIO_WERROR}>:-Werror> -fno-strict-aliasing)
 add_compile_definitions(_GNU_SOURCE)
+add_link_options(-Wl,-z,stack-size=0x200000) # musl gives threads only 128 KiB of stack by default
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo") # what users run
   add_compile_options(-fstack-protector-strong)
   add_compile_definitions(_FORTIFY_SOURCE=2)

@@ -153,10 +153,12 @@ enum err worker_pool_start(const struct session *session, worker_task *work, voi
 {
     struct worker_pool *pool = memory_zeroed(1, sizeof *pool);
     enum err error = ERR_OK;
+#ifdef __GLIBC__
     // Each thread's own malloc arena would reserve 64 MiB, which counts against `ulimit -v`.
     mallopt(M_ARENA_MAX, 1);
     // Always allocate large values with mmap. On the heap, freeing them would cause fragmentation.
     mallopt(M_MMAP_THRESHOLD, 1 << 20);
+#endif
     pool->work = work;
     pool->context = context;
     CHECK(pthread_mutex_init(&pool->mutex, NULL) == 0 &&

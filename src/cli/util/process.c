@@ -8,7 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -172,12 +172,13 @@ void process_signal(const struct process *process, int signal)
     if (process->pid <= 0)
         return;
     // The descriptor holds on to one process: if that is ours after it was opened, it stays ours,
-    // even when the pid is given to another between the look and the signal.
-    int descriptor = pidfd_open(process->pid, 0);
+    // even when the pid is given to another between the look and the signal. Only glibc 2.36 and
+    // later have wrappers for the two system calls.
+    int descriptor = (int)syscall(SYS_pidfd_open, process->pid, 0);
     bool kernel_is_old = descriptor < 0 && errno == ENOSYS;
     if (process_running(process)) {
         if (descriptor >= 0)
-            pidfd_send_signal(descriptor, signal, NULL, 0);
+            syscall(SYS_pidfd_send_signal, descriptor, signal, NULL, 0);
         else if (kernel_is_old)
             kill(process->pid, signal);
     }
