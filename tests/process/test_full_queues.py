@@ -21,13 +21,14 @@ class NodesOnDisks(daemons.Daemons):
         return super().role(node) if node in self.processes or node > 1 else ["--init"]
 
 
-class FullQueues(unittest.TestCase):
+class FullQueues(cluster.ClusterTest):
     def start(self, *disk_mib, durability="commit"):
         """Starts a node on each disk."""
         self.ports = ports.free(len(disk_mib))
         self.nodes = NodesOnDisks(len(disk_mib), "--durability", durability, "--lease-ms", "10000",
                                      redis_ports=self.ports)
         self.addCleanup(self.nodes.end)
+        self.own_clusters = [self.nodes]
         for node, size in enumerate(disk_mib, 1):
             small_disks.mount(self, self.home(node), size * MIB)
         self.nodes.start()
