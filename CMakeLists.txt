@@ -74,7 +74,7 @@ pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn2)
 pkg_check_modules(GUMBO REQUIRED IMPORTED_TARGET gumbo)
-pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.1 lua5.1-cjson lua5.1-bitop)
+pkg_search_module(LUA REQUIRED IMPORTED_TARGET lua5.1 lua-5.1)
 find_library(UNISTRING unistring REQUIRED)
 
 # Creates an include directory that contains only `folder`, and returns its path in `view`. A target can therefore
