@@ -27,6 +27,21 @@ struct slice annotation_identity(const struct annotation *annotation)
     return slice_of(annotation->identity, annotation->identity_length);
 }
 
+struct slice annotation_title(const struct annotation *annotation)
+{
+    struct slice text = annotation->text;
+    size_t length = 0;
+    while (annotation->has_title && length < text.length && text.bytes[length] != '\n')
+        length++;
+    return slice_of(text.bytes, length);
+}
+
+void annotation_match_title(struct annotation *annotation, struct slice title)
+{
+    annotation->has_title = title.length > 0;
+    annotation->has_title &= slice_equal(annotation_title(annotation), title);
+}
+
 bool annotation_is_reply(const struct annotation *annotation)
 {
     return !annotation_id_is_none(&annotation->replies_to);

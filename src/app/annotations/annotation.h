@@ -60,6 +60,7 @@ struct annotation {
     struct slice proof; // that it was said there (annotation_proof.h), or nothing
     struct slice tags[ANNOTATION_TAGS_MAX];
     unsigned tag_count;
+    bool has_title; // the first line of the text is the title of the link
     bool has_rating;
     uint8_t rating; // 0 when there is none
     uint64_t created_ms;
@@ -76,6 +77,12 @@ WARN_UNUSED enum err annotation_set_link(struct annotation *annotation, struct s
 
 // Borrows from the annotation.
 struct slice annotation_identity(const struct annotation *annotation);
+
+// Returns the title that the annotation gives its link, or no bytes. Borrows from the text.
+struct slice annotation_title(const struct annotation *annotation);
+
+// Sets `has_title` to whether the first line of the text is `title`. An empty title never matches.
+void annotation_match_title(struct annotation *annotation, struct slice title);
 
 bool annotation_is_reply(const struct annotation *annotation);
 

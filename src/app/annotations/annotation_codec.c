@@ -2,6 +2,10 @@
 // since then), channel, link, text, tags, [who said it elsewhere]. Numbers are varints, texts have
 // their lengths before them. The version is the first that has all that is there.
 //
+// If the first line of the text is the link's title, the stored text ends with TITLE_MARK. A flag
+// would need a new version, and peers of earlier releases would then not show the annotation. A
+// text that leaves no room for the mark is stored without a title.
+//
 // What has a proof: version, flags, [whom it replies to], who said it elsewhere, and the proof to
 // the end. All else is in the value that the proof holds, which has none itself.
 #include "app/annotations/annotation.h"
@@ -11,6 +15,29 @@
 enum { FLAG_RATING = 1, FLAG_REPLY = 2, FLAG_VIA = 4, FLAGS_KNOWN = 7 };
 enum { VERSION_PLAIN = 1, VERSION_VIA = 2, VERSION_PROOF = 3 };
 _Static_assert(VERSION_PROOF == ANNOTATION_FORMAT, "the newest is the last");
+
+#define TITLE_MARK "\xE2\x81\xA3" // U+2063 INVISIBLE SEPARATOR
+enum { TITLE_MARK_BYTES = sizeof TITLE_MARK - 1 };
+
+static void encode_text(struct buf *out, const struct annotation *annotation)
+{
+    struct slice text = annotation->text;
+    bool is_marked = annotation->has_title && text.length > 0 &&
+                     text.length + TITLE_MARK_BYTES <= ANNOTATION_TEXT_BYTES_MAX;
+    size_t mark_bytes = is_marked ? TITLE_MARK_BYTES : 0;
+    buf_append_varint(out, text.length + mark_bytes);
+    buf_append_slice(out, text);
+    buf_append(out, TITLE_MARK, mark_bytes);
+}
+
+static void read_text(struct cursor *in, struct annotation *out)
+{
+    struct slice text = cursor_counted(in);
+    out->has_title =
+        text.length > TITLE_MARK_BYTES && text.length <= ANNOTATION_TEXT_BYTES_MAX &&
+        memcmp(text.bytes + text.length - TITLE_MARK_BYTES, TITLE_MARK, TITLE_MARK_BYTES) == 0;
+    out->text = slice_of(text.bytes, text.length - (out->has_title ? TITLE_MARK_BYTES : 0));
+}
 
 static void encode_proven(struct buf *out, const struct annotation *annotation)
 {
@@ -44,7 +71,7 @@ void annotation_encode(struct buf *out, const struct annotation *annotation)
     buf_append_varint(out, annotation->modified_ms - annotation->created_ms);
     buf_append_counted(out, annotation->channel);
     buf_append_counted(out, annotation->link);
-    buf_append_counted(out, annotation->text);
+    encode_text(out, annotation);
     buf_append_varint(out, annotation->tag_count);
     for (unsigned i = 0; i < annotation->tag_count; i++)
         buf_append_counted(out, annotation->tags[i]);
@@ -77,7 +104,7 @@ static enum err decode_said(const struct annotation_id *id, struct slice value,
     out->modified_ms = out->created_ms + cursor_varint_max(&in, ANNOTATION_TIME_MS_MAX);
     out->channel = cursor_counted(&in);
     struct slice link = cursor_counted(&in);
-    out->text = cursor_counted(&in);
+    read_text(&in, out);
     read_tags(&in, out);
     bool has_via = (flags & FLAG_VIA) != 0;
     if (has_via)

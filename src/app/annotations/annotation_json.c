@@ -99,6 +99,8 @@ json_t *annotation_to_json(const struct annotation *annotation)
     members_put(object, "link", link_to_json(annotation));
     members_put(object, "author", annotation_author_to_json(&annotation->id));
     members_put(object, "text", members_new_string("", annotation->text));
+    if (annotation->has_title)
+        members_put(object, "has_title", json_true());
     members_put(object, "rating",
                 annotation->has_rating ? json_integer(annotation->rating) : json_null());
     members_put(object, "tags", tags);
@@ -130,6 +132,11 @@ static struct slice without_spaces(struct slice text)
 static enum err read_text(const json_t *object, struct annotation *out, struct errmsg *problem)
 {
     return members_string(object, "text", &out->text, problem);
+}
+
+static enum err read_has_title(const json_t *object, struct annotation *out, struct errmsg *problem)
+{
+    return members_boolean(object, "has_title", &out->has_title, problem);
 }
 
 static enum err read_rating(const json_t *object, struct annotation *out, struct errmsg *problem)
@@ -176,7 +183,8 @@ static enum err read_link(const json_t *object, struct annotation *out, struct e
 enum err annotation_draft_from_json(const json_t *object, struct annotation *out,
                                     struct errmsg *problem)
 {
-    static const char *const names[] = {"channel", "link", "text", "rating", "tags", "replies_to"};
+    static const char *const names[] = {"channel", "link",       "text",     "rating",
+                                        "tags",    "replies_to", "has_title"};
     *out = (struct annotation){.tag_count = 0};
     enum err error = members_only(object, names, sizeof names / sizeof *names, problem);
     if (error == ERR_OK)
@@ -185,6 +193,8 @@ enum err annotation_draft_from_json(const json_t *object, struct annotation *out
         error = read_link(object, out, problem);
     if (error == ERR_OK && members_have(object, "text"))
         error = read_text(object, out, problem);
+    if (error == ERR_OK && members_have(object, "has_title"))
+        error = read_has_title(object, out, problem);
     if (error == ERR_OK && members_have(object, "rating"))
         error = read_rating(object, out, problem);
     if (error == ERR_OK && members_have(object, "tags"))
@@ -204,6 +214,8 @@ static void take_away(struct annotation *annotation, const char *name)
 {
     if (strcmp(name, "text") == 0)
         annotation->text = slice_of(NULL, 0);
+    else if (strcmp(name, "has_title") == 0)
+        annotation->has_title = false;
     else if (strcmp(name, "tags") == 0)
         annotation->tag_count = 0;
     else
@@ -214,9 +226,11 @@ static void take_away(struct annotation *annotation, const char *name)
 enum err annotation_edit_from_json(const json_t *object, struct annotation *annotation,
                                    struct errmsg *problem)
 {
-    static const char *const names[] = {"text", "rating", "tags"};
-    static const struct editable fields[] = {
-        {"text", read_text}, {"rating", read_rating}, {"tags", read_tags}};
+    static const char *const names[] = {"text", "rating", "tags", "has_title"};
+    static const struct editable fields[] = {{"text", read_text},
+                                             {"rating", read_rating},
+                                             {"tags", read_tags},
+                                             {"has_title", read_has_title}};
     enum err error = members_only(object, names, sizeof names / sizeof *names, problem);
     if (error != ERR_OK)
         return error;
@@ -227,6 +241,8 @@ enum err annotation_edit_from_json(const json_t *object, struct annotation *anno
     if (annotation->proof.length > 0)
         annotation->via = slice_of(NULL, 0);
     annotation->proof = slice_of(NULL, 0);
+    // A client that does not know about titles may replace the first line with a comment.
+    annotation->has_title &= !members_have(object, "text");
     for (size_t i = 0; i < sizeof fields / sizeof *fields && error == ERR_OK; i++) {
         const json_t *value = json_object_get(object, fields[i].name);
         if (json_is_null(value))

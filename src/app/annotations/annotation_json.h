@@ -13,6 +13,9 @@
 // is read strictly: a field that is not known or of the wrong type is refused, with a sentence that
 // names it, and a malformed link with the place.
 //
+// The exception is "has_title": true, which is present only if the first line of the text is the
+// title of the link.
+//
 // Spaces around a tag are dropped. It does not parse JSON text: the caller bounds its size and
 // depth.
 #ifndef BRUSIO_APP_ANNOTATIONS_ANNOTATION_JSON_H

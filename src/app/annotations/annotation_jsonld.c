@@ -97,6 +97,8 @@ json_t *annotation_to_jsonld(const struct annotation *annotation, bool with_cont
             new_object("id", annotation_id_to_json(ANNOTATION_URN, &annotation->replies_to)));
     if (annotation->via.length > 0)
         members_put(object, "dcterms:source", members_new_string("", annotation->via));
+    if (annotation->has_title)
+        members_put(object, "dcterms:title", members_new_string("", annotation_title(annotation)));
     members_put(object, "body", bodies_of(annotation));
     put_target(object, annotation);
     return object;
@@ -300,6 +302,16 @@ static enum err read_target(const json_t *object, struct annotation *out, struct
     return members_have(object, "dcterms:references") ? read_pasted(object, out, problem) : ERR_OK;
 }
 
+static enum err read_title(const json_t *object, struct annotation *out, struct errmsg *problem)
+{
+    struct slice title;
+    enum err error = members_string(object, "dcterms:title", &title, problem);
+    // The text may have been edited in the file, and then it no longer starts with the title.
+    if (error == ERR_OK)
+        annotation_match_title(out, title);
+    return error;
+}
+
 static enum err read_head(const json_t *object, struct annotation *out, struct errmsg *problem)
 {
     static const char *const names[] = {"@context",
@@ -315,6 +327,7 @@ static enum err read_head(const json_t *object, struct annotation *out, struct e
                                         "as:inReplyTo",
                                         "dcterms:source",
                                         "dcterms:references",
+                                        "dcterms:title",
                                         ANNOTATION_JSONLD_PROOF};
     enum err error = members_only(object, names, sizeof names / sizeof names[0], problem);
     if (error == ERR_OK && json_object_get(object, "@context") != NULL)
@@ -347,6 +360,8 @@ enum err annotation_from_jsonld(const json_t *object, struct annotation *out,
     enum err error = read_head(object, out, problem);
     if (error == ERR_OK)
         error = read_bodies(json_object_get(object, "body"), out, problem);
+    if (error == ERR_OK && members_have(object, "dcterms:title"))
+        error = read_title(object, out, problem);
     if (error == ERR_OK)
         error = read_target(object, out, problem);
     return error == ERR_OK ? annotation_check(out, problem) : error;

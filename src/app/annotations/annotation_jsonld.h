@@ -24,6 +24,8 @@
 // (schema.org) are those of the context itself. "urn:brusio:proof" is what proves the author's word
 // elsewhere (annotation_proof.h), in Base64; annotation_import.h reads it.
 //
+// If the first line of the text is the title of the link, "dcterms:title" repeats that line.
+//
 // Promise: what annotation_to_jsonld gives is read to the same annotation. Read strictly, for
 // nothing may be lost on the way: what this profile does not have is refused, with a sentence that
 // names it. Taken beside what is written: one body that is no array, a rating without its limits

@@ -7,6 +7,9 @@
 
 #include <stdlib.h>
 
+// How far an author's clock may be ahead without affecting the order.
+enum { CLOCK_SKEW_MS_MAX = 5 * 60 * 1000 };
+
 void annotation_query_init(struct annotation_query *query)
 {
     memset(query, 0, sizeof *query);
@@ -85,6 +88,16 @@ static enum err set_needle(struct annotation_query *query, struct slice value,
     if (!text_is_clean(value, "\n\t", &at, &reason))
         return errmsg_set(problem, ERR_INVALID, "q is invalid at byte %zu: %s", at, reason);
     annotation_search_parse(value, &query->search);
+    return ERR_OK;
+}
+
+static enum err set_tag(struct annotation_query *query, struct slice value, struct errmsg *problem)
+{
+    if (value.length == 0 || value.length > sizeof query->tag)
+        return errmsg_set(problem, ERR_INVALID, "the tag must have 1 to %d bytes",
+                          ANNOTATION_TAG_BYTES_MAX);
+    query->tag_length = value.length;
+    memcpy(query->tag, value.bytes, value.length);
     return ERR_OK;
 }
 
@@ -183,6 +196,7 @@ enum {
     SETTING_ANSWERED,
     SETTING_SINCE,
     SETTING_NEEDLE,
+    SETTING_TAG,
     SETTING_MUTED,
     SETTING_SORT,
     SETTING_CONFLICTS,
@@ -199,6 +213,7 @@ static const struct setting settings[SETTING_COUNT] = {
     [SETTING_ANSWERED] = {"answers_to", set_answered},
     [SETTING_SINCE] = {"since", set_since},
     [SETTING_NEEDLE] = {"q", set_needle},
+    [SETTING_TAG] = {"tag", set_tag},
     [SETTING_MUTED] = {"muted", set_muted},
     [SETTING_SORT] = {"sort", set_sort},
     [SETTING_CONFLICTS] = {"conflicts", set_conflicts},
@@ -224,8 +239,8 @@ enum err annotation_query_set(struct annotation_query *query, struct slice name,
         return settings[i].set(query, value, problem);
     }
     return errmsg_set(problem, ERR_INVALID,
-                      "unknown argument: use channel, link, author, answers_to, since, q, muted, "
-                      "conflicts, sort, order, limit or cursor");
+                      "unknown argument: use channel, link, author, answers_to, since, q, tag, "
+                      "muted, conflicts, sort, order, limit or cursor");
 }
 
 enum err annotation_query_check(const struct annotation_query *query, struct errmsg *problem)
@@ -331,6 +346,14 @@ static bool answers(const struct annotation *annotation,
            memcmp(annotation->id.author, author, ANNOTATION_AUTHOR_BYTES) != 0;
 }
 
+static bool has_tag(const struct annotation *annotation, struct slice tag)
+{
+    for (unsigned i = 0; i < annotation->tag_count; i++)
+        if (slice_equal(annotation->tags[i], tag))
+            return true;
+    return false;
+}
+
 bool annotation_query_matches(const struct annotation_query *query,
                               const struct annotation *annotation)
 {
@@ -339,6 +362,8 @@ bool annotation_query_matches(const struct annotation_query *query,
            is_about(query, annotation) &&
            (!is_given(query, SETTING_ANSWERED) || answers(annotation, query->answered)) &&
            (!is_given(query, SETTING_SINCE) || annotation->modified_ms > query->since_ms) &&
+           (query->tag_length == 0 ||
+            has_tag(annotation, slice_of(query->tag, query->tag_length))) &&
            annotation_search_matches(&query->search, annotation) &&
            (!is_given(query, SETTING_AUTHOR) || holds_for_speaker(query, annotation, is_asked_for));
 }
@@ -353,6 +378,8 @@ struct annotation_place annotation_query_place(const struct annotation_query *qu
                                                     ? annotation->created_ms
                                                     : annotation->modified_ms,
                                      .channel_length = (uint8_t)annotation->channel.length};
+    if (query->now_ms > 0 && place.time_ms > query->now_ms + CLOCK_SKEW_MS_MAX)
+        place.time_ms = 0;
     CHECK(annotation->channel.length <= sizeof place.channel);
     memcpy(place.channel, annotation->channel.bytes, annotation->channel.length);
     if (query->sort == ANNOTATION_SORT_RATING && annotation->has_rating)

@@ -11,12 +11,16 @@
 //     answers_to  those in answer to one author, but for the author's own
 //     since       those that changed after this time, by their authors' clocks
 //     q           those that contain all of these words (annotation_search.h)
+//     tag         those that have exactly this tag
 //     muted       "show": those of muted authors too
 //     conflicts   "only": those with versions in conflict (annotation_selection.h judges that)
 //     sort        "time" (of the last change; default), "created", or "rating" (then time)
 //     order       "desc" (default) or "asc"
 //     limit       1 to ANNOTATION_LIMIT_MAX; default ANNOTATION_LIMIT_DEFAULT
 //     cursor      goes on behind the page that gave it, with the same sort and order
+//
+// An author's clock may be wrong. A time that is well after `now_ms` is therefore sorted as the
+// oldest, so that it cannot keep an annotation at the top of a list.
 //
 // Invariants
 //  1. Each is given at most once.
@@ -61,6 +65,9 @@ struct annotation_query {
     uint8_t answered[ANNOTATION_AUTHOR_BYTES];
     uint64_t since_ms;
     struct annotation_search search;
+    size_t tag_length;
+    uint8_t tag[ANNOTATION_TAG_BYTES_MAX];
+    uint64_t now_ms; // the node's clock, or 0 to trust the authors' clocks
     bool shows_muted;
     bool only_conflicts;
     enum annotation_sort sort;

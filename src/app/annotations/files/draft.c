@@ -242,6 +242,15 @@ static void set_text(struct draft *draft, const struct source_note *note)
     annotation->text = buf_slice(&draft->text);
 }
 
+static void set_title(struct annotation *annotation, const struct source_note *note)
+{
+    struct buf title;
+    buf_init(&title, COMPOSED_BYTES_MAX);
+    append_clean(&title, buf_slice(&note->title), false);
+    annotation_match_title(annotation, buf_slice(&title));
+    buf_release(&title);
+}
+
 // --- tags
 
 bool draft_add_tag(struct annotation *annotation, struct slice tag)
@@ -343,6 +352,7 @@ bool draft_compose(struct draft *draft, const struct source_note *note,
     annotation->rating = note->rating;
     set_tags(draft, note);
     set_text(draft, note);
+    set_title(annotation, note);
     set_via(draft, note, importer);
     annotation->created_ms = note->created_ms != 0 ? note->created_ms : note->modified_ms;
     if (annotation->created_ms == 0)

@@ -233,10 +233,19 @@ static void read_quote(struct importer *importer, const json_t *selector, unsign
 
 static void read_note(struct reader *reader, json_t *target)
 {
-    static const char *const handled[] = {
-        "target",       "body",     "bodyValue",          "motivation",     "creator",
-        "created",      "modified", "dcterms:references", "dcterms:source", "dcterms:isPartOf",
-        "as:inReplyTo", NULL};
+    static const char *const handled[] = {"target",
+                                          "body",
+                                          "bodyValue",
+                                          "motivation",
+                                          "creator",
+                                          "created",
+                                          "modified",
+                                          "dcterms:references",
+                                          "dcterms:source",
+                                          "dcterms:isPartOf",
+                                          "dcterms:title",
+                                          "as:inReplyTo",
+                                          NULL};
     static const char *const handled_of_target[] = {"source", "selector", NULL};
     json_t *annotation = reader->annotation;
     const json_t *motivation = member(annotation, "motivation");
@@ -254,6 +263,8 @@ static void read_note(struct reader *reader, json_t *target)
     read_quote(importer, json_object_get(target, "selector"), 0);
     importer_append(&note->parent, id_of(json_object_get(annotation, "as:inReplyTo")));
     importer_append(&note->via, members_slice(annotation, "dcterms:source"));
+    if (note->title.length == 0)
+        importer_append(&note->title, members_slice(annotation, "dcterms:title"));
     read_creator(importer, annotation);
     add_text_or_tag(importer, slice_of_json(member(annotation, "bodyValue")),
                     is_tagging(motivation));
