@@ -3,6 +3,7 @@
 #include "core/command/dump.h"
 #include "core/command/expiry_time.h"
 #include "core/command/help.h"
+#include "core/command/memory_usage.h"
 #include "core/command/values.h"
 
 enum { FREQUENCY_MAX = 255 };
@@ -243,7 +244,7 @@ static bool check_samples(struct call *call)
     return true;
 }
 
-static void memory_usage(struct call *call)
+void memory_usage(struct call *call)
 {
     struct key key;
     if (check_samples(call) && open_existing(call, 2, &key))
@@ -254,13 +255,7 @@ enum { READ = READS | PORTABLE, WRITE = WRITES | PORTABLE };
 
 static const struct command memory_subcommands[] = {
     HELP_SUBCOMMAND("memory"),
-    {"memory|usage",
-     memory_usage,
-     -3,
-     READ,
-     {2, 2, 1},
-     .syntax = "key [SAMPLES count]",
-     .summary = "Return the size of a key and its value in bytes"},
+    MEMORY_USAGE_SUBCOMMAND,
     {0},
 };
 
