@@ -784,8 +784,10 @@ static int run(const struct daemon_options *options)
 // returns such memory to the kernel at once, and each later batch then pays for page faults.
 static void keep_freed_memory(void)
 {
+#ifdef __GLIBC__
     mallopt(M_MMAP_THRESHOLD, 4 << 20);
     mallopt(M_TRIM_THRESHOLD, 16 << 20);
+#endif
 }
 
 int main(int count, char **arguments)
