@@ -212,6 +212,18 @@ uint64_t scenario_list(struct strong_bench *bench, node_id id, const char *prefi
     return bench_request(bench, id, &request);
 }
 
+unsigned scenario_page_length(const struct strong_bench *bench, uint64_t handle)
+{
+    struct cursor in = cursor_of(buf_slice(&bench_answer(bench, handle)->entries));
+    struct list_entry entry;
+    unsigned count = 0;
+    assert_int_equal(bench_error(bench, handle), ERR_OK);
+    while (list_entry_next(&in, &entry))
+        count++;
+    assert_false(in.failed);
+    return count;
+}
+
 // Sends a request that is routed by the slot of BENCH_TAG, and releases `query`.
 static uint64_t send_query(struct strong_bench *bench, node_id id, enum request_kind kind,
                            struct buf *query)
@@ -291,6 +303,11 @@ void scenario_limit_catch_up(struct strong_bench *bench, node_id id, uint64_t by
     strong_of(bench, id)->sync_bytes_per_s = bytes_per_s;
 }
 
+void scenario_limit_ranges(struct strong_bench *bench, node_id id, size_t records)
+{
+    strong_of(bench, id)->sync_range_items = records;
+}
+
 void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keyspace,
                            uint64_t first_slot)
 {
@@ -329,6 +346,14 @@ void scenario_store_record(struct strong_bench *bench, node_id id, const char *k
     memory_disk_put(&bench->nodes[id]->memory, STORE_RECORDS, store_key_slice(&name),
                     buf_slice(&bytes));
     buf_release(&bytes);
+}
+
+void scenario_store_old_intent(struct strong_bench *bench, node_id id, const char *key)
+{
+    struct store_key name;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
+    memory_disk_put(&bench->nodes[id]->memory, STORE_MARKS, store_key_slice(&name),
+                    slice_of_text("\1"));
 }
 
 struct stamp scenario_store_many(struct strong_bench *bench, node_id id, unsigned count)

@@ -71,6 +71,8 @@ uint64_t scenario_put_if_unchanged(struct strong_bench *bench, node_id id, const
 
 uint64_t scenario_list(struct strong_bench *bench, node_id id, const char *prefix, uint32_t limit,
                        struct list_cursor cursor);
+// Returns the number of keys on a page of a listing, which must have succeeded.
+unsigned scenario_page_length(const struct strong_bench *bench, uint64_t handle);
 // Counts the keys of all slots, in a request that is routed by the slot of BENCH_TAG.
 uint64_t scenario_count(struct strong_bench *bench, node_id id);
 // Asks for the commits after `position`, in a request that is routed by the slot of BENCH_TAG.
@@ -92,6 +94,8 @@ bool scenario_has_settled(struct strong_bench *bench, node_id id);
 // The node resumes after a long pause (strong_give_back).
 void scenario_resume(struct strong_bench *bench, node_id id);
 void scenario_limit_catch_up(struct strong_bench *bench, node_id id, uint64_t bytes_per_s);
+// Limits the number of records in each range of a node's catch-up.
+void scenario_limit_ranges(struct strong_bench *bench, node_id id, size_t records);
 // Asks a node for the prefixes of the slots from `first_slot` on. The answer is sent to J.
 void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keyspace,
                            uint64_t first_slot);
@@ -104,6 +108,8 @@ void scenario_follow(struct strong_bench *bench, node_id id);
 // Puts a record into a node's durable store, past the protocol.
 void scenario_store_record(struct strong_bench *bench, node_id id, const char *key,
                            const struct record *record);
+// Marks a stored record as uncommitted, in the way of the releases up to 27053bd.
+void scenario_store_old_intent(struct strong_bench *bench, node_id id, const char *key);
 // Gives a node's store `count` keys in the slot of BENCH_TAG, with rising versions of epoch 1.
 // Returns the last version.
 struct stamp scenario_store_many(struct strong_bench *bench, node_id id, unsigned count);

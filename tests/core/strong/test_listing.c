@@ -14,19 +14,6 @@ static struct list_cursor cursor_at(const char *key)
     return (struct list_cursor){.slot = slot_of_key(slice_of_text(key))};
 }
 
-// Returns the number of keys on a page, which must have been answered.
-static unsigned page_length(const struct strong_bench *bench, uint64_t handle)
-{
-    struct cursor in = cursor_of(buf_slice(&bench_answer(bench, handle)->entries));
-    struct list_entry entry;
-    unsigned count = 0;
-    assert_int_equal(bench_error(bench, handle), ERR_OK);
-    while (list_entry_next(&in, &entry))
-        count++;
-    assert_false(in.failed);
-    return count;
-}
-
 // Returns the number of keys on all pages.
 static unsigned list_all(struct strong_bench *bench, node_id id, const char *prefix, uint32_t limit)
 {
@@ -36,8 +23,8 @@ static unsigned list_all(struct strong_bench *bench, node_id id, const char *pre
         uint64_t handle = scenario_list(bench, id, prefix, limit, cursor);
         const struct bench_answer *answer = bench_answer(bench, handle);
         assert_in_range(page, 0, PAGES_MAX);
-        assert_in_range(page_length(bench, handle), 0, limit);
-        count += page_length(bench, handle);
+        assert_in_range(scenario_page_length(bench, handle), 0, limit);
+        count += scenario_page_length(bench, handle);
         cursor = (struct list_cursor){answer->cursor_slot, buf_slice(&answer->cursor_key)};
     }
     return count;
@@ -77,11 +64,11 @@ TEST(test_listing__waits_for_the_commit_of_the_writes_that_it_has_seen)
     (void)bench_put(bench, P, KEY, "value");
     scenario_deliver(bench, P, B, MESSAGE_BATCH);
     uint64_t list = scenario_list(bench, B, "", LIMIT, beginning);
-    assert_int_equal(page_length(bench, scenario_list(bench, Q, "", LIMIT, beginning)), 0);
+    assert_int_equal(scenario_page_length(bench, scenario_list(bench, Q, "", LIMIT, beginning)), 0);
     bench_run_until(bench, P, B, MESSAGE_BATCH_COMMIT);
     assert_int_equal(bench_error(bench, list), ERR_COUNT);
     scenario_deliver(bench, P, B, MESSAGE_BATCH_COMMIT);
-    assert_int_equal(page_length(bench, list), 1);
+    assert_int_equal(scenario_page_length(bench, list), 1);
     bench_free(bench);
 }
 
@@ -94,7 +81,7 @@ TEST(test_listing__waits_for_the_takeover_of_an_uncommitted_write)
     uint64_t list = scenario_list(bench, Q, "", LIMIT, beginning);
     assert_int_equal(bench_error(bench, list), ERR_COUNT);
     bench_run(bench);
-    assert_int_equal(page_length(bench, list), 1);
+    assert_int_equal(scenario_page_length(bench, list), 1);
     bench_free(bench);
 }
 
@@ -103,7 +90,7 @@ TEST(test_listing__ends_before_a_slot_that_the_node_does_not_serve)
     struct strong_bench *bench = scenario_new_spread();
     (void)scenario_put(bench, KEY, "value");
     uint64_t list = scenario_list(bench, B, "", LIMIT, cursor_at(KEY));
-    assert_int_equal(page_length(bench, list), 1);
+    assert_int_equal(scenario_page_length(bench, list), 1);
     assert_int_equal(bench_answer(bench, list)->cursor_slot, cursor_at(KEY).slot + 1);
     assert_int_equal(bench_error(bench, scenario_list(bench, B, "", LIMIT, beginning)), ERR_RETRY);
     bench_free(bench);
@@ -200,6 +187,7 @@ TEST(test_listing__a_learner_counts_again_after_it_has_fetched_a_flush)
     scenario_put_many(bench, 5, 0);
     assert_int_equal(scenario_result(bench, scenario_flush(bench, P)), ERR_OK);
     (void)scenario_put(bench, KEY, "value");
+    scenario_limit_ranges(bench, P, 2);
     shard_join_map(bench, EVERYONE, ALL, P, bench->map.epoch + 1);
     bench_run(bench);
     scenario_map(bench, EVERYONE, bench_set(EVERYONE, 0, 0, P));

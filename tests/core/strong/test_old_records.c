@@ -6,14 +6,6 @@
 
 enum { TICK_US = 1000, IDEMPOTENCY_KEY = 5 };
 
-static void store_intent(struct strong_bench *bench, node_id id, const char *key)
-{
-    struct store_key name;
-    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
-    memory_disk_put(&bench->nodes[id]->memory, STORE_MARKS, store_key_slice(&name),
-                    slice_of_text("\1"));
-}
-
 // Stores the tombstone of KEY, and the note that makes a node sweep its slot. The delete had an
 // idempotency key.
 static void store_tombstone(struct strong_bench *bench, node_id id)
@@ -36,7 +28,6 @@ static void restart_all(struct strong_bench *bench)
     for (node_id id = P; id <= (node_id)Q; id++)
         bench_restart(bench, id);
     group_next_map(bench, EVERYONE, ALL, P);
-    bench_run(bench);
 }
 
 // Only Q had received the write of OTHER and the delete of KEY.
@@ -46,14 +37,31 @@ TEST(test_old_records__writes_that_were_in_flight_commit_everywhere)
     const struct record put = {.stamp = stamp_make(1, 3, P), .value = slice_of_text("value")};
     (void)scenario_put(bench, KEY, "value");
     store_tombstone(bench, Q);
-    store_intent(bench, Q, KEY);
+    scenario_store_old_intent(bench, Q, KEY);
     scenario_store_record(bench, Q, OTHER, &put);
-    store_intent(bench, Q, OTHER);
+    scenario_store_old_intent(bench, Q, OTHER);
     restart_all(bench);
+    bench_run(bench);
     for (node_id id = P; id <= (node_id)Q; id++) {
         assert_true(shard_reads(bench, id, OTHER, "value") && shard_reads(bench, id, KEY, NULL));
         assert_int_equal(bench_kept(bench, id), 1);
     }
+    bench_free(bench);
+}
+
+// Each key was replicated by itself, so B and Q each have half of one transaction.
+TEST(test_old_records__a_listing_does_not_show_half_of_a_transaction)
+{
+    struct strong_bench *bench = shard_bench_new();
+    const struct record put = {.stamp = stamp_make(1, 1, P)};
+    scenario_store_record(bench, B, KEY, &put);
+    scenario_store_old_intent(bench, B, KEY);
+    scenario_store_record(bench, Q, OTHER, &put);
+    scenario_store_old_intent(bench, Q, OTHER);
+    restart_all(bench);
+    uint64_t list = scenario_list(bench, Q, "", 100, (struct list_cursor){0});
+    bench_run(bench);
+    assert_int_equal(scenario_page_length(bench, list), 2);
     bench_free(bench);
 }
 
@@ -63,6 +71,7 @@ TEST(test_old_records__a_tombstone_is_swept_and_its_idempotency_key_remains)
     (void)scenario_put(bench, OTHER, "value");
     store_tombstone(bench, P);
     restart_all(bench);
+    bench_run(bench);
     assert_true(shard_reads(bench, P, KEY, NULL));
     bench_live(bench, 1, TICK_US);
     assert_int_equal(bench_kept(bench, P), 1);

@@ -157,25 +157,19 @@ TEST_WITH(test_prefix__includes_a_delete_that_left_no_record, NULL, broken_rule_
     broken_rule_goes_wrong(RULE_PREFIX_SWEPT, prefix_ends_before_a_delete);
 }
 
-// The takeover sends Q the two deletes in the order of B's write intents, whatever their versions.
-TEST(test_prefix__a_delete_that_is_sent_again_does_not_shorten_it)
+TEST(test_prefix__the_removal_of_an_older_tombstone_does_not_shorten_it)
 {
     struct strong_bench *bench = scenario_new_spread();
-    struct replica_set set = bench_set(WITHOUT(P), 0, 0, B);
-    (void)scenario_put(bench, KEY, "value");
-    (void)scenario_put(bench, OTHER, "value");
-    (void)bench_delete(bench, P, OTHER);
-    (void)bench_delete(bench, P, KEY);
-    bench_deliver(bench, P, B);
-    bench_durable(bench, B);
-    uint64_t end = prefix_end(bench, B, KEY);
-    bench_lose_all(bench);
+    struct stamp older = scenario_put(bench, KEY, "value");
+    struct stamp newer = scenario_delete(bench, KEY);
+    scenario_store_record(bench, B, OTHER, &(struct record){.stamp = older, .dead = true});
+    scenario_store_old_intent(bench, B, OTHER);
     bench_restart(bench, B);
-    bench_map(bench, WITHOUT(P), &set);
+    scenario_map_slot(bench, EVERYONE, ALL, 0);
     bench_run(bench);
-    assert_int_equal(scenario_stored(bench, Q, STORE_RECORDS), 0);
-    assert_int_equal(prefix_end(bench, B, KEY), end);
-    assert_int_equal(prefix_end(bench, Q, KEY), end);
+    assert_int_equal(scenario_stored(bench, B, STORE_RECORDS), 0);
+    assert_int_equal(prefix_end(bench, B, KEY), newer.counter);
+    assert_int_equal(prefix_end(bench, Q, KEY), newer.counter);
     bench_free(bench);
 }
 
