@@ -40,13 +40,16 @@
     X(CLEAR_DELETED, "clear-deleted")   /* what deleted keyspaces leave is removed */              \
     X(KNOWN_DATA, "known-data")     /* an older copy claims no data that others know it lacks */   \
     X(KNOWN_VOTES, "known-votes")   /* nor votes where it may have voted before */                 \
-    X(EXCLUSION, "exclusion")       /* broken links and slow disks keep a member down */           \
-    X(FRESH_ORIGIN, "fresh-origin") /* a run writes under an origin of its own */                  \
-    X(LIVE_FIRST, "live-first")     /* a write names what is live before all else */               \
-    X(TIDY_CONTEXT, "tidy-context") /* a header goes only if others cover all it covers */         \
-    X(HORIZON, "horizon")           /* garbage is dropped under the horizon only */                \
-    X(CLOSE_LAST, "close-last")     /* knowledge is taken over when a session ends well */         \
-    X(BEHIND, "behind")             /* who missed what was dropped since compares everything */    \
+    X(KEEP_MINIMUM, "keep-minimum") /* a down replica stays in sync while too few others are up */ \
+    X(NEWEST_COPY, "newest-copy")   /* a recovery continues from the newest complete copy */       \
+    X(HALT_ON_ROLLBACK, "halt-on-rollback") /* proof of a missed rollback halts the cluster */     \
+    X(EXCLUSION, "exclusion")               /* broken links and slow disks keep a member down */   \
+    X(FRESH_ORIGIN, "fresh-origin")         /* a run writes under an origin of its own */          \
+    X(LIVE_FIRST, "live-first")             /* a write names what is live before all else */       \
+    X(TIDY_CONTEXT, "tidy-context")         /* a header goes only if others cover all it covers */ \
+    X(HORIZON, "horizon")                   /* garbage is dropped under the horizon only */        \
+    X(CLOSE_LAST, "close-last")             /* knowledge is taken over when a session ends well */ \
+    X(BEHIND, "behind") /* who missed what was dropped since compares everything */                \
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \

@@ -34,6 +34,7 @@
 #define KEYSPACES_MAX 64
 #define OPTIMISTIC_MAX 64
 #define PERMITS_MAX 64
+#define RESTARTS_MAX 8
 #define NODE_KEY_BYTES 32
 #define ADDRESS_BYTES_MAX 255
 #define CLUSTER_MAP_BYTES_MAX (8u << 20)
@@ -69,6 +70,25 @@ static inline bool cluster_id_is_zero(struct cluster_id id)
     return id.high == 0 && id.low == 0;
 }
 
+// A position in a node's data store: the sequence number of a durable write, and the process that
+// made it.
+struct store_position {
+    uint64_t incarnation;
+    uint64_t token;
+};
+
+static inline bool store_position_is_before(struct store_position a, struct store_position b)
+{
+    return a.incarnation != b.incarnation ? a.incarnation < b.incarnation : a.token < b.token;
+}
+
+// The process `incarnation` was admitted as an in-sync replica with a store that ended at `origin`.
+// If an earlier process wrote beyond `origin`, the store was rolled back unnoticed (rule 53).
+struct restart {
+    struct store_position origin;
+    uint64_t incarnation;
+};
+
 struct map_node {
     node_id id;
     enum node_state state;
@@ -85,6 +105,11 @@ struct map_node {
     char zone[ZONE_BYTES_MAX + 1]; // empty if the node has no zone
     // The node has joined a cluster that uses zones, and gets no slots until it announces its own.
     bool awaits_zone;
+    // The remaining fields are zero below LEVEL_0_2.
+    uint8_t restart_count;
+    struct restart restarts[RESTARTS_MAX]; // the newest ones, oldest first
+    // The cluster has dealt with any writes that the store lost before this incarnation.
+    uint64_t repaired_incarnation;
 };
 
 // Who holds a slot. Slots with equal sets share one.

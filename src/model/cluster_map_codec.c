@@ -29,6 +29,17 @@ static void encode_node_extension(struct buf *out, const struct map_node *node)
     buf_append_counted(out, slice_of_text(node->zone));
 }
 
+static void encode_restarts(struct buf *out, const struct map_node *node)
+{
+    buf_append_varint(out, node->repaired_incarnation);
+    buf_append_varint(out, node->restart_count);
+    for (unsigned i = 0; i < node->restart_count; i++) {
+        buf_append_varint(out, node->restarts[i].origin.incarnation);
+        buf_append_varint(out, node->restarts[i].origin.token);
+        buf_append_varint(out, node->restarts[i].incarnation);
+    }
+}
+
 static void encode_set(struct buf *out, const struct replica_set *set)
 {
     buf_append_varint(out, set->in_sync);
@@ -77,6 +88,8 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
         encode_node(out, &map->nodes[i]);
         if (cluster_map_speaks(map, LEVEL_ZONES))
             encode_node_extension(out, &map->nodes[i]);
+        if (cluster_map_speaks(map, LEVEL_0_2))
+            encode_restarts(out, &map->nodes[i]);
     }
     buf_append_u8(out, map->keyspace_count);
     for (unsigned i = 0; i < map->keyspace_count; i++)
@@ -120,6 +133,17 @@ static void decode_node_extension(struct cursor *in, struct map_node *out)
     out->down_reason = in->failed ? DOWN_UNKNOWN : (enum down_reason)reason;
     out->awaits_zone = awaits_zone == 1;
     in->failed |= !zone_copy(out->zone, cursor_counted(in));
+}
+
+static void decode_restarts(struct cursor *in, struct map_node *out)
+{
+    out->repaired_incarnation = cursor_varint(in);
+    out->restart_count = (uint8_t)cursor_varint_max(in, RESTARTS_MAX);
+    for (unsigned i = 0; i < out->restart_count && !in->failed; i++) {
+        out->restarts[i].origin.incarnation = cursor_varint(in);
+        out->restarts[i].origin.token = cursor_varint(in);
+        out->restarts[i].incarnation = cursor_varint(in);
+    }
 }
 
 static void decode_set(struct cursor *in, struct replica_set *out)
@@ -198,6 +222,8 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
         decode_node(&in, format, &out->nodes[out->node_count++]);
         if (cluster_map_speaks(out, LEVEL_ZONES))
             decode_node_extension(&in, &out->nodes[i]);
+        if (cluster_map_speaks(out, LEVEL_0_2))
+            decode_restarts(&in, &out->nodes[i]);
     }
     unsigned keyspaces = cursor_u8(&in);
     in.failed |= keyspaces > KEYSPACES_MAX;

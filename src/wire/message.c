@@ -29,6 +29,9 @@ bool message_is_urgent(enum message_kind kind)
     case MESSAGE_RELEASE:
     case MESSAGE_PAST:
     case MESSAGE_HEALTH:
+    case MESSAGE_REJOIN:
+    case MESSAGE_HALT:
+    case MESSAGE_HALT_CHOICE:
         return true;
     default:
         return false;
@@ -80,6 +83,8 @@ enum level message_level(enum message_kind kind)
     if (kind >= MESSAGE_BATCH && kind <= MESSAGE_PUBSUB_ANSWER)
         return LEVEL_SHARDS;
     IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
+    if (kind > MESSAGE_PUBSUB_ANSWER)
+        return LEVEL_0_2;
     return kind == MESSAGE_POST        ? LEVEL_POSTS
            : kind == MESSAGE_INV_GROUP ? LEVEL_TRANSACTIONS
            : kind == MESSAGE_ENTRANCE  ? LEVEL_ENTRANCES

@@ -57,6 +57,8 @@ struct agreement {
     uint64_t forgot_epoch;  // it has, of the instances up to the one that follows this map; 0: none
     uint64_t kept_epoch;    // of the newest map that is synced
     uint64_t kept_token;    // of a newer one, until it is synced; 0: there is none
+    struct buf copy_ages;   // the record of copy_ages.h that belongs to `map`
+    uint64_t overwrite_epoch; // of the newest map under which a catch-up changes a complete copy
     uint64_t heard[NODES_MAX + 1]; // by member: its newest process that was heard
     uint64_t renamed_token;        // of this process' new incarnation, until it is synced; 0: it is
     struct lease lease;            // of this node
@@ -126,6 +128,13 @@ bool agreement_is_named(const struct agreement *agreement);
 // Whether this node may serve, or order writes, in this step: it holds a lease and has not released
 // the epoch.
 bool agreement_serves(const struct agreement *agreement);
+
+// Returns whether a catch-up must wait, because the voter store still describes a copy as complete
+// that the catch-up will change.
+static inline bool agreement_delays_catch_up(const struct agreement *agreement)
+{
+    return agreement->kept_token != 0 && agreement->kept_epoch < agreement->overwrite_epoch;
+}
 
 // Asks all voters for a lease.
 void agreement_ask_leases(struct agreement *agreement, struct effects *effects);

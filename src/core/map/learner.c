@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/map/copy_ages.h"
 
 enum { MAP_ASK_INTERVAL_US = 20 * 1000 };
 
@@ -120,6 +121,7 @@ static void revise_leases(struct agreement *agreement, const struct cluster_map 
 static void store_map(struct agreement *agreement, struct effects *effects)
 {
     voter_store_put_map(effects, &agreement->map);
+    voter_store_put_copy_ages(effects, &agreement->copy_ages);
     voter_store_put_acceptor(effects, &(struct acceptor_state){.base_epoch = agreement->map.epoch});
     agreement->kept_token = effects_token(effects, EFFECT_VOTER);
 }
@@ -165,6 +167,8 @@ void agreement_learn(struct agreement *agreement, struct effects *effects, struc
         return;
     }
     revise_leases(agreement, map, effects->now_us);
+    if (copy_ages_advance(&agreement->copy_ages, &agreement->map, map, &agreement->identity))
+        agreement->overwrite_epoch = map->epoch;
     cluster_map_release(&agreement->map);
     agreement->map = *map;
     cluster_map_init(map);

@@ -12,7 +12,8 @@
 // What a step does, slot by slot
 //  1. joiners that are not live targets stop joining; reported ones are promoted;
 //  2. where a record waits to commit, nodes that are not live leave the list (lazy shrink); once
-//     they left many lists, they leave as many more with each such step;
+//     they left many lists, they leave as many more with each such step. They stay while
+//     fewer than `min_in_sync` replicas are live;
 //  3. when all targets are live and in sync, others leave the list;
 //  4. live targets that are not in sync begin to join, at most MOVES_PER_MAP_MAX at a time, all of
 //     one slot by one join id: others wait until these have ended;

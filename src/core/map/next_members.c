@@ -1,5 +1,6 @@
 #include "core/map/next_members.h"
 
+#include "core/map/rollback.h"
 #include "core/map/voters.h"
 #include "core/map/zones.h"
 
@@ -115,6 +116,7 @@ static void admit(struct cluster_map *map, const struct want_admit *admit,
         progress->suspects |= node_bit(node->id);
     if (admit->claim == CLAIM_TRUSTED)
         progress->trusted |= node_bit(node->id);
+    rollback_note_restart(map, node, admit);
     node->incarnation = admit->incarnation;
     node->level = admit->level;
     memcpy(node->peer_address, admit->peer_address, sizeof node->peer_address);

@@ -128,6 +128,19 @@ static void settle_doubt(const struct slots_step *step, uint32_t keyspace, unsig
     }
 }
 
+node_set next_slots_retained(const struct cluster_map *map, const struct keyspace *keyspace,
+                             node_set in_sync)
+{
+    node_set live = cluster_map_live(map);
+    if (node_set_count(in_sync & live) >= keyspace->min_in_sync || !RULE(KEEP_MINIMUM))
+        return 0;
+    node_set retained = in_sync & ~live;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].leaving)
+            retained &= ~node_bit(map->nodes[i].id);
+    return retained;
+}
+
 // `slot` is SLOTS where all share one set, and do each step together.
 static void step_slot(struct slots_step *step, uint32_t keyspace, unsigned slot, node_set live,
                       bool shrink, struct replica_set *set)

@@ -28,6 +28,11 @@ bool next_slots_compute(struct slots_step *step, uint32_t keyspace, struct repli
 // distinct replica set once, which is much cheaper than examining every slot.
 bool next_slots_are_stable(const struct slots_step *step, const struct map_keyspace *keyspace);
 
+// Returns the replicas in `in_sync` that are not live, but stay in the set because fewer than
+// `min_in_sync` replicas are live (rule 27). Nothing commits in the slot while there is one.
+node_set next_slots_retained(const struct cluster_map *map, const struct keyspace *keyspace,
+                             node_set in_sync);
+
 // Computes the targets of a keyspace anew, for those that may be given slots, from the targets that
 // `slots` (SLOTS entries) has.
 void next_slots_place(const struct cluster_map *map, const struct keyspace *keyspace,

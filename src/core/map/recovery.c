@@ -1,6 +1,8 @@
 #include "core/map/recovery.h"
 
 #include "base/check.h"
+#include "base/rule.h"
+#include "core/map/copy_ages.h"
 #include "core/map/map_step.h"
 #include "core/map/next_slots.h"
 #include "core/map/voters.h"
@@ -158,36 +160,81 @@ static void choose_voters(struct cluster_map *map, node_set present)
     map->voters = voters_choose(map, able != 0 ? able : present);
 }
 
-// Who is to stand for a slot all of whose list is destroyed: who was already fetching it, else who
-// should hold it, else anybody.
-static node_set heir_of(const struct replica_set *set, node_set present, unsigned slot)
+// The best copy of a slot among the survivors.
+struct best_copy {
+    uint32_t age;
+    node_set holders; // the survivors with a copy of that age
+    node_set others;  // the survivors with any copy
+};
+
+// Returns SLOTS entries, which the caller frees.
+static struct best_copy *find_best_copies(const struct recovery_request *request,
+                                          const struct cluster_map *map, uint32_t keyspace)
 {
-    node_set heirs = set->joining & present;
-    if (heirs == 0)
-        heirs = set->target & present;
-    if (heirs == 0)
-        heirs = present;
-    return node_bit(node_set_nth(heirs, slot % node_set_count(heirs)));
+    struct best_copy *best = memory_zeroed(SLOTS, sizeof *best);
+    uint32_t *ages = memory_new(SLOTS * sizeof *ages);
+    for (unsigned i = 0; i < request->survivor_count; i++) {
+        const struct recovery_survivor *survivor = &request->survivors[i];
+        uint64_t store_id = survivor->identity.store_id;
+        node_set node = node_bit(cluster_map_node_of_store(map, store_id)->id);
+        copy_ages_read(survivor->copy_ages, &survivor->map, store_id, keyspace, ages);
+        for (unsigned slot = 0; slot < SLOTS; slot++) {
+            if (ages[slot] > best[slot].age) {
+                best[slot].age = ages[slot];
+                best[slot].holders = 0;
+            }
+            best[slot].holders |= ages[slot] == best[slot].age ? node : 0;
+            best[slot].others |= ages[slot] != COPY_NONE ? node : 0;
+        }
+    }
+    free(ages);
+    return best;
 }
 
-static void recover_keyspace(struct recovery *out, unsigned index, struct replica_set *slots)
+// Chooses the survivor from which a lost slot continues, and adds it to the plan. Ties go to the
+// lowest ID, so that slots with the same history get the same survivor.
+static node_id choose_source(struct recovery *out, unsigned index, unsigned slot,
+                             const struct replica_set *set, const struct best_copy *best)
+{
+    bool is_empty = best->age == COPY_NONE;
+    node_set assigned = best->holders & set->target;
+    node_id id = !RULE(NEWEST_COPY)
+                     ? node_set_nth(out->present, slot % node_set_count(out->present))
+                     : node_set_first(is_empty && assigned != 0 ? assigned : best->holders);
+    struct recovery_source *source = &out->sources[index][id];
+    if (best->age >= COPY_COMPLETE) {
+        uint32_t epoch = best->age - COPY_COMPLETE;
+        source->epoch = source->complete++ == 0 || epoch < source->epoch ? epoch : source->epoch;
+    } else if (is_empty) {
+        source->empty++;
+    } else {
+        source->incomplete++;
+        out->incomplete_total++;
+    }
+    out->overwritten |= best->others & ~node_bit(id);
+    out->lost_slots[index]++;
+    out->lost_total++;
+    return id;
+}
+
+static void recover_keyspace(const struct recovery_request *request, struct recovery *out,
+                             unsigned index, struct replica_set *slots)
 {
     struct cluster_map *map = &out->map;
     node_set members = cluster_map_members(map);
     node_set live = cluster_map_live(map);
+    struct best_copy *best = find_best_copies(request, map, map->keyspaces[index].keyspace.id);
     map_keyspace_expand(&map->keyspaces[index], slots);
     next_slots_place(map, &map->keyspaces[index].keyspace, slots);
     for (unsigned slot = 0; slot < SLOTS; slot++) {
         struct replica_set *set = &slots[slot];
         set->in_sync &= members;
-        if (set->in_sync == 0) {
-            set->in_sync = heir_of(set, out->present, slot);
-            out->lost_slots[index]++;
-            out->lost_total++;
-        }
+        if (set->in_sync == 0)
+            set->in_sync = node_bit(choose_source(out, index, slot, set, &best[slot]));
         set->joining = 0;
         set->join_epoch = 0;
     }
+    free(best);
     next_slots_choose_primaries(&map->keyspaces[index].keyspace, live, slots);
     map_keyspace_intern(&map->keyspaces[index], slots);
     map->keyspaces[index].keyspace.together &= map->keyspaces[index].set_count == 1;
@@ -204,10 +251,13 @@ static enum recovery_verdict make_map(const struct recovery_request *request, st
     choose_voters(&out->map, out->present);
     struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
     for (unsigned i = 0; i < out->map.keyspace_count; i++)
-        recover_keyspace(out, i, slots);
+        recover_keyspace(request, out, i, slots);
     free(slots);
     CHECK(cluster_map_check(&out->map) == ERR_OK);
-    return out->lost_total > 0 && !request->accept_loss ? RECOVERY_LOSS : RECOVERY_OK;
+    if (out->lost_total > 0 && !request->accept_loss)
+        return RECOVERY_LOSS;
+    return out->incomplete_total > 0 && !request->accept_incomplete ? RECOVERY_INCOMPLETE
+                                                                    : RECOVERY_OK;
 }
 
 void recovery_compute(const struct recovery_request *request, struct recovery *out)

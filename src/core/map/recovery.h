@@ -10,7 +10,8 @@
 //     voters may have decided unseen.
 //  2. No destroyed node is in it. Its voters are survivors that were given.
 //  3. In every list is only who was in it before, but for slots that were lost: their lists are one
-//     node each, from which the others will copy what it happens to have, so that replicas agree.
+//     node each, the survivor with the newest complete copy (copy_ages.h). Slots that share a
+//     history get the same survivor, so a transaction is never mixed from several copies.
 //  4. Nobody joins: joins begin anew in later maps.
 //
 // It believes the operator: a destroyed node must never start again on its old store, every node
@@ -28,6 +29,7 @@ struct recovery_survivor {
     struct identity identity;
     struct cluster_map map;
     struct acceptor_state acceptor; // all zero: none
+    struct slice copy_ages;         // may be empty
 };
 
 struct recovery_request {
@@ -35,21 +37,31 @@ struct recovery_request {
     unsigned survivor_count; // at most NODES_MAX
     node_set destroyed;      // as the operator attests
     bool accept_loss;
+    bool accept_incomplete; // a lost slot may continue from a copy that is not known to be complete
 };
 
 enum recovery_verdict {
     RECOVERY_OK,
-    RECOVERY_NOBODY,    // no survivor was given
-    RECOVERY_FOREIGN,   // `survivor` is of another cluster than one before it, or its own map
-    RECOVERY_REPEATED,  // `survivor` has the store id of one before it
-    RECOVERY_DIVIDED,   // `survivor` has another map than one before it, of the same epoch
-    RECOVERY_STRANGER,  // `survivor` is no member by the newest map
-    RECOVERY_OLD_STORE, // `survivor` is a copy from before the newest map
-    RECOVERY_UNKNOWN,   // `nodes` are said to be destroyed, and no map names them
-    RECOVERY_PRESENT,   // `nodes` are said to be destroyed, and are among the survivors
-    RECOVERY_MISSING,   // `nodes` have votes, and are neither survivors nor destroyed
-    RECOVERY_LOSS,      // slots whose lists are destroyed; see lost_slots
-    RECOVERY_EXHAUSTED  // no epoch is left
+    RECOVERY_NOBODY,     // no survivor was given
+    RECOVERY_FOREIGN,    // `survivor` is of another cluster than one before it, or its own map
+    RECOVERY_REPEATED,   // `survivor` has the store id of one before it
+    RECOVERY_DIVIDED,    // `survivor` has another map than one before it, of the same epoch
+    RECOVERY_STRANGER,   // `survivor` is no member by the newest map
+    RECOVERY_OLD_STORE,  // `survivor` is a copy from before the newest map
+    RECOVERY_UNKNOWN,    // `nodes` are said to be destroyed, and no map names them
+    RECOVERY_PRESENT,    // `nodes` are said to be destroyed, and are among the survivors
+    RECOVERY_MISSING,    // `nodes` have votes, and are neither survivors nor destroyed
+    RECOVERY_LOSS,       // slots whose lists are destroyed; see lost_slots
+    RECOVERY_INCOMPLETE, // the best copy of some lost slots is not known to be complete
+    RECOVERY_EXHAUSTED   // no epoch is left
+};
+
+// The lost slots of one keyspace that continue from one survivor, counted by the kind of its copy.
+struct recovery_source {
+    uint16_t complete;
+    uint16_t incomplete;
+    uint16_t empty;
+    uint32_t epoch; // the oldest of the complete copies was in sync until this epoch
 };
 
 struct recovery {
@@ -63,9 +75,12 @@ struct recovery {
     node_set present;         // the survivors that were given
     node_set absent;          // members that are neither destroyed nor given
 
-    struct cluster_map map;             // with RECOVERY_OK and RECOVERY_LOSS, otherwise empty
+    struct cluster_map map;             // with RECOVERY_OK, _LOSS and _INCOMPLETE, otherwise empty
     unsigned lost_slots[KEYSPACES_MAX]; // of each keyspace of `map`
     unsigned lost_total;
+    unsigned incomplete_total;
+    struct recovery_source sources[KEYSPACES_MAX][NODES_MAX + 1];
+    node_set overwritten; // survivors whose copy of a lost slot was not chosen
 };
 
 // Everything of the request is borrowed for the call. Gives into `out`, to be ended by

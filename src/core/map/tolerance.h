@@ -16,6 +16,8 @@ struct tolerance {
     // The in-sync replicas of the first slot whose in-sync replicas are all down. 0 if there is no
     // such slot.
     node_set awaited;
+    // Some slot acknowledges writes with one complete copy, although the cluster has more nodes.
+    bool has_single_copy;
 };
 
 // Computes the replica and voter counts that determine how many failures `keyspace` tolerates.

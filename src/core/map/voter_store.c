@@ -139,3 +139,15 @@ enum err voter_store_acceptor(const struct store *store, struct acceptor_state *
                     (out->accepted.counter == 0 || out->accepted_map.length > 0);
     return cursor_finish(&in) == ERR_OK && possible ? ERR_OK : ERR_CORRUPT;
 }
+
+void voter_store_put_copy_ages(struct effects *effects, const struct buf *record)
+{
+    put_sealed(effects, "copies", record);
+}
+
+void voter_store_copy_ages(const struct store *store, struct buf *out)
+{
+    struct cursor in;
+    if (get_sealed(store, "copies", &in) == ERR_OK)
+        buf_append_slice(out, cursor_bytes(&in, cursor_left(&in)));
+}

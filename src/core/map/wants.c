@@ -8,8 +8,9 @@ enum want_kind {
     WANT_PROMOTE,
     WANT_STOP,
     WANT_STUCK,
-    WANT_PART, // with LEVEL_TRANSACTIONS
-    WANT_ZONE  // with LEVEL_ZONES
+    WANT_PART,   // with LEVEL_TRANSACTIONS
+    WANT_ZONE,   // with LEVEL_ZONES
+    WANT_READMIT // with LEVEL_0_2: WANT_ADMIT, followed by the store's position
 };
 
 void wants_clear(struct wants *wants)
@@ -191,7 +192,8 @@ void wants_encode(struct buf *out, const struct wants *wants)
     }
     for (unsigned i = 0; i < wants->admit_count; i++) {
         const struct want_admit *admit = &wants->admits[i];
-        buf_append_u8(out, WANT_ADMIT);
+        bool has_origin = admit->origin.incarnation != 0;
+        buf_append_u8(out, has_origin ? WANT_READMIT : WANT_ADMIT);
         buf_append_u64_be(out, admit->store_id);
         buf_append_varint(out, admit->incarnation);
         buf_append_u8(out, admit->fresh);
@@ -200,6 +202,10 @@ void wants_encode(struct buf *out, const struct wants *wants)
         buf_append_counted(out, slice_of_text(admit->http_address));
         buf_append(out, admit->key, NODE_KEY_BYTES);
         buf_append_varint(out, admit->level);
+        if (has_origin) {
+            buf_append_varint(out, admit->origin.incarnation);
+            buf_append_varint(out, admit->origin.token);
+        }
     }
     for (unsigned i = 0; i < wants->change_count; i++) {
         buf_append_u8(out, WANT_CHANGE);
@@ -226,7 +232,7 @@ void wants_encode(struct buf *out, const struct wants *wants)
     }
 }
 
-static void decode_admit(struct cursor *in, struct wants *out)
+static void decode_admit(struct cursor *in, bool has_origin, struct wants *out)
 {
     struct want_admit admit = {.store_id = cursor_u64_be(in)};
     admit.incarnation = cursor_varint(in);
@@ -242,6 +248,11 @@ static void decode_admit(struct cursor *in, struct wants *out)
     if (!in->failed)
         memcpy(admit.key, key.bytes, NODE_KEY_BYTES);
     admit.level = (uint32_t)cursor_varint_max(in, UINT32_MAX);
+    if (has_origin) {
+        admit.origin.incarnation = cursor_varint(in);
+        admit.origin.token = cursor_varint(in);
+        in->failed |= admit.origin.incarnation == 0;
+    }
     if (!in->failed && admit.store_id != 0)
         wants_add_admit(out, &admit);
 }
@@ -302,8 +313,8 @@ enum err wants_decode(struct slice bytes, struct wants *out)
             out->stopping |= cursor_varint(&in);
         else if (kind == WANT_STUCK)
             decode_stuck(&in, out);
-        else if (kind == WANT_ADMIT)
-            decode_admit(&in, out);
+        else if (kind == WANT_ADMIT || kind == WANT_READMIT)
+            decode_admit(&in, kind == WANT_READMIT, out);
         else if (kind == WANT_CHANGE)
             decode_change(&in, out);
         else if (kind == WANT_SHRINK)

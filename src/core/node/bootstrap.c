@@ -9,6 +9,7 @@ void bootstrap_init(struct bootstrap *bootstrap, const struct node_config *confi
                                     .strategy = config->strategy,
                                     .replication_factor = config->replication_factor,
                                     .primaries = config->primaries,
+                                    .min_in_sync = node_config_min_in_sync(config),
                                     .lease_ms = config->lease_ms};
     const char *text = config->init && config->join_address != NULL ? config->join_address : "";
     while (*text != '\0' && bootstrap->seed_count < JOIN_ADDRESSES_MAX) {
@@ -82,5 +83,6 @@ bool bootstrap_creates_cluster(const struct bootstrap *bootstrap,
     cluster_map_init(out);
     next_map_first(cluster, &membership->self, bootstrap->strategy, bootstrap->replication_factor,
                    bootstrap->primaries, bootstrap->lease_ms, out);
+    out->keyspaces[0].keyspace.min_in_sync = bootstrap->min_in_sync;
     return true;
 }

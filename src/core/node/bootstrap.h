@@ -26,6 +26,7 @@ struct bootstrap {
     enum strategy strategy;
     uint8_t replication_factor;
     enum primaries primaries;
+    uint8_t min_in_sync;
     uint32_t lease_ms;
     struct bootstrap_seed seeds[JOIN_ADDRESSES_MAX];
     unsigned seed_count;

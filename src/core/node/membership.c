@@ -199,10 +199,12 @@ void membership_help(struct membership *membership, struct effects *effects, uin
 }
 
 void membership_on_join(struct membership *membership, struct effects *effects, uint64_t peer,
-                        const struct message_join *join)
+                        const struct message_join *join, struct store_position origin)
 {
-    struct want_admit admit = {
-        .store_id = join->store_id, .incarnation = join->incarnation, .fresh = join->fresh};
+    struct want_admit admit = {.store_id = join->store_id,
+                               .incarnation = join->incarnation,
+                               .fresh = join->fresh,
+                               .origin = origin};
     if (join->claim >= CLAIM_COUNT)
         return;
     admit.claim = (enum claim)join->claim;
@@ -351,12 +353,23 @@ static void ask_to_join(struct membership *membership, struct effects *effects)
 {
     const struct cluster_map *map = &membership->agreement->map;
     struct message message = join_message(membership);
+    struct store_position origin = membership->self.origin;
+    struct buf join;
+    buf_init(&join, MESSAGE_BYTES_MAX);
+    if (!membership->asks && origin.incarnation != 0) {
+        message_encode(&join, &message);
+        message = (struct message){.kind = MESSAGE_REJOIN,
+                                   .rejoin = {.origin_incarnation = origin.incarnation,
+                                              .origin_token = origin.token,
+                                              .join = buf_slice(&join)}};
+    }
     membership->join_us = effects->now_us;
     look_around(membership, effects);
     if (membership->looks_around)
         effects_send(effects, PEER_SEED, 0, &message);
     agreement_send_all(membership->agreement, effects,
                        membership->asks ? cluster_map_members(map) : map->voters, &message);
+    buf_release(&join);
 }
 
 void membership_on_beacon(struct membership *membership, struct effects *effects, uint64_t store_id,

@@ -68,8 +68,9 @@ void membership_init(struct membership *membership, const struct node_config *co
 bool membership_is_asking(const struct candidate *candidate, uint64_t now_us);
 
 void membership_on_map(struct membership *membership, struct effects *effects);
+// `origin` is zero unless the request came in a REJOIN.
 void membership_on_join(struct membership *membership, struct effects *effects, uint64_t peer,
-                        const struct message_join *join);
+                        const struct message_join *join, struct store_position origin);
 
 // A beacon says where somebody is: a roaming peer without a map asks there.
 void membership_on_beacon(struct membership *membership, struct effects *effects, uint64_t store_id,

@@ -1,6 +1,7 @@
 #include "core/node/node.h"
 
 #include "base/check.h"
+#include "base/rule.h"
 #include "core/command/executor.h"
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
@@ -10,6 +11,7 @@
 #include "core/node/peering.h"
 #include "core/node/readiness.h"
 #include "core/node/rollback_check.h"
+#include "core/node/rollback_halt.h"
 #include "core/node/router.h"
 
 #include <stdlib.h>
@@ -35,8 +37,12 @@ struct node {
     uint64_t epoch_seen; // the last map that every core heard of
     // When each member was last heard, also by a process that no map names yet.
     uint64_t heard_us[NODES_MAX + 1];
+    node_set tail_askers; // the primaries whose takeover in `tail_epoch` waits for this node
+    uint64_t tail_epoch;
     uint64_t pauses;
+    uint8_t min_in_sync;
     struct rollback_check rollback_check;
+    struct rollback_halt halt;
     struct watermarks watermarks;
     bool has_caught_up; // see readiness.h
     bool is_copy;       // and its original runs where the map names it
@@ -51,6 +57,7 @@ static void first_map(const struct node_config *config, const struct identity *i
     membership_self(config, identity, &self);
     next_map_first(cluster, &self, config->strategy, config->replication_factor, config->primaries,
                    config->lease_ms, out);
+    out->keyspaces[0].keyspace.min_in_sync = node_config_min_in_sync(config);
 }
 
 static void set_script_budget(struct node *node)
@@ -75,6 +82,9 @@ static void hear_of_map(struct node *node, struct effects *effects)
     node->epoch_seen = node->agreement.map.epoch;
     effects->epoch = node->epoch_seen;
     effects->level = node->agreement.map.level;
+    rollback_halt_on_map(&node->halt, effects);
+    if (cluster_map_speaks(&node->agreement.map, LEVEL_0_2))
+        node->membership.self.origin = watermark_position(&node->rollback_check.own);
     bool named = agreement_is_named(&node->agreement);
     watermarks_on_map(&node->watermarks, effects, named ? node->agreement.identity.incarnation : 0);
     node_id self = named ? agreement_self(&node->agreement) : NODE_NONE;
@@ -111,10 +121,36 @@ static void tell_wants(struct node *node, struct effects *effects)
     membership_tell(&node->membership, effects, &node->coordinator);
 }
 
+// Rule 18. A primary's request may overtake the map. Dropping it would delay writes until the
+// primary asks again, which takes as long as an epoch lasts while slots move.
+static void note_tail_want(struct node *node, uint64_t peer, uint64_t epoch)
+{
+    const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
+    if (from == NULL || epoch < node->tail_epoch)
+        return;
+    node->tail_askers = (epoch == node->tail_epoch ? node->tail_askers : 0) | node_bit(from->id);
+    node->tail_epoch = epoch;
+}
+
+// A primary sends no data before its takeover is complete, so the answer also starts a catch-up.
+static void answer_tail_wants(struct node *node, struct effects *effects)
+{
+    if (node->tail_askers == 0 || node->tail_epoch != node->agreement.map.epoch ||
+        agreement_delays_catch_up(&node->agreement))
+        return;
+    node_set askers = node->tail_askers & cluster_map_live(&node->agreement.map);
+    node->tail_askers = 0;
+    for (node_id id = node_set_first(askers); id != NODE_NONE; id = node_set_after(askers, id))
+        strong_on_message(&node->strong, effects, id, &(struct message){.kind = MESSAGE_TAIL_WANT});
+}
+
 // What every step ends with.
 static void settle(struct node *node, struct effects *effects)
 {
     hear_of_map(node, effects);
+    if (rollback_halt_is_active(&node->halt))
+        return;
+    answer_tail_wants(node, effects);
     if (!node->agreement.releasing && strong_has_settled(&node->strong, effects))
         agreement_release_epoch(&node->agreement, effects);
     tell_wants(node, effects);
@@ -148,6 +184,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     effects->parcels = &node->parcels;
     agreement_init(&node->agreement, identity, &map, acceptor_error == ERR_OK ? &acceptor : NULL,
                    rng_u64(&rng), effects->now_us);
+    voter_store_copy_ages(stores->voter, &node->agreement.copy_ages);
     if (first) {
         node->agreement.identity.cluster = node->agreement.map.cluster;
         voter_store_put_identity(effects, &node->agreement.identity);
@@ -158,6 +195,8 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     node->agreement.was_named &= !config->roams; // it has a map, as one that was never in it
     watermarks_init(&node->watermarks, stores->data);
     rollback_check_init(&node->rollback_check, config, &node->agreement, &node->watermarks.own);
+    node->halt =
+        (struct rollback_halt){.agreement = &node->agreement, .watermarks = &node->watermarks};
     coordinator_init(&node->coordinator, config->repair_delay_ms);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     membership_init(&node->membership, config, &node->agreement);
@@ -179,6 +218,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     node->strong.answer = router_answer;
     node->strong.answer_context = &node->router;
     node->rng = rng;
+    node->min_in_sync = config->min_in_sync;
     effects->incarnation = identity->incarnation;
     effects->epoch = node->agreement.map.epoch;
     effects->level = node->agreement.map.level;
@@ -290,6 +330,10 @@ static void hear(struct node *node, struct effects *effects, uint64_t peer,
     if (message->from_incarnation > from->incarnation) {
         coordinator_on_restarted(&node->coordinator, from->id, message->from_incarnation,
                                  effects->now_us);
+        // The sender was admitted, so its map of this epoch may be another one (rule 53).
+        if (message->durable != 0 && message->epoch == node->agreement.map.epoch &&
+            message->kind != MESSAGE_MAP)
+            membership_help(&node->membership, effects, peer);
         return;
     }
     watermarks_hear(&node->watermarks, from, message);
@@ -347,14 +391,31 @@ static void on_past(struct node *node, struct effects *effects, uint64_t peer,
 
 // Who was a member hears what is known of it, and the map if it is behind.
 static void on_join(struct node *node, struct effects *effects, uint64_t peer,
-                    const struct message *message)
+                    const struct message *message, struct store_position origin)
 {
     const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
-    membership_on_join(&node->membership, effects, peer, &message->join);
+    membership_on_join(&node->membership, effects, peer, &message->join, origin);
     if (from == NULL)
         return;
     (void)is_of_this_epoch(node, effects, peer, message);
     rollback_check_answer(&node->watermarks, effects, from);
+}
+
+static void on_rejoin(struct node *node, struct effects *effects, uint64_t peer,
+                      const struct message *message)
+{
+    const struct map_node *from = cluster_map_node_of_store(&node->agreement.map, peer);
+    struct watermark origin = {.incarnation = message->rejoin.origin_incarnation,
+                               .token = message->rejoin.origin_token};
+    struct watermark reported = from != NULL ? watermarks_of(&node->watermarks, from) : origin;
+    struct message join;
+    if (message_decode(message->rejoin.join, &join) != ERR_OK || join.kind != MESSAGE_JOIN)
+        return;
+    join.epoch = message->epoch;
+    // The sender has not heard yet that it lacks writes. Tell it, instead of admitting it.
+    join.join.asks |= join.join.claim == CLAIM_WHOLE && RULE(KNOWN_DATA) &&
+                      watermark_lacks_data(&origin, &reported);
+    on_join(node, effects, peer, &join, watermark_position(&origin));
 }
 
 // Who gave a roaming peer its first map, wherever that was asked for, is somebody to greet: it may
@@ -378,6 +439,23 @@ static void leave_slots(struct node *node, uint64_t now_us, bool is_current)
         strong_settle(&node->strong, now_us);
 }
 
+// Returns false for a message that a missed rollback has consumed or makes unsafe (rule 53).
+static bool passes_halt(struct node *node, struct effects *effects, uint64_t peer,
+                        const struct message *message)
+{
+    if (message->kind == MESSAGE_HALT || message->kind == MESSAGE_HALT_CHOICE) {
+        rollback_halt_on_message(&node->halt, effects, peer, message);
+        return false;
+    }
+    if (message->kind != MESSAGE_MAP)
+        return !rollback_halt_is_active(&node->halt);
+    bool is_divergent;
+    bool passes = rollback_halt_permits(&node->halt, effects, message->map.map, &is_divergent);
+    if (is_divergent && !rollback_halt_is_active(&node->halt))
+        membership_help(&node->membership, effects, peer);
+    return passes;
+}
+
 static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
                      const struct message *message)
 {
@@ -385,11 +463,17 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         peering_on_message(&node->peering, effects, peer, message);
         return;
     }
+    if (!passes_halt(node, effects, peer, message))
+        return;
     hear(node, effects, peer, message);
     if (message->kind == MESSAGE_HEALTH)
         return;
     if (message->kind == MESSAGE_JOIN) {
-        on_join(node, effects, peer, message);
+        on_join(node, effects, peer, message, (struct store_position){0});
+        return;
+    }
+    if (message->kind == MESSAGE_REJOIN) {
+        on_rejoin(node, effects, peer, message);
         return;
     }
     if (message->kind == MESSAGE_PREFIX_WANT || message->kind == MESSAGE_PREFIX) {
@@ -403,6 +487,8 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         on_map(node, effects, peer, message);
     else if (message->kind == MESSAGE_RELEASE_WANT && message->release_want.leaves)
         leave_slots(node, effects->now_us, current);
+    else if (message->kind == MESSAGE_TAIL_WANT)
+        note_tail_want(node, peer, message->epoch);
     else if (is_agreement(message->kind))
         agreement_on_message(&node->agreement, effects, peer, message);
     else if ((current && message->kind != MESSAGE_PING) || is_of_clients(message->kind))
@@ -437,7 +523,8 @@ static void on_message(struct node *node, struct effects *effects, uint64_t peer
         on_whole(node, effects, peer, &message);
         return;
     }
-    hear(node, effects, peer, &message);
+    if (!rollback_halt_is_active(&node->halt))
+        hear(node, effects, peer, &message);
     if (message.kind == MESSAGE_PIECE)
         on_piece(node, effects, peer, &message);
     else
@@ -454,7 +541,7 @@ static node_set unheard(const struct node *node)
         if (agreement->lease.now_us > node->heard_us[id] + patience_us)
             silent |= node_bit(id);
     }
-    return silent & ~node_bit(agreement_self(agreement));
+    return silent & ~node->halt.heard.running & ~node_bit(agreement_self(agreement));
 }
 
 static bool hears_voters(const struct node *node)
@@ -463,9 +550,8 @@ static bool hears_voters(const struct node *node)
     return 2 * node_set_count(voters & ~unheard(node)) > node_set_count(voters);
 }
 
-static void tick(struct node *node, struct effects *effects)
+static void tick_member(struct node *node, struct effects *effects)
 {
-    parcels_tick(&node->parcels, effects);
     struct cluster_map first;
     if (bootstrap_creates_cluster(&node->bootstrap, &node->membership, &node->rng, effects->now_us,
                                   &first))
@@ -481,6 +567,15 @@ static void tick(struct node *node, struct effects *effects)
     health_reporter_tick(&node->health_reporter, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
     strong_tick(&node->strong, effects);
+}
+
+static void tick(struct node *node, struct effects *effects)
+{
+    parcels_tick(&node->parcels, effects);
+    if (rollback_halt_is_active(&node->halt))
+        rollback_halt_tick(&node->halt, effects);
+    else
+        tick_member(node, effects);
     node->router.hears_voters = hears_voters(node);
     node->router.unreachable = health_reporter_unreachable(&node->health_reporter);
     router_tick(&node->router, effects);
@@ -495,7 +590,10 @@ static void request_elsewhere(struct node *node, struct effects *effects,
     const struct request *request = event->request;
     bool here = request->kind <= REQUEST_CHANGE || request->kind == REQUEST_GROUP ||
                 request_has_slot(request);
-    if (here && (!node->membership.roams || router_takes_of_peers(request)))
+    bool is_local = request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL;
+    if (here && !is_local && rollback_halt_is_active(&node->halt))
+        effects_reply(effects, event->handle, &(struct reply){.error = ERR_CUT_OFF});
+    else if (here && (!node->membership.roams || router_takes_of_peers(request)))
         router_request(&node->router, effects, event->handle, event->request);
     else
         effects_reply(effects, event->handle,
@@ -594,7 +692,8 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         peering_on_beacon(&node->peering, effects, event->peer, event->address);
         break;
     case NODE_EVENT_CALL:
-        peering_call(&node->peering, &node->agreement, effects, event);
+        peering_call(&(struct node_parts){&node->peering, &node->agreement, &node->halt, effects},
+                     event);
         break;
     case NODE_EVENT_SURVEY:
         bootstrap_on_survey(&node->bootstrap, event->survey);
@@ -687,7 +786,8 @@ struct node_status node_status(const struct node *node)
 {
     const struct strong *strong = &node->strong;
     uint64_t cut_off_us = node->peering.guest_person != 0 ? peering_guest_cut_off_us(&node->peering)
-                                                          : router_cut_off_us(&node->router);
+                          : rollback_halt_is_active(&node->halt) ? 0
+                                                                 : router_cut_off_us(&node->router);
     return (struct node_status){.self = agreement_self(&node->agreement),
                                 .store_id = node->agreement.identity.store_id,
                                 .incarnation = node->agreement.identity.incarnation,
@@ -696,6 +796,9 @@ struct node_status node_status(const struct node *node)
                                 .is_catching_up = !node->has_caught_up,
                                 .roams = node->membership.roams,
                                 .is_old_copy = node->rollback_check.is_old_copy,
+                                .rolled_back = node->halt.heard.rolled_back,
+                                .witness = rollback_halt_best_witness(&node->halt),
+                                .min_in_sync = node->min_in_sync,
                                 .lease_held = lease_is_held(&node->agreement.lease),
                                 .cut_off_us = cut_off_us,
                                 .unheard = unheard(node),

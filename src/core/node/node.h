@@ -41,6 +41,7 @@ struct node_config {
     enum strategy strategy; // of keyspace `default`, at init
     uint8_t replication_factor;
     enum primaries primaries;
+    uint8_t min_in_sync;       // the default for the strong keyspaces that it creates; 0 means 1
     uint64_t sync_bytes_per_s; // what this node fetches to come in sync, at most; 0: no bound
     uint64_t repair_delay_ms;  // how long a node is down before others take its place
     uint32_t lease_ms;         // of a new cluster, at init; 0: the usual length
@@ -69,6 +70,11 @@ struct node_config {
     uint64_t guest_device;
 };
 
+static inline uint8_t node_config_min_in_sync(const struct node_config *config)
+{
+    return config->min_in_sync != 0 ? config->min_in_sync : 1;
+}
+
 struct node_status {
     node_id self; // NODE_NONE before a map names this node
     uint64_t store_id;
@@ -79,6 +85,9 @@ struct node_status {
     bool is_catching_up;   // see readiness.h
     bool roams;            // is no member: keeps optimistic keyspaces only
     bool is_old_copy;      // others had heard of more than its stores had when it was started
+    node_set rolled_back;  // the nodes whose rollback has halted the cluster (rollback_halt.h)
+    node_id witness;       // a node that has proof of that; NODE_NONE unless this node is halted
+    uint8_t min_in_sync;   // the default for new strong keyspaces
     bool lease_held;       // a majority of voters has granted it a lease
     uint64_t cut_off_us;   // for how long none has, if that is long; 0: it is not cut off
     node_set unheard;      // members that it has not heard for a while
@@ -87,12 +96,21 @@ struct node_status {
     uint64_t sync_bytes;
 };
 
-struct peering;
+// Returns `min_in_sync` for a new strong keyspace that has `replicas` copies.
+static inline uint8_t node_status_min_in_sync(const struct node_status *status, unsigned replicas)
+{
+    unsigned count = status->min_in_sync < replicas ? status->min_in_sync : replicas;
+    return count > 0 ? (uint8_t)count : 1;
+}
 
-// The parts of a node that the guest protocol (core/guest) works on during one step.
+struct peering;
+struct rollback_halt;
+
+// The parts of a node that a NODE_EVENT_CALL works on during one step.
 struct node_parts {
     struct peering *peering;
     struct agreement *agreement;
+    struct rollback_halt *halt;
     struct effects *effects;
 };
 

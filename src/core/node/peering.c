@@ -502,15 +502,14 @@ void peering_on_durable(struct peering *peering, struct effects *effects, uint64
     gossip_on_durable(&peering->gossip, effects, token);
 }
 
-void peering_call(struct peering *peering, struct agreement *agreement, struct effects *effects,
-                  const struct node_event *event)
+void peering_call(const struct node_parts *parts, const struct node_event *event)
 {
-    const struct node_parts parts = {
-        .peering = peering, .agreement = agreement, .effects = effects};
+    struct peering *peering = parts->peering;
+    struct effects *effects = parts->effects;
     begin(peering, effects);
     tell_primaries(peering);
     pace_begin_step(&peering->gossip, effects);
-    event->call(event->context, &parts);
+    event->call(event->context, parts);
     effects_wake(effects, peering->gossip.wake_us);
 }
 

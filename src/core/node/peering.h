@@ -71,8 +71,7 @@ void peering_on_beacon(struct peering *peering, struct effects *effects, uint64_
 void peering_on_durable(struct peering *peering, struct effects *effects, uint64_t token);
 
 // Runs the function of a NODE_EVENT_CALL.
-void peering_call(struct peering *peering, struct agreement *agreement, struct effects *effects,
-                  const struct node_event *event);
+void peering_call(const struct node_parts *parts, const struct node_event *event);
 // Starts replicating a channel, from within such a function. An `id` of 0 selects the channel's
 // current generation. Any other `id` is the space ID to use: a replica with a different ID is then
 // dropped first, and the result is ERR_BUSY until it is gone.

@@ -21,6 +21,7 @@
 //     process keeps asking the remaining members until a cluster map admits it.
 //
 // The check cannot detect the loss of writes or votes that only unreachable members know about.
+// rollback_halt.h handles that case when those members return.
 #ifndef BRUSIO_CORE_NODE_ROLLBACK_CHECK_H
 #define BRUSIO_CORE_NODE_ROLLBACK_CHECK_H
 

@@ -12,8 +12,7 @@ static struct slice store_key_of_watermarks(void)
 
 bool watermark_lacks_data(const struct watermark *own, const struct watermark *heard)
 {
-    return own->incarnation != heard->incarnation ? own->incarnation < heard->incarnation
-                                                  : own->token < heard->token;
+    return store_position_is_before(watermark_position(own), watermark_position(heard));
 }
 
 // --- this node's watermark

@@ -41,6 +41,12 @@ struct watermarks {
     uint64_t named_token; // write batches after this sequence number carry `incarnation`
 };
 
+static inline struct store_position watermark_position(const struct watermark *watermark)
+{
+    return (struct store_position){.incarnation = watermark->incarnation,
+                                   .token = watermark->token};
+}
+
 // Returns whether this node has lost data, that is, whether `own` is behind `heard`. `own` is this
 // node's durable position, and `heard` is the position that another member remembers for it.
 bool watermark_lacks_data(const struct watermark *own, const struct watermark *heard);

@@ -6,6 +6,7 @@
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_survivors.h"
 #include "prog/offline/offline_voter.h"
+#include "prog/offline/saved_copy.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -160,9 +161,15 @@ static enum err describe(const struct rescue *rescue, struct errmsg *detail)
     case RECOVERY_LOSS:
         return errmsg_set(
             detail, ERR_ILLEGAL,
-            "no survivor has the data of these slots: %s. Bring back a node that had them, or "
-            "discard them with --accept-loss",
+            "no survivor has the data of these slots in full: %s. Bring back a node that had them, or "
+            "continue from the best remaining copies with --accept-loss",
             losses_text(recovery, losses));
+    case RECOVERY_INCOMPLETE:
+        return errmsg_set(detail, ERR_ILLEGAL,
+                          "%u slots have only a copy that may be incomplete, in which collections "
+                          "and transactions may be damaged. Restore a backup into a new cluster, "
+                          "or use that copy by adding --accept-incomplete",
+                          recovery->incomplete_total);
     case RECOVERY_EXHAUSTED:
         return errmsg_set(detail, ERR_TOO_LARGE, "the cluster has run out of epoch numbers");
     default:
@@ -199,6 +206,34 @@ static void print_found(const struct rescue *rescue)
     grid_release(&grid);
 }
 
+static void print_source(const char *keyspace, node_id id, const struct recovery_source *source)
+{
+    if (source->complete > 0)
+        printf(
+            "Keyspace '%s': %u slots continue from the complete copy of node %u, which lacks the "
+            "writes made after epoch %u.\n",
+            keyspace, source->complete, id, source->epoch);
+    if (source->incomplete > 0)
+        printf("Keyspace '%s': %u slots continue from the copy of node %u, which may be "
+               "INCOMPLETE.\n",
+               keyspace, source->incomplete, id);
+    if (source->empty > 0)
+        printf("Keyspace '%s': %u slots have no copy left, and start empty on node %u.\n", keyspace,
+               source->empty, id);
+}
+
+static void print_sources(const struct recovery *recovery)
+{
+    char nodes[NODES_TEXT_BYTES];
+    for (unsigned i = 0; i < recovery->map.keyspace_count; i++)
+        for (node_id id = 1; id <= NODES_MAX; id++)
+            print_source(recovery->map.keyspaces[i].keyspace.name, id, &recovery->sources[i][id]);
+    if (recovery->overwritten != 0)
+        printf("Copies that will be replaced: node %s. Each such node first saves its stores in "
+               "'before-recovery-N' in its data directory.\n",
+               nodes_text(recovery->overwritten, nodes));
+}
+
 static void print_plan(const struct rescue *rescue)
 {
     const struct recovery *recovery = &rescue->recovery;
@@ -218,6 +253,7 @@ static void print_plan(const struct rescue *rescue)
         printf("No data directory given, and not listed in --destroyed: node %s. If that node "
                "has a newer cluster map, the writes made under that map are lost.\n",
                nodes_text(recovery->absent, nodes));
+    print_sources(recovery);
     printf("A write is lost if only destroyed nodes had acknowledged it. Never start a destroyed "
            "node on its old data again.\n");
 }
@@ -227,7 +263,8 @@ static void warn_of_loss(const struct rescue *rescue)
 {
     char losses[LOSSES_TEXT_BYTES];
     if (rescue->recovery.lost_total > 0)
-        fprintf(stderr, "brusio: LOSS ACCEPTED: no survivor has the data of these slots: %s\n",
+        fprintf(stderr,
+                "brusio: LOSS ACCEPTED: no survivor has the data of these slots in full: %s\n",
                 losses_text(&rescue->recovery, losses));
 }
 
@@ -246,6 +283,20 @@ static bool is_agreed(const struct rescue *rescue)
 }
 
 // --- doing it
+
+// Runs before any map is written, because a repeated recovery no longer sees the lost slots.
+static enum err save_overwritten(const struct rescue *rescue, struct errmsg *detail)
+{
+    const struct recovery *recovery = &rescue->recovery;
+    enum err error = ERR_OK;
+    for (unsigned i = 0; error == ERR_OK && i < rescue->request.survivor_count; i++) {
+        const struct map_node *node =
+            cluster_map_node_of_store(&recovery->map, rescue->survivors[i].identity.store_id);
+        if (node_set_has(recovery->overwritten, node->id))
+            error = saved_copy_begin(rescue->directories[i], detail);
+    }
+    return error;
+}
 
 static enum err write_all(struct rescue *rescue, struct errmsg *detail)
 {
@@ -315,7 +366,7 @@ static enum exit_code plan_and_write(struct rescue *rescue)
     if (rescue->recovery.verdict != RECOVERY_OK) {
         enum exit_code code = session_fail(session, describe(rescue, &detail), &detail);
         if (rescue->recovery.verdict == RECOVERY_LOSS)
-            advise(rescue, "To discard them", true);
+            advise(rescue, "To accept the loss", true);
         return code;
     }
     warn_of_loss(rescue);
@@ -323,7 +374,9 @@ static enum exit_code plan_and_write(struct rescue *rescue)
         return session_fail(
             session, ERR_INVALID,
             &(struct errmsg){"nothing was written: type 'yes' to confirm, or pass --yes"});
-    error = write_all(rescue, &detail);
+    error = save_overwritten(rescue, &detail);
+    if (error == ERR_OK)
+        error = write_all(rescue, &detail);
     if (error == ERR_OK && rescue->cluster != NULL)
         error = cluster_forget(rescue->cluster, rescue->destroyed, &detail);
     if (error != ERR_OK)
@@ -372,7 +425,8 @@ enum exit_code recover_voters_command(struct session *session)
     struct rescue *rescue = memory_zeroed(1, sizeof *rescue);
     rescue->session = session;
     rescue->request = (struct recovery_request){
-        .destroyed = destroyed, .accept_loss = options_have(options, OPTION_ACCEPT_LOSS)};
+        .destroyed = destroyed,
+        .accept_loss = options_have(options, OPTION_ACCEPT_LOSS)};
     enum exit_code code = find_directories(rescue);
     if (code == EXIT_CODE_OK) {
         rescue->survivors = memory_zeroed(rescue->directory_count, sizeof *rescue->survivors);

@@ -17,7 +17,8 @@ struct offline_voter {
     struct store_lmdb *lmdb;
     struct store store;
     struct buf accepted; // outlives what the store lends
-    sem_t ended;         // posted when batches may have ended
+    struct buf copy_ages;
+    sem_t ended; // posted when batches may have ended
     uint64_t batch_ended;
     enum err outcome;
 };
@@ -56,6 +57,7 @@ enum err offline_voter_open(const char *data_directory, struct offline_voter **o
 {
     struct offline_voter *voter = memory_zeroed(1, sizeof *voter);
     buf_init(&voter->accepted, CLUSTER_MAP_BYTES_MAX);
+    buf_init(&voter->copy_ages, CLUSTER_MAP_BYTES_MAX);
     CHECK(sem_init(&voter->ended, 0, 0) == 0);
     enum err error = find_store(voter, data_directory, detail);
     if (error == ERR_OK) {
@@ -98,6 +100,9 @@ enum err offline_voter_read(struct offline_voter *voter, struct recovery_survivo
     error = voter_store_map(&voter->store, &out->map);
     if (error != ERR_OK)
         return unreadable(voter, "the cluster map", error, detail);
+    buf_clear(&voter->copy_ages);
+    voter_store_copy_ages(&voter->store, &voter->copy_ages);
+    out->copy_ages = buf_slice(&voter->copy_ages);
     error = voter_store_acceptor(&voter->store, &out->acceptor);
     if (error == ERR_NOT_FOUND) {
         out->acceptor = (struct acceptor_state){0};
@@ -147,6 +152,7 @@ void offline_voter_close(struct offline_voter *voter)
         return;
     store_lmdb_close(voter->lmdb);
     buf_release(&voter->accepted);
+    buf_release(&voter->copy_ages);
     sem_destroy(&voter->ended);
     free(voter);
 }

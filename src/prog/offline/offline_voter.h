@@ -20,8 +20,8 @@ WARN_UNUSED enum err offline_voter_open(const char *data_directory, struct offli
 WARN_UNUSED enum err offline_voter_identity(struct offline_voter *voter, struct identity *out,
                                             struct errmsg *detail);
 
-// Identity, map and acceptor state, into `out`, whose map must be empty and is given. What was
-// accepted is borrowed from the voter. ERR_NOT_FOUND when the node has no map, or as above.
+// Identity, map and acceptor state, into `out`, whose map must be empty and is given. Its slices
+// are borrowed from the voter. ERR_NOT_FOUND when the node has no map, or as above.
 WARN_UNUSED enum err offline_voter_read(struct offline_voter *voter, struct recovery_survivor *out,
                                         struct errmsg *detail);
 

@@ -1,3 +1,4 @@
+#include "core/map/copy_ages.h"
 #include "core/map/recovery.h"
 #include "model/stamp.h"
 #include "lone_voter.h"
@@ -11,9 +12,11 @@
 struct disaster {
     struct recovery_survivor survivors[SURVIVORS_MAX];
     struct buf accepted[SURVIVORS_MAX];
+    struct buf copy_ages[SURVIVORS_MAX];
     unsigned count;
     node_set destroyed;
     bool accept_loss;
+    bool accept_incomplete;
     struct recovery recovery;
     struct cluster_map map; // that the survivors have, when they are added
 };
@@ -30,8 +33,10 @@ static int open_disaster(void **state)
 {
     static struct disaster disaster;
     memset(&disaster, 0, sizeof disaster);
-    for (unsigned i = 0; i < SURVIVORS_MAX; i++)
+    for (unsigned i = 0; i < SURVIVORS_MAX; i++) {
         buf_init(&disaster.accepted[i], CLUSTER_MAP_BYTES_MAX);
+        buf_init(&disaster.copy_ages[i], CLUSTER_MAP_BYTES_MAX);
+    }
     *state = &disaster;
     return 0;
 }
@@ -42,6 +47,7 @@ static int close_disaster(void **state)
     for (unsigned i = 0; i < SURVIVORS_MAX; i++) {
         cluster_map_release(&disaster->survivors[i].map);
         buf_release(&disaster->accepted[i]);
+        buf_release(&disaster->copy_ages[i]);
     }
     cluster_map_release(&disaster->map);
     recovery_release(&disaster->recovery);
@@ -89,7 +95,8 @@ static enum recovery_verdict recover(struct disaster *disaster)
     struct recovery_request request = {.survivors = disaster->survivors,
                                        .survivor_count = disaster->count,
                                        .destroyed = disaster->destroyed,
-                                       .accept_loss = disaster->accept_loss};
+                                       .accept_loss = disaster->accept_loss,
+                                       .accept_incomplete = disaster->accept_incomplete};
     recovery_release(&disaster->recovery);
     recovery_compute(&request, &disaster->recovery);
     return disaster->recovery.verdict;
@@ -321,6 +328,9 @@ TEST_WITH(test_recovery__a_loss_is_counted_and_refused_until_it_is_accepted, ope
     assert_int_equal(disaster->recovery.lost_slots[1], SLOTS - 1);
     assert_int_equal(disaster->recovery.lost_total, SLOTS - 1);
     disaster->accept_loss = true;
+    assert_int_equal(recover(disaster), RECOVERY_INCOMPLETE);
+    assert_int_equal(disaster->recovery.incomplete_total, 1);
+    disaster->accept_incomplete = true;
     assert_int_equal(recover(disaster), RECOVERY_OK);
     assert_int_equal(disaster->recovery.lost_total, SLOTS - 1);
     const struct map_keyspace *keyspace = &disaster->recovery.map.keyspaces[1];
@@ -333,6 +343,83 @@ TEST_WITH(test_recovery__a_loss_is_counted_and_refused_until_it_is_accepted, ope
         assert_int_equal(set->joining, 0);
         assert_int_equal(set->target, NODES(2, 3));
     }
+}
+
+// Decides a map with these replicas for all slots. The survivors in `learners` receive it.
+static void advance(struct disaster *disaster, node_set in_sync, node_set joining,
+                    node_set learners)
+{
+    struct cluster_map *map = &disaster->map;
+    struct replica_set *set = &map->keyspaces[0].sets[0];
+    map->epoch++;
+    set->in_sync = in_sync;
+    set->primary = node_set_first(in_sync);
+    set->joining = joining;
+    set->join_epoch = joining != 0 ? map->epoch : 0;
+    for (unsigned i = 0; i < disaster->count; i++) {
+        struct recovery_survivor *survivor = &disaster->survivors[i];
+        if (!node_set_has(learners,
+                          cluster_map_node_of_store(map, survivor->identity.store_id)->id))
+            continue;
+        (void)copy_ages_advance(&disaster->copy_ages[i], &survivor->map, map, &survivor->identity);
+        survivor->copy_ages = buf_slice(&disaster->copy_ages[i]);
+        cluster_map_release(&survivor->map);
+        cluster_map_copy(&survivor->map, map);
+    }
+}
+
+TEST_WITH(test_recovery__lost_slots_continue_from_the_newest_complete_copy, open_disaster,
+          close_disaster)
+{
+    struct disaster *disaster = *state;
+    begin(disaster, 4, 3);
+    for (node_id id = 2; id <= 4; id++)
+        add_survivor(disaster, id);
+    advance(disaster, NODES(1, 3, 4), 0, NODES(2, 3, 4));
+    advance(disaster, NODES(1, 4), 0, NODES(2, 3, 4));
+    advance(disaster, NODES(1), 0, NODES(2, 3, 4));
+    // Node 4 had the newest copy, but begins to overwrite it.
+    advance(disaster, NODES(1), NODES(4), NODES(2, 3, 4));
+    advance(disaster, NODES(1), 0, NODES(2, 3, 4));
+    disaster->destroyed = NODES(1);
+    disaster->accept_loss = true;
+    assert_int_equal(recover(disaster), RECOVERY_OK);
+    const struct recovery *recovery = &disaster->recovery;
+    assert_int_equal(recovery->map.keyspaces[0].sets[0].in_sync, NODES(3));
+    assert_int_equal(recovery->sources[0][3].complete, SLOTS);
+    assert_int_equal(recovery->sources[0][3].epoch, FIXTURE_EPOCH + 1);
+    assert_int_equal(recovery->overwritten, NODES(2, 4));
+}
+
+TEST_WITH(test_recovery__equal_copies_are_not_mixed, open_disaster, close_disaster)
+{
+    struct disaster *disaster = *state;
+    begin(disaster, 3, 3);
+    add_survivor(disaster, 3);
+    add_survivor(disaster, 2);
+    advance(disaster, NODES(1), 0, NODES(2, 3));
+    disaster->destroyed = NODES(1);
+    disaster->accept_loss = true;
+    assert_int_equal(recover(disaster), RECOVERY_OK);
+    assert_int_equal(disaster->recovery.sources[0][2].complete, SLOTS);
+}
+
+// Release 0.1 keeps no record of its copies, so only a node's own map shows a complete one.
+TEST_WITH(test_recovery__a_copy_without_a_record_is_judged_by_its_map, open_disaster,
+          close_disaster)
+{
+    struct disaster *disaster = *state;
+    begin(disaster, 3, 3);
+    add_survivor(disaster, 3);
+    advance(disaster, NODES(1), 0, 0);
+    add_survivor(disaster, 2);
+    disaster->destroyed = NODES(1);
+    disaster->accept_loss = true;
+    assert_int_equal(recover(disaster), RECOVERY_OK);
+    assert_int_equal(disaster->recovery.sources[0][3].complete, SLOTS);
+    cluster_map_release(&disaster->survivors[0].map);
+    cluster_map_copy(&disaster->survivors[0].map, &disaster->map);
+    assert_int_equal(recover(disaster), RECOVERY_INCOMPLETE);
 }
 
 TEST_WITH(test_recovery__survivors_that_are_down_keep_their_places, open_disaster, close_disaster)

@@ -55,7 +55,7 @@ static bool stays_in_sync(struct node_bench *bench, unsigned number)
     return stays;
 }
 
-static bool an_old_copy_gives_old_data(void)
+static bool an_old_copy_is_not_repaired(void)
 {
     struct node_bench *bench = node_bench_new(3);
     put_ok(bench, 1, "old");
@@ -63,8 +63,7 @@ static bool an_old_copy_gives_old_data(void)
     put_ok(bench, 1, "new");
     put_back(bench, 3);
     node_bench_run(bench, BENCH_SECOND);
-    bool stale = reads(bench, 3, "old");
-    assert_int_equal(reads(bench, 3, "new"), !stale);
+    bool stale = !reads(bench, 3, "new");
     node_bench_free(bench);
     return stale;
 }
@@ -72,8 +71,8 @@ static bool an_old_copy_gives_old_data(void)
 TEST_WITH(test_rollback_check__an_older_copy_answers_with_what_the_others_know, NULL,
           release_copies)
 {
-    assert_false(an_old_copy_gives_old_data());
-    (void)broken_rule_goes_wrong(RULE_KNOWN_DATA, an_old_copy_gives_old_data);
+    assert_false(an_old_copy_is_not_repaired());
+    (void)broken_rule_goes_wrong(RULE_KNOWN_DATA, an_old_copy_is_not_repaired);
 }
 
 // Its next incarnation is the one that the map names already.

@@ -1,0 +1,129 @@
+#include "core/map/rollback.h"
+
+#include "base/check.h"
+#include "core/map/next_slots.h"
+#include "core/map/recovery.h"
+#include "model/stamp.h"
+
+#include <stdlib.h>
+
+static bool is_in_sync(const struct cluster_map *map, node_id id)
+{
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        for (unsigned j = 0; j < map->keyspaces[i].set_count; j++)
+            if (node_set_has(map->keyspaces[i].sets[j].in_sync, id))
+                return true;
+    return false;
+}
+
+void rollback_note_restart(const struct cluster_map *map, struct map_node *node,
+                           const struct want_admit *admit)
+{
+    if (!cluster_map_speaks(map, LEVEL_0_2))
+        return;
+    // The cluster relies on this store only after a comparison or a catch-up.
+    if (admit->claim != CLAIM_WHOLE || !is_in_sync(map, node->id)) {
+        node->repaired_incarnation = admit->incarnation;
+        return;
+    }
+    if (admit->origin.incarnation == 0)
+        return;
+    struct store_position repaired = {.incarnation = node->repaired_incarnation};
+    if (node->restart_count == RESTARTS_MAX)
+        memmove(node->restarts, node->restarts + 1, --node->restart_count * sizeof *node->restarts);
+    node->restarts[node->restart_count++] = (struct restart){
+        .origin = store_position_is_before(admit->origin, repaired) ? repaired : admit->origin,
+        .incarnation = admit->incarnation};
+}
+
+bool rollback_has_lost(const struct map_node *node, struct store_position reported)
+{
+    for (unsigned i = 0; i < node->restart_count; i++)
+        if (store_position_is_before(node->restarts[i].origin, reported) &&
+            reported.incarnation < node->restarts[i].incarnation)
+            return true;
+    return false;
+}
+
+// Returns the members for which `other` lists a later process than `map`, and the latest of those
+// processes in `latest`.
+static node_set later_in(const struct cluster_map *other, const struct cluster_map *map,
+                         uint64_t *latest)
+{
+    node_set nodes = 0;
+    *latest = 0;
+    for (unsigned i = 0; i < map->node_count; i++) {
+        const struct map_node *node = cluster_map_node_of_store(other, map->nodes[i].store_id);
+        if (node == NULL || node->incarnation <= map->nodes[i].incarnation)
+            continue;
+        nodes |= node_bit(node->id);
+        *latest = node->incarnation > *latest ? node->incarnation : *latest;
+    }
+    return nodes;
+}
+
+bool rollback_diverges(const struct cluster_map *a, const struct cluster_map *b)
+{
+    uint64_t latest;
+    return (a->epoch >= b->epoch && later_in(b, a, &latest) != 0) ||
+           (b->epoch >= a->epoch && later_in(a, b, &latest) != 0);
+}
+
+node_set rollback_readmitted(const struct cluster_map *map, const struct cluster_map *other)
+{
+    uint64_t own_latest;
+    uint64_t other_latest;
+    (void)later_in(map, other, &own_latest);
+    node_set nodes = later_in(other, map, &other_latest);
+    return other_latest >= own_latest ? nodes : 0;
+}
+
+// Any two replicas may differ, so only one can stay in sync.
+static node_id choose_replica(const struct rollback_choice *choice, node_set in_sync)
+{
+    const node_set preferences[] = {node_bit(choice->kept), choice->running & ~choice->rolled_back,
+                                    choice->running};
+    for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
+        if ((in_sync & preferences[i]) != 0)
+            return node_set_first(in_sync & preferences[i]);
+    return node_set_first(in_sync);
+}
+
+static void resolve_keyspace(const struct rollback_choice *choice, node_set live,
+                             struct map_keyspace *keyspace)
+{
+    struct replica_set *slots = memory_new(SLOTS * sizeof *slots);
+    map_keyspace_expand(keyspace, slots);
+    for (unsigned slot = 0; slot < SLOTS; slot++) {
+        slots[slot].in_sync = node_bit(choose_replica(choice, slots[slot].in_sync));
+        slots[slot].joining = 0;
+        slots[slot].join_epoch = 0;
+    }
+    next_slots_choose_primaries(&keyspace->keyspace, live, slots);
+    map_keyspace_intern(keyspace, slots);
+    free(slots);
+}
+
+enum err rollback_resolve(const struct cluster_map *map, const struct rollback_choice *choice,
+                          struct cluster_map *out)
+{
+    uint64_t epoch = choice->epoch > map->epoch ? choice->epoch : map->epoch;
+    if (epoch > STAMP_EPOCH_MAX - RECOVERY_EPOCH_JUMP - NODES_MAX)
+        return ERR_TOO_LARGE;
+    cluster_map_copy(out, map);
+    out->generation++;
+    // If two nodes are chosen at once, their maps get different epochs, and the greater one wins.
+    out->epoch = epoch + RECOVERY_EPOCH_JUMP + choice->kept;
+    if (choice->next_keyspace_id > out->next_keyspace_id)
+        out->next_keyspace_id = choice->next_keyspace_id;
+    for (unsigned i = 0; i < out->node_count; i++) {
+        struct map_node *node = &out->nodes[i];
+        uint64_t running = choice->incarnations[node->id];
+        node->restart_count = 0;
+        node->repaired_incarnation = running > node->incarnation ? running : node->incarnation;
+    }
+    for (unsigned i = 0; i < out->keyspace_count; i++)
+        resolve_keyspace(choice, cluster_map_live(out), &out->keyspaces[i]);
+    CHECK(cluster_map_check(out) == ERR_OK);
+    return ERR_OK;
+}
