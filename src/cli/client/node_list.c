@@ -96,6 +96,8 @@ enum err node_list_decode(struct node_list *list, const json_t *answer, struct e
     list->is_guest = json_is_boolean(json_object_get(answer, "guest_connected"));
     list->guest_connected = json_is_true(json_object_get(answer, "guest_connected"));
     members_copy(list->cut_off_since, sizeof list->cut_off_since, answer, "cut_off_since");
+    list->is_halted = json_is_true(json_object_get(answer, "halted"));
+    members_copy(list->warning, sizeof list->warning, answer, "warning");
     // The id, or an object that tells more of the node.
     const json_t *answered_by = json_object_get(answer, "answered_by");
     list->answered_by = json_is_object(answered_by) ? members_number(answered_by, "node_id")

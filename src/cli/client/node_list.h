@@ -11,6 +11,7 @@ enum {
     NODE_LIST_MAX = 1024,
     NODE_WORD_BYTES = 16,
     NODE_ADDRESS_BYTES = 256,
+    NODE_WARNING_BYTES = 1024,
     NODE_TIME_BYTES = 32,
     NODE_NAME_BYTES = 64
 };
@@ -47,6 +48,8 @@ struct node_list {
     bool is_guest; // it is a guest peer, which does not know the state of the members
     bool guest_connected;
     char cut_off_since[NODE_TIME_BYTES]; // "" when not told
+    bool is_halted;                      // after a missed rollback
+    char warning[NODE_WARNING_BYTES];    // "" if there is none
     size_t count;
     struct node_entry *entries; // owned
 };

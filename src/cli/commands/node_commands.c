@@ -2,7 +2,10 @@
 
 #include "base/number.h"
 #include "cli/client/keyspace_list.h"
+#include "cli/util/interrupt.h"
 #include "model/node_set.h"
+
+enum { RESOLVE_POLLS = 100, RESOLVE_POLL_MS = 100 };
 
 static enum color state_color(const struct node_entry *entry)
 {
@@ -50,6 +53,8 @@ static void add_status(struct grid *grid, const struct node_list *list,
 {
     if (list->is_guest)
         grid_add(grid, COLOR_DIM, "unknown");
+    else if (list->is_halted)
+        grid_add(grid, COLOR_RED, entry->not_heard ? "not heard" : "halted");
     else if (list->cut_off && entry->id == list->answered_by)
         grid_add(grid, COLOR_RED, "cut off");
     else if (list->cut_off)
@@ -149,6 +154,8 @@ void node_commands_print(const struct session *session, const struct node_list *
     node_commands_print_cut_off(list);
     print_drills(list);
     print_faults(list);
+    if (list->warning[0] != '\0')
+        printf("%s\n", list->warning);
     uint64_t left = node_list_moves_left(list);
     if (left > 0)
         printf("%llu slots are not in sync yet\n", (unsigned long long)left);
@@ -257,6 +264,42 @@ enum exit_code recover_command(struct session *session)
     if (e != ERR_OK)
         return session_fail(session, e, &detail);
     print_node(session, id, "is recovered");
+    return session_finish(session);
+}
+
+static enum err await_resolution(struct client *client, uint64_t id, struct errmsg *detail)
+{
+    struct node_list list;
+    node_list_init(&list);
+    enum err e = node_list_fetch(&list, client, detail);
+    for (unsigned i = 0; e == ERR_OK && list.is_halted && i < RESOLVE_POLLS; i++) {
+        interrupt_sleep(RESOLVE_POLL_MS);
+        e = node_list_fetch(&list, client, detail);
+    }
+    if (e == ERR_OK && list.is_halted)
+        e = errmsg_set(detail, ERR_TIMEOUT,
+                       "node %llu has not responded: check that it is running, and repeat the "
+                       "command",
+                       (unsigned long long)id);
+    node_list_release(&list);
+    return e;
+}
+
+enum exit_code resolve_rollback_command(struct session *session)
+{
+    uint64_t id;
+    if (!number_parse(session->words[0], 1, NODES_MAX, &id))
+        return session_usage(session, "'%s' is not a node id", session->words[0]);
+    struct errmsg detail = {0};
+    json_t *body = json_pack("{sI}", "keep", (json_int_t)id);
+    enum err e =
+        client_ask_json(&session->client, METHOD_POST, "/v1/rollback", body, NULL, &detail);
+    json_decref(body);
+    if (e == ERR_OK)
+        e = await_resolution(&session->client, id, &detail);
+    if (e != ERR_OK)
+        return session_fail(session, e, &detail);
+    print_node(session, id, "keeps its data, and the other nodes are catching up from it");
     return session_finish(session);
 }
 

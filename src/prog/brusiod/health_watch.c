@@ -1,6 +1,7 @@
 #include "prog/brusiod/health_watch.h"
 
 #include "base/log.h"
+#include "host/warnings.h"
 
 enum { CHECK_INTERVAL_MS = 500 };
 
@@ -46,12 +47,33 @@ static void log_links(struct health_watch *watch, const struct health *health,
     watch->seen_links[id] = broken;
 }
 
+static void log_risks(struct health_watch *watch, const struct host *host)
+{
+    char text[WARNING_BYTES_MAX];
+    struct node_status status = host_status(host);
+    bool is_halted = warning_of_halt(&status, text);
+    if (is_halted && !watch->is_halted)
+        log_line(LOG_ERROR, "%s", text);
+    else if (!is_halted && watch->is_halted)
+        log_line(LOG_INFO, "an operator has resolved the rollback, and the cluster continues");
+    watch->is_halted = is_halted;
+    if (!status.serving)
+        return;
+    bool has_single_copy = warning_of_single_copy(host_map(host), text);
+    if (has_single_copy && !watch->has_single_copy)
+        log_line(LOG_WARNING, "%s", text);
+    else if (!has_single_copy && watch->has_single_copy)
+        log_line(LOG_INFO, "writes are no longer acknowledged with only one complete copy");
+    watch->has_single_copy = has_single_copy;
+}
+
 void health_watch_poll(struct health_watch *watch, const struct host *host, uint64_t now_ms)
 {
     const struct cluster_map *map = host_map(host);
     if (map == NULL || now_ms < watch->check_ms)
         return;
     watch->check_ms = now_ms + CHECK_INTERVAL_MS;
+    log_risks(watch, host);
     log_disks(watch, host_health(host));
     for (unsigned i = 0; i < map->node_count; i++)
         log_links(watch, host_health(host), map, map->nodes[i].id);

@@ -503,6 +503,15 @@ const struct health *host_health(const struct host *host)
     return &no_reports;
 }
 
+// This host has no node to run the call on.
+bool host_call(struct host *host, node_call *call, void *context)
+{
+    (void)host;
+    (void)call;
+    (void)context;
+    return false;
+}
+
 struct node_status host_status(const struct host *host)
 {
     return host->status;

@@ -3,6 +3,7 @@
 #include "front/http/admin/node_health.h"
 #include "front/http/server/exchange.h"
 #include "front/http/server/node_json.h"
+#include "host/warnings.h"
 #include "json/members.h"
 
 #include <ctype.h>
@@ -307,12 +308,22 @@ static const char *guest_sentence(const struct view *view)
                  "reachable, or its access has ended.";
 }
 
+static void append_sentence(struct buf *out, const char *warning)
+{
+    buf_append_format(out, "%s%c%s.", out->length > 0 ? " " : "", toupper(warning[0]), warning + 1);
+}
+
 static json_t *sentence_json(const struct view *view, const struct tolerance *tolerance)
 {
     struct buf text;
     if (view->is_guest)
         return json_string(guest_sentence(view));
+    char warning[WARNING_BYTES_MAX];
     buf_init(&text, TEXT_BYTES_MAX);
+    if (warning_of_halt(&view->status, warning)) {
+        append_sentence(&text, warning);
+        return take_text(&text);
+    }
     if (view->status.cut_off_us > 0) {
         buf_append_format(&text,
                           "This node is cut off: it cannot reach a quorum of voters, so this "
@@ -328,6 +339,8 @@ static json_t *sentence_json(const struct view *view, const struct tolerance *to
     cluster_state_append_tolerance(&text, "the cluster", view->map, tolerance);
     text.bytes[start] = (uint8_t)toupper(text.bytes[start]);
     buf_append_format(&text, ".");
+    if (warning_of_single_copy(view->map, warning))
+        append_sentence(&text, warning);
     return take_text(&text);
 }
 
@@ -337,7 +350,7 @@ static const char *overall_state(const struct view *view, const struct tolerance
         return "cut_off";
     if (view->is_guest)
         return "healthy";
-    if (!tolerance_is_served(tolerance))
+    if (!tolerance_is_served(tolerance) || view->status.witness != NODE_NONE)
         return "critical";
     bool healthy = cluster_map_live(view->map) == cluster_map_members(view->map) &&
                    view->event_log->moves_left == 0 && view->status.unheard == 0 &&

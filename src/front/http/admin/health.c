@@ -15,6 +15,9 @@ static const char *reason(const struct cluster_map *map, const struct node_statu
     if (status->roams)
         return "it has not contacted its cluster yet; make a member or another peer "
                "reachable";
+    if (status->witness != NODE_NONE)
+        return "the cluster has halted because a data directory was rolled back; `brusio nodes` "
+               "explains how to continue";
     const struct map_node *node =
         map == NULL || status->self == NODE_NONE ? NULL : cluster_map_node(map, status->self);
     if (node == NULL)

@@ -185,8 +185,7 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
                                         "min_in_sync", "primaries"};
     *change = (struct change){.kind = CHANGE_KEYSPACE_CREATE,
                               .strategy = STRATEGY_FULL,
-                              .replication_factor = REPLICATION_FACTOR_DEFAULT,
-                              .min_in_sync = 1};
+                              .replication_factor = REPLICATION_FACTOR_DEFAULT};
     if (!optimistic_refuse_settings(exchange, fields) ||
         !take_only(exchange, fields, names, sizeof names / sizeof names[0]) ||
         !take_name(exchange, fields, change->name))
@@ -198,6 +197,8 @@ static bool take_strong(struct exchange *exchange, const json_t *fields,
         !placement_take_primaries(exchange, fields, change))
         return false;
     unsigned most = replicas_max(map, change->strategy, change->replication_factor);
+    struct node_status status = host_status(exchange->front->host);
+    change->min_in_sync = node_status_min_in_sync(&status, most);
     return placement_take_min_in_sync(exchange, fields, most, &change->min_in_sync);
 }
 

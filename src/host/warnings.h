@@ -1,0 +1,19 @@
+// Describes the conditions that put acknowledged writes at risk, in the same words for the log, the
+// HTTP API, the command line and the web page.
+#ifndef BRUSIO_HOST_WARNINGS_H
+#define BRUSIO_HOST_WARNINGS_H
+
+#include "core/node/node.h"
+
+#define WARNING_BYTES_MAX 1024
+
+// Each function returns whether its condition holds. If it does, the function writes a description
+// that starts in lower case and has no final period.
+
+// The node has halted after a missed rollback.
+bool warning_of_halt(const struct node_status *status, char out[WARNING_BYTES_MAX]);
+
+// A strong keyspace acknowledges writes with one complete copy in a larger cluster.
+bool warning_of_single_copy(const struct cluster_map *map, char out[WARNING_BYTES_MAX]);
+
+#endif
