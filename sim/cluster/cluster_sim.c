@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "core/map/rollback.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -147,6 +148,11 @@ static void keep_newest(struct cluster_sim *cluster, const struct cluster_map *m
     cluster_map_copy(&cluster->newest, map);
     cluster->confirmed = 0;
     cluster->is_accepting = false;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct map_node *member = cluster_map_node_of_store(map, cluster->nodes[i].store_id);
+        cluster->has_missed_rollback |=
+            member != NULL && rollback_has_lost(member, cluster->nodes[i].rolled_back_from);
+    }
     trace_nodes(cluster, map);
     trace_slots(cluster, map);
 }
@@ -156,7 +162,8 @@ static void check_new_map(struct sim_node *node, const struct cluster_map *map)
     struct cluster_sim *cluster = node->cluster;
     uint64_t hash = map_hash(map);
     CHECK(map->epoch < CLUSTER_SIM_EPOCHS_MAX);
-    if (cluster->map_hashes[map->epoch] != 0 && cluster->map_hashes[map->epoch] != hash)
+    if (cluster->map_hashes[map->epoch] != 0 && cluster->map_hashes[map->epoch] != hash &&
+        !cluster->allows_two_histories)
         cluster_sim_violation(cluster, "two different maps exist for epoch %" PRIu64, map->epoch);
     if (map->epoch < node->epoch_seen)
         cluster_sim_violation(cluster, "node %u went back to epoch %" PRIu64, node->index + 1,

@@ -9,7 +9,7 @@
 #include "sim/cluster/sim_node.h"
 
 #define CLUSTER_SIM_NODES_MAX 16
-#define CLUSTER_SIM_EPOCHS_MAX 65536
+#define CLUSTER_SIM_EPOCHS_MAX (1 << 18)
 #define CLUSTER_SIM_WATCHED_MAX 16
 
 struct cluster_sim {
@@ -21,6 +21,7 @@ struct cluster_sim {
     enum strategy strategy; // of keyspace `default`, at its beginning
     uint8_t replication_factor;
     enum primaries primaries;
+    uint8_t min_in_sync;      // 0: the default
     uint64_t repair_delay_ms; // how long a node is down before others take its place
     bool has_entrances;       // nodes take Redis clients that find each key's node themselves
     unsigned zone_count;      // the node at index i is in zone i modulo this; 0: no zones
@@ -37,6 +38,9 @@ struct cluster_sim {
     // (rule 36).
     node_set confirmed;
     bool is_accepting; // voters were asked to accept such a proposal
+    // A node was admitted as an in-sync replica without writes that it had made durable (rule 53).
+    bool has_missed_rollback;
+    bool allows_two_histories; // an epoch may have two maps
     struct coverage coverage;
     const char *violation; // NULL while all is well
     char violation_text[256];

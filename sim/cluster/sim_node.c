@@ -311,6 +311,7 @@ static enum err open_host(struct sim_node *node)
         .strategy = cluster->strategy,
         .replication_factor = cluster->replication_factor,
         .primaries = cluster->primaries,
+        .min_in_sync = cluster->min_in_sync,
         .level_max = first && cluster->upgrades ? LEVEL_RESTORES : 0,
         .sync_range_items = cluster->sync_range_items,
         .page_entries_max = cluster->page_entries_max,
@@ -340,6 +341,7 @@ static void empty_stores(struct sim_node *node)
     store_sim_free(node->data);
     store_sim_free(node->voter);
     make_stores(node);
+    node->rolled_back_from = (struct store_position){0};
     node->was_there = false;
     node->removed = false;
     node->leaves = false;

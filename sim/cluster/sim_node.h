@@ -44,6 +44,7 @@ struct sim_node {
     uint64_t epoch_seen; // since its start
     struct watcher_sim watcher;
     uint64_t starts;
+    struct store_position rolled_back_from; // of its data store before the last rollback
     bool roams;       // a roaming peer: it is in no map, and at times starts at another address
     bool unreachable; // nobody can connect to it
     bool was_there;   // it has learned a map: from then on its stores must let it start

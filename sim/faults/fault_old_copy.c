@@ -1,12 +1,21 @@
 // Restores an old copy of a node's stores, which was made while the node was running or stopped.
 // The node thereby forgets the writes that it acknowledged and the Paxos promises and votes that it
 // made after the copy. No other node is rolled back.
+#include "core/map/rollback.h"
 #include "core/node/watermark.h"
 #include "sim/faults/fault_parts.h"
 
-enum { START_SPREAD_US = 500 * 1000 };
+enum { START_SPREAD_US = 500 * 1000, REPORT_US = 10 * 1000 * 1000 };
 
-static void release(struct old_copy *copy)
+void old_copy_take(struct old_copy *copy, const struct sim_node *node)
+{
+    copy->store_id = node->store_id;
+    store_sim_copy(node->data, copy->data);
+    store_sim_copy(node->voter, copy->voter);
+    cluster_sim_trace(node->cluster, "node %u: its stores are copied", node->index + 1);
+}
+
+void old_copy_release(struct old_copy *copy)
 {
     for (int table = 0; table < STORE_TABLE_COUNT; table++) {
         pairs_release(&copy->data[table]);
@@ -28,11 +37,8 @@ bool fault_copy_stores(struct fault_event *event, struct rng *rng)
         return false;
     if (stopped)
         sim_node_crash(node);
-    copy->store_id = node->store_id;
-    store_sim_copy(node->data, copy->data);
-    store_sim_copy(node->voter, copy->voter);
+    old_copy_take(copy, node);
     event->from = UINT32_C(1) << node->index;
-    cluster_sim_trace(faults->cluster, "node %u: its stores are copied", node->index + 1);
     fault_start(faults, node);
     return true;
 }
@@ -47,19 +53,25 @@ static enum err get_pair(void *pairs, enum store_table table, struct slice key, 
     return ERR_OK;
 }
 
+struct store faults_metadata_store(struct pairs *meta)
+{
+    static const struct store_ops ops = {.get = get_pair};
+    return (struct store){.ops = &ops, .self = meta};
+}
+
 // Returns the watermarks that a process would load from this metadata table.
 static struct watermarks saved_watermarks(struct pairs meta)
 {
-    static const struct store_ops ops = {.get = get_pair};
+    struct store store = faults_metadata_store(&meta);
     struct watermarks watermarks;
-    watermarks_init(&watermarks, &(struct store){.ops = &ops, .self = &meta});
+    watermarks_init(&watermarks, &store);
     return watermarks;
 }
 
-// Returns whether `other` could not report the rollback of `node` after a crash, because it has not
-// yet saved a watermark that the copy lacks.
-static bool would_forget(const struct faults *faults, const struct sim_node *node,
-                         const struct sim_node *other)
+// Returns whether `other` cannot report the rollback of `node`, because it has crashed before it
+// saved a watermark that the copy lacks.
+static bool has_forgotten(const struct faults *faults, const struct sim_node *node,
+                          const struct sim_node *other)
 {
     const struct map_node *member =
         cluster_map_node_of_store(cluster_sim_map(faults->cluster), node->store_id);
@@ -72,9 +84,7 @@ static bool would_forget(const struct faults *faults, const struct sim_node *nod
     return watermark_lacks_data(&copied, &newest) && !watermark_lacks_data(&copied, &known);
 }
 
-// Crashes a random subset of the nodes other than `node`, and schedules their restarts. A node that
-// would forget the rollback keeps running: without it, the rollback may be indistinguishable from a
-// crash (rule 32).
+// Crashes a random subset of the nodes other than `node`, and schedules their restarts.
 static void restart_others(struct faults *faults, const struct sim_node *node, struct rng *rng)
 {
     struct cluster_sim *cluster = faults->cluster;
@@ -83,13 +93,9 @@ static void restart_others(struct faults *faults, const struct sim_node *node, s
         struct sim_node *other = &cluster->nodes[i];
         if (other == node || other->state == SIM_NODE_DEAD || rng_below(rng, 3) >= in_three)
             continue;
-        uint64_t down_us = rng_below(rng, START_SPREAD_US);
-        if (would_forget(faults, node, other)) {
-            cluster_sim_trace(cluster, "node %u would forget the rollback", i + 1);
-            continue;
-        }
         sim_node_crash(other);
-        fault_start_later(faults, other, down_us);
+        faults->has_erased_proof |= has_forgotten(faults, node, other);
+        fault_start_later(faults, other, rng_below(rng, START_SPREAD_US));
     }
 }
 
@@ -105,9 +111,42 @@ void fault_put_back_copy(struct fault_event *event)
         restart_others(faults, node, &rng);
         if (node->state != SIM_NODE_DEAD)
             sim_node_crash(node);
+        struct watermark lost = saved_watermarks(*store_sim_durable(node->data, STORE_META)).own;
+        node->rolled_back_from = watermark_position(&lost);
         sim_node_put_back(node, copy->data, copy->voter);
         faults->must_serve = true;
         fault_start_later(faults, node, rng_below(&rng, START_SPREAD_US));
     }
-    release(copy);
+    old_copy_release(copy);
+}
+
+static bool has_proof(const struct sim_node *node, const struct cluster_map *map)
+{
+    struct watermarks saved = saved_watermarks(*store_sim_durable(node->data, STORE_META));
+    for (unsigned i = 0; i < map->node_count; i++) {
+        struct watermark known = watermarks_of(&saved, &map->nodes[i]);
+        if (rollback_has_lost(&map->nodes[i], watermark_position(&known)))
+            return true;
+    }
+    return false;
+}
+
+bool faults_explain_failure(struct faults *faults)
+{
+    struct cluster_sim *cluster = faults->cluster;
+    if (!cluster->has_missed_rollback)
+        return false;
+    faults_stop(faults);
+    faults_end_absence(faults);
+    timeline_run_until(cluster->timeline, timeline_now_us(cluster->timeline) + REPORT_US);
+    bool is_reported = true;
+    bool is_provable = false;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct node_status status = sim_node_status(&cluster->nodes[i]);
+        is_reported &= status.self == NODE_NONE || status.witness != NODE_NONE;
+        is_provable |= has_proof(&cluster->nodes[i], cluster_sim_map(cluster));
+    }
+    cluster_sim_trace(cluster, "a rollback was missed, and is %sreported",
+                      is_reported ? "" : "not ");
+    return is_reported || (faults->has_erased_proof && !is_provable);
 }

@@ -79,8 +79,9 @@ struct faults {
     struct stop_all stop_all;
     struct disk_loop disk_loop;
     struct old_copy copy;
-    uint32_t away;   // nodes that do not start again, one bit for each index
-    bool must_serve; // the cluster, as it is once faults have stopped
+    bool has_erased_proof; // a node crashed before it had saved the proof of a rollback
+    uint32_t away;         // nodes that do not start again, one bit for each index
+    bool must_serve;       // the cluster, as it is once faults have stopped
 };
 
 void faults_init(struct faults *faults, struct cluster_sim *cluster, const struct fault_plan *plan,
@@ -97,6 +98,18 @@ bool faults_go_on(const struct faults *faults);
 
 // Lets those start again who were to stay away: some on empty disks, if others have what they had.
 void faults_end_absence(struct faults *faults);
+
+// Call this after a run has failed. Ends all faults, and returns whether the failure is the
+// documented result of a missed rollback (rule 53): either the cluster reports the rollback by
+// halting, or a crash has erased every proof of it.
+bool faults_explain_failure(struct faults *faults);
+
+// Copies the stores of a node into `copy`, which must be empty, and frees such a copy.
+void old_copy_take(struct old_copy *copy, const struct sim_node *node);
+void old_copy_release(struct old_copy *copy);
+
+// Returns a read-only store with the metadata table `meta`, which it borrows.
+struct store faults_metadata_store(struct pairs *meta);
 
 // Starts what is dead, and what was removed, anew.
 void faults_restart(struct faults *faults);

@@ -6,7 +6,7 @@
 #include "sim/main/sim_command.h"
 #include "sim/main/sim_epidemic.h"
 #include "sim/main/sim_guests.h"
-#include "sim/main/sim_liveness.h"
+#include "sim/main/sim_scenarios.h"
 #include "sim/main/sim_sync.h"
 
 #include <inttypes.h>
@@ -156,6 +156,7 @@ static const struct sim_command strong_command = {
         "       brusio-sim optimistic    (see brusio-sim optimistic --help)\n"
         "       brusio-sim check FILE    (see brusio-sim check --help)\n"
         "       brusio-sim liveness      (see brusio-sim liveness --help)\n"
+        "       brusio-sim recovery      (see brusio-sim recovery --help)\n"
         "       brusio-sim sync          (see brusio-sim sync --help)\n"
         "       brusio-sim epidemic      (see brusio-sim epidemic --help)\n"
         "       brusio-sim guests        (see brusio-sim guests --help)\n"
@@ -400,10 +401,11 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         int (*run)(int count, char **arguments); // the name is the first argument
-    } commands[] = {
-        {"strong", run_cluster}, {"optimistic", run_cluster}, {"--help", run_cluster},
-        {"check", sim_check},    {"sync", sim_sync},          {"epidemic", sim_epidemic},
-        {"guests", sim_guests},  {"liveness", sim_liveness},  {"commands", run_cluster}};
+    } commands[] = {{"strong", run_cluster},   {"optimistic", run_cluster},
+                    {"--help", run_cluster},   {"check", sim_check},
+                    {"sync", sim_sync},        {"epidemic", sim_epidemic},
+                    {"guests", sim_guests},    {"liveness", sim_liveness},
+                    {"commands", run_cluster}, {"recovery", sim_recovery}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -1,6 +1,7 @@
 #include "sim/runs/end_checks.h"
 
 #include "base/check.h"
+#include "core/map/next_slots.h"
 #include "core/strong/key_counts.h"
 #include "core/strong/key_index.h"
 
@@ -48,6 +49,15 @@ bool end_checks_live_at_rest(const struct cluster_sim *cluster)
             return false;
     }
     return map != NULL;
+}
+
+bool end_checks_lacks_replicas(const struct cluster_map *map)
+{
+    const struct map_keyspace *keyspace = &map->keyspaces[0];
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (next_slots_retained(map, &keyspace->keyspace, keyspace->sets[i].in_sync) != 0)
+            return true;
+    return false;
 }
 
 // --- every key through every node, the same everywhere

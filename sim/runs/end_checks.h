@@ -15,6 +15,9 @@ bool end_checks_at_rest(const struct cluster_sim *cluster);
 // where every slot in use has a primary.
 bool end_checks_live_at_rest(const struct cluster_sim *cluster);
 
+// Returns whether some slot of the first keyspace cannot commit until a replica returns (rule 27).
+bool end_checks_lacks_replicas(const struct cluster_map *map);
+
 // Waits until every key can be read through every node that runs. False when that takes too long.
 bool end_checks_serves(struct workload_sim *workload, uint64_t us_max);
 

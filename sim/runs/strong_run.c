@@ -421,14 +421,17 @@ static void recover_all(struct run *run)
         keyspace_churn_delete_if_lost(&run->churn);
 }
 
-// Whether what counts may be at a node that an operator has failed: all others wait for it.
+// Returns whether the other nodes may be waiting for a node that an operator has failed, because it
+// has the newest data or because commits need it.
 static bool waits_for_operator(const struct run *run)
 {
     const struct cluster_sim *cluster = &run->cluster;
     bool any_suspect = false;
     for (unsigned i = 0; i < cluster->node_count; i++)
         any_suspect |= store_sim_is_suspect(cluster->nodes[i].data);
-    return any_suspect && cluster_map_in_state(cluster_sim_map(cluster), NODE_FAILED) != 0;
+    const struct cluster_map *map = cluster_sim_map(cluster);
+    return (any_suspect && cluster_map_in_state(map, NODE_FAILED) != 0) ||
+           end_checks_lacks_replicas(map);
 }
 
 static bool comes_to_rest(struct run *run)
@@ -444,7 +447,8 @@ static bool comes_to_rest(struct run *run)
 // Whether no operator has a say in what is served: a `fail` may come true late.
 static bool needs_no_operator(const struct cluster_sim *cluster)
 {
-    bool is_sure = cluster_map_in_state(cluster_sim_map(cluster), NODE_FAILED) == 0;
+    bool is_sure = cluster_map_in_state(cluster_sim_map(cluster), NODE_FAILED) == 0 &&
+                   !end_checks_lacks_replicas(cluster_sim_map(cluster));
     for (unsigned i = 0; i < cluster->node_count; i++)
         is_sure &= !store_sim_is_suspect(cluster->nodes[i].data);
     return is_sure;
@@ -653,6 +657,8 @@ void strong_run(const struct strong_run_setting *setting, struct strong_run_resu
     *out = (struct strong_run_result){0};
     begin(setting, &run);
     run_phases(&run);
+    if (!is_well(&run) && faults_explain_failure(&run.faults))
+        run.cluster.violation = NULL;
     report(&run, out);
     // Requests that still wait are answered as their nodes go.
     cluster_sim_release(&run.cluster);

@@ -1,0 +1,117 @@
+#include "sim/main/sim_scenarios.h"
+
+#include "sim/main/sim_command.h"
+#include "sim/runs/liveness_run.h"
+#include "sim/runs/recovery_run.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { OPTION_SEEDS, OPTION_TRACE, OPTION_VERBOSE, OPTION_BREAK, OPTION_COUNT };
+
+struct seeds {
+    uint64_t first;
+    uint64_t last;
+};
+
+static const struct option_spec options[OPTION_COUNT] = {
+    [OPTION_SEEDS] = SPEC_TEXT("seeds", "A..B", "inclusive range of seeds, or a single seed"),
+    [OPTION_TRACE] = SPEC_FLAG("trace", "print every event"),
+    [OPTION_VERBOSE] = SPEC_FLAG("verbose", "print each seed's fault and its effect"),
+    [OPTION_BREAK] = SPEC_TEXT("break", "RULE", "disable a protocol rule (mutants builds only)"),
+};
+
+static bool take(void *context, unsigned option, const char *text)
+{
+    struct seeds *seeds = context;
+    return option == OPTION_SEEDS
+               ? sim_range_parse(text, "..", UINT32_MAX, &seeds->first, &seeds->last)
+               : sim_break_rule(text);
+}
+
+static const struct sim_command liveness = {
+    .name = "liveness",
+    .usage = "Usage: brusio-sim liveness --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Each seed injects one lasting fault: one broken link, several broken links, a slow\n"
+             "disk or the loss of a zone. Writes may pause once, and must then continue without\n"
+             "further changes of membership. After the fault, all nodes must return.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command recovery = {
+    .name = "recovery",
+    .usage = "Usage: brusio-sim recovery --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Each seed destroys the last in-sync replica, runs recover-voters, or rolls nodes\n"
+             "back and boots them in any order. An acknowledged write may be lost only if no\n"
+             "complete copy has it or the operator has chosen the other side, and the loss must\n"
+             "be reported.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+// Runs one seed, prints its result, and returns whether it has passed.
+typedef bool seed_run(uint64_t seed, bool traces, bool is_verbose);
+
+static bool has_passed(uint64_t seed, const char *fault, const char *violation)
+{
+    if (violation[0] != '\0')
+        printf("seed %" PRIu64 " failed with %s: %s\n", seed, fault, violation);
+    return violation[0] == '\0';
+}
+
+static bool run_liveness(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct liveness_result result;
+    liveness_run(seed, traces, &result);
+    bool passed = has_passed(seed, result.fault, result.violation);
+    if (passed && is_verbose)
+        printf("seed %" PRIu64 ": with %s, writes paused for %" PRIu64 " ms\n", seed, result.fault,
+               result.pause_us / 1000);
+    return passed;
+}
+
+static bool run_recovery(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct recovery_result result;
+    recovery_run(seed, traces, &result);
+    bool passed = has_passed(seed, result.fault, result.violation);
+    if (passed && is_verbose)
+        printf("seed %" PRIu64 ": after %s, the cluster continued %s\n", seed, result.fault,
+               result.outcome);
+    return passed;
+}
+
+static int run_seeds(const struct sim_command *command, seed_run *run, int count, char **arguments)
+{
+    uint64_t numbers[OPTION_COUNT] = {0};
+    struct seeds seeds = {.first = 1};
+    enum sim_reading reading = sim_command_read(command, count, arguments, numbers, &seeds);
+    if (reading == SIM_READ && seeds.first > seeds.last)
+        reading = sim_command_refuse(command, "--seeds is missing");
+    if (reading != SIM_READ)
+        return sim_command_status(reading);
+    uint64_t failed = 0;
+    for (uint64_t seed = seeds.first; seed <= seeds.last; seed++)
+        failed += !run(seed, numbers[OPTION_TRACE] != 0, numbers[OPTION_VERBOSE] != 0);
+    printf("%" PRIu64 " seeds passed, %" PRIu64 " failed\n", seeds.last - seeds.first + 1 - failed,
+           failed);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+int sim_liveness(int count, char **arguments)
+{
+    return run_seeds(&liveness, run_liveness, count, arguments);
+}
+
+int sim_recovery(int count, char **arguments)
+{
+    return run_seeds(&recovery, run_recovery, count, arguments);
+}

@@ -1,0 +1,9 @@
+// The commands `brusio-sim liveness` and `brusio-sim recovery`, which run one scenario per seed.
+#ifndef BRUSIO_SIM_MAIN_SIM_SCENARIOS_H
+#define BRUSIO_SIM_MAIN_SIM_SCENARIOS_H
+
+// Each returns the exit status. `arguments` starts with the command's name.
+int sim_liveness(int count, char **arguments);
+int sim_recovery(int count, char **arguments);
+
+#endif
