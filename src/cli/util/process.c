@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/close_range.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,7 +103,8 @@ static _Noreturn void become(char *const *arguments, int log, int null, int repo
     signal(SIGPIPE, SIG_DFL);
     signal(SIGINT, SIG_DFL);
     bool ready = dup2(null, STDIN_FILENO) >= 0 && dup2(log, STDOUT_FILENO) >= 0 &&
-                 dup2(log, STDERR_FILENO) >= 0 && close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) == 0;
+                 dup2(log, STDERR_FILENO) >= 0 &&
+                 syscall(SYS_close_range, 3, ~0U, CLOSE_RANGE_CLOEXEC) == 0;
     if (ready)
         execv(arguments[0], arguments);
     int reason = errno;
