@@ -42,6 +42,7 @@ void pairs_copy(struct pairs *to, const struct pairs *from)
     for (size_t i = 0; i < from->count; i++)
         to->items[i] = pair_new(from->items[i]->key, from->items[i]->value);
     to->count = from->count;
+    to->bytes = from->bytes;
 }
 
 size_t pairs_from(const struct pairs *pairs, struct slice key)
@@ -73,7 +74,9 @@ void pairs_put(struct pairs *pairs, struct slice key, struct slice value)
 {
     size_t index = pairs_from(pairs, key);
     struct pair *pair = pair_new(key, value);
+    pairs->bytes += key.length + value.length;
     if (is_at(pairs, index, key)) {
+        pairs->bytes -= key.length + pairs->items[index]->value.length;
         free(pairs->items[index]);
         pairs->items[index] = pair;
         return;
@@ -95,6 +98,7 @@ void pairs_remove(struct pairs *pairs, struct slice key)
     if (!is_at(pairs, index, key))
         return;
     struct pair **place = &pairs->items[index];
+    pairs->bytes -= key.length + (*place)->value.length;
     free(*place);
     pairs->count--;
     memmove(place, place + 1, (pairs->count - index) * sizeof *place);

@@ -22,6 +22,7 @@ struct pairs {
     struct pair **items;
     size_t count;
     size_t capacity;
+    uint64_t bytes; // of all keys and values
 };
 
 // Owns nothing until the first put.

@@ -20,6 +20,7 @@ struct batch {
     uint64_t number;
     struct list writes;
     uint32_t write_count;
+    uint64_t put_bytes;
 };
 
 struct store_sim {
@@ -54,6 +55,9 @@ struct store_sim {
     enum err fail_error;
     enum err read_error;
     enum store_room room; // outlives processes, as a full disk does
+    bool has_limit;       // so do the next two: see store_sim_limit_space
+    uint64_t low_bytes;
+    uint64_t full_bytes;
     // a key of STORE_RECORDS whose page is; empty for none. Outlives processes
     struct buf damaged;
     bool hides_damage;
@@ -218,6 +222,21 @@ static void add_write(struct store_sim *store, enum store_table table, bool remo
     write->value = slice_of(write->bytes + key.length, value.length);
     list_append(&store->filling->writes, &write->node);
     store->filling->write_count++;
+    store->filling->put_bytes += removal ? 0 : key.length + value.length;
+}
+
+// As in the real store, a write that is not visible yet counts as if it replaced nothing.
+static uint64_t used_bytes(const struct store_sim *store)
+{
+    uint64_t bytes = store->filling != NULL ? store->filling->put_bytes : 0;
+    for (unsigned table = 0; table < STORE_TABLE_COUNT; table++)
+        bytes += store->seen[table].bytes;
+    for (struct list *node = store->unreported.next; node != &store->unreported;
+         node = node->next) {
+        const struct batch *batch = LIST_ITEM(node, struct batch, node);
+        bytes += batch->number > store->visible ? batch->put_bytes : 0;
+    }
+    return bytes;
 }
 
 static void store_put(void *self, enum store_table table, struct slice key, struct slice value)
@@ -236,6 +255,9 @@ static uint64_t store_commit(void *self)
     CHECK(store->open && !store->scanning);
     CHECK(store->committed - store->reported < STORE_SIM_UNREPORTED_MAX);
     end_loan(store);
+    if (store->has_limit && store->fail_from > store->committed &&
+        used_bytes(store) > store->full_bytes + STORE_SIM_FLOOR_BYTES)
+        store_sim_fail_batch(store, store->committed + 1, ERR_FULL);
     struct batch *batch = store->filling;
     store->filling = batch_new();
     batch->number = ++store->committed;
@@ -311,7 +333,17 @@ static enum store_room store_room(void *self)
 {
     const struct store_sim *store = self;
     CHECK(store->open && !store->scanning);
-    return store->room;
+    bool is_low = store->has_limit && used_bytes(store) > store->low_bytes;
+    return is_low && store->room == STORE_ROOM_PLENTY ? STORE_ROOM_LOW : store->room;
+}
+
+static uint64_t store_headroom_bytes(void *self)
+{
+    const struct store_sim *store = self;
+    if (!store->has_limit)
+        return UINT64_MAX;
+    uint64_t used = used_bytes(store);
+    return store->full_bytes > used ? store->full_bytes - used : 0;
 }
 
 static const struct store_ops store_sim_ops = {
@@ -321,6 +353,7 @@ static const struct store_ops store_sim_ops = {
     .get = store_get,
     .scan = store_scan,
     .room = store_room,
+    .headroom = store_headroom_bytes,
 };
 
 struct store_sim *store_sim_new(struct timeline *timeline, uint64_t seed, const struct delay *sync)
@@ -532,6 +565,18 @@ enum err store_sim_fail_reads(struct store_sim *store, enum err error)
     enum err before = store->read_error;
     store->read_error = error;
     return before;
+}
+
+void store_sim_limit_space(struct store_sim *store, uint64_t spare_bytes, uint64_t reserve_bytes)
+{
+    store->has_limit = true;
+    store->low_bytes = used_bytes(store) + spare_bytes;
+    store->full_bytes = store->low_bytes + reserve_bytes;
+}
+
+void store_sim_lift_limit(struct store_sim *store)
+{
+    store->has_limit = false;
 }
 
 void store_sim_set_room(struct store_sim *store, enum store_room room)

@@ -30,6 +30,7 @@
 
 #define STORE_SIM_BATCH_WRITES_MAX (1u << 20)
 #define STORE_SIM_UNREPORTED_MAX (1u << 16) // batches (checked)
+#define STORE_SIM_FLOOR_BYTES (1u << 20)
 
 enum store_sim_sight {
     STORE_SIM_SEES_REPORTED,
@@ -108,6 +109,13 @@ bool store_sim_has_damage(const struct store_sim *store);
 
 // What `room` answers from now on: STORE_ROOM_PLENTY at first. It refuses nothing by itself.
 void store_sim_set_room(struct store_sim *store, enum store_room room);
+
+// Makes the disk fill through writes, also in later processes. `room` says STORE_ROOM_LOW while the
+// keys and values have grown by more than `spare_bytes` since this call, and `headroom` reaches 0
+// after another `reserve_bytes`. A batch that exceeds those by STORE_SIM_FLOOR_BYTES fails with
+// ERR_FULL.
+void store_sim_limit_space(struct store_sim *store, uint64_t spare_bytes, uint64_t reserve_bytes);
+void store_sim_lift_limit(struct store_sim *store);
 
 // How many pairs of a table are durable.
 size_t store_sim_pairs(const struct store_sim *store, enum store_table table);

@@ -379,6 +379,30 @@ TEST(test_store_sim__can_crash_inside_a_report)
     }
 }
 
+TEST(test_store_sim__fills_through_writes_and_empties_through_deletes)
+{
+    static const uint8_t large[STORE_SIM_FLOOR_BYTES + 100];
+    const struct store *port = &fixture.port;
+    start(5);
+    commit_put("old", "x");
+    store_sim_limit_space(fixture.sim, 4, 10);
+    commit_put("key", "x");
+    assert_int_equal(port->ops->room(port->self), STORE_ROOM_PLENTY);
+    commit_put("more", "x");
+    run();
+    assert_int_equal(port->ops->room(port->self), STORE_ROOM_LOW);
+    assert_int_equal(store_headroom(port), 5);
+    port->ops->remove(port->self, STORE_RECORDS, slice_of_text("more"));
+    commit();
+    run();
+    assert_int_equal(port->ops->room(port->self), STORE_ROOM_PLENTY);
+    port->ops->put(port->self, STORE_RECORDS, slice_of_text("k"), slice_of(large, sizeof large));
+    commit();
+    run();
+    assert_int_equal(fixture.reports[fixture.count - 1].error, ERR_FULL);
+    stop();
+}
+
 TEST(test_store_sim__can_fail_to_read)
 {
     start(5);
