@@ -4,7 +4,7 @@
 // Every command must write exactly one well-formed reply. A command that replies with an error, or
 // whose row lacks the flag WRITES, must not write. Scripts are exempt from that rule.
 #include "base/check.h"
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 #include "core/command/families.h"
 #include "core/command/program.h"
 #include "memory_source.h"
@@ -98,11 +98,11 @@ static void skip_reply(struct cursor *in)
 }
 
 static struct reply submit(const struct executor *executor, struct memory_source *source,
-                           struct slice program)
+                           enum request_kind kind, struct slice program)
 {
     struct reply reply;
     executor->run(executor->context, memory_source_begin(source),
-                  &(struct request){.kind = REQUEST_RUN, .value = program}, &reply);
+                  &(struct request){.kind = kind, .value = program}, &reply);
     return reply;
 }
 
@@ -147,7 +147,7 @@ static void run_command(const struct executor *executor, struct memory_source *s
                                  .caller = {.name = slice_of_text("default"), .role = ROLE_ADMIN}});
     program_append_command(&program, (struct arguments){arguments, count});
     size_t writes = source->writes;
-    struct reply reply = submit(executor, source, buf_slice(&program));
+    struct reply reply = submit(executor, source, REQUEST_RUN, buf_slice(&program));
     check_result(reply, row, source->writes != writes);
     buf_release(&program);
 }
@@ -162,8 +162,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
              family++)
             add_rows(family->commands);
     memory_source_init(&source, 1);
-    if (cursor_u8(&in) % 2 == 1)
-        (void)submit(&executor, &source, cursor_bytes(&in, cursor_left(&in)));
+    static const enum request_kind kinds[] = {REQUEST_RUN, REQUEST_LOAD, REQUEST_CONDITIONAL,
+                                              REQUEST_COLLECTION_PAGE, REQUEST_ENTRY_PAGE};
+    unsigned shape = cursor_u8(&in);
+    if (shape % 2 == 1)
+        (void)submit(&executor, &source, kinds[shape / 2 % (sizeof kinds / sizeof kinds[0])],
+                     cursor_bytes(&in, cursor_left(&in)));
     for (unsigned i = 0; i < COMMANDS_MAX && cursor_left(&in) > 0; i++)
         run_command(&executor, &source, &in);
     memory_source_release(&source);

@@ -1,6 +1,6 @@
 // Any bytes decode to a page of the change feed or to an error. A page can be read to its end.
 #include "base/check.h"
-#include "core/strong/feed_page.h"
+#include "core/strong/listing/feed_page.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {

@@ -4,7 +4,7 @@
 // and answers what decodes, answers no request twice, and has answered each once time has passed.
 #include "base/check.h"
 #include "core/node/node.h"
-#include "core/strong/record_store.h"
+#include "core/strong/storage/record_store.h"
 #include "peer_speech.h"
 #include "store_memory.h"
 

@@ -1,7 +1,7 @@
 // Any bytes decode to a query or a page of a sorted listing, or to an error. Merging any page keeps
 // the listing within its limit.
 #include "base/check.h"
-#include "core/strong/range_merge.h"
+#include "core/strong/listing/range_merge.h"
 
 enum { LIMIT = 3 };
 

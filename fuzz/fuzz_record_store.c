@@ -2,7 +2,7 @@
 // bytes, are scanned slot by slot: what is a record is visited in order, all else is damage, and
 // what a scan shows, a get gives.
 #include "base/check.h"
-#include "core/strong/record_store.h"
+#include "core/strong/storage/record_store.h"
 #include "input.h"
 #include "store_memory.h"
 

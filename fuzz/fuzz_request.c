@@ -1,7 +1,9 @@
 // Any bytes decode to a request, a reply, a listing, a list of versions or a scan, or to an error;
-// each of these has one encoding.
+// all but the request have one encoding.
 #include "base/check.h"
-#include "model/request.h"
+#include "model/request_codec.h"
+
+enum { SPARE_BYTES = 64 };
 
 static void try_request(struct slice bytes, struct buf *again)
 {
@@ -9,9 +11,15 @@ static void try_request(struct slice bytes, struct buf *again)
     if (request_decode(bytes, &request) != ERR_OK)
         return;
     CHECK(request_check(&request) == ERR_OK);
+    // The decoder skips retired fields, so only the encoder's own output must come back unchanged.
+    struct buf first;
+    buf_init(&first, again->max);
+    request_encode(&first, &request);
+    CHECK(request_decode(buf_slice(&first), &request) == ERR_OK);
     buf_clear(again);
     request_encode(again, &request);
-    CHECK(slice_equal(buf_slice(again), bytes));
+    CHECK(slice_equal(buf_slice(again), buf_slice(&first)));
+    buf_release(&first);
 }
 
 static void try_reply(struct slice bytes, struct buf *again)
@@ -57,7 +65,7 @@ static void try_scan(struct slice bytes, struct buf *again)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     struct buf again;
-    buf_init(&again, length + 1);
+    buf_init(&again, length + SPARE_BYTES);
     try_request(slice_of(bytes, length), &again);
     try_reply(slice_of(bytes, length), &again);
     try_entries(slice_of(bytes, length), &again);

@@ -2,7 +2,7 @@
 // operation may crash. Unless a record was damaged, the collections must also stay intact.
 #include "base/check.h"
 #include "base/score.h"
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 #include "core/tree/chunk_reader.h"
 #include "core/tree/sorted_set.h"
 #include "core/tree/staging.h"

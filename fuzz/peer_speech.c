@@ -1,6 +1,7 @@
 #include "peer_speech.h"
 
 #include "base/check.h"
+#include "model/request_codec.h"
 #include "core/map/next_map.h"
 
 enum { PIECES_MAX = 24 };
@@ -47,7 +48,7 @@ static void keep_run(struct peer_speech *speech, struct slice bytes)
 #define F_STAMP(field) keep_number(speech, from->field.counter);
 #define F_SLICE(field) keep_run(speech, from->field);
 #define F_REST(field) keep_run(speech, from->field);
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void hear_##name(struct peer_speech *speech, const struct message_##name *from)         \
     {                                                                                              \
         fields                                                                                     \
@@ -64,7 +65,7 @@ static void keep_run(struct peer_speech *speech, struct slice bytes)
 void peer_speech_hear(struct peer_speech *speech, const struct message *message)
 {
     switch (message->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME:                                                                           \
         hear_##name(speech, &message->name);                                                       \
         break;
@@ -136,7 +137,8 @@ static void add_map(struct peer_speech *speech, struct cursor *input, struct buf
                                .incarnation = 5 + input_below(input, 3),
                                .fresh = node > 3,
                                .peer_address = "127.0.0.1:5109",
-                               .http_address = "127.0.0.1:5009"};
+                               .http_address = "127.0.0.1:5009",
+                               .level = LEVEL_OLDEST};
     if (how < 3)
         wants_add_change(&wants, &change);
     else if (how == 3)
@@ -162,7 +164,7 @@ static void add_request(struct peer_speech *speech, struct cursor *input, struct
 {
     struct request request;
     peer_speech_request(speech, input, &request);
-    if (request_check(&request) == ERR_OK)
+    if (request_check(&request) == ERR_OK && request_is_forwardable(&request))
         request_encode(out, &request);
 }
 
@@ -241,7 +243,7 @@ static struct slice any_bytes(struct peer_speech *speech, struct cursor *input)
 #define F_STAMP(field) to->field = any_stamp(speech, input);
 #define F_SLICE(field) to->field = any_bytes(speech, input);
 #define F_REST(field) to->field = any_bytes(speech, input);
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void say_##name(struct peer_speech *speech, struct cursor *input,                       \
                            struct message_##name *to)                                              \
     {                                                                                              \
@@ -265,7 +267,7 @@ static struct slice any_bytes(struct peer_speech *speech, struct cursor *input)
     to->field.bytes = *at;                                                                         \
     *at += to->field.length;
 #define F_REST(field) F_SLICE(field)
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void place_##name(struct message_##name *to, const uint8_t **at)                        \
     {                                                                                              \
         (void)to, (void)at;                                                                        \
@@ -285,7 +287,7 @@ void peer_speech_message(struct peer_speech *speech, struct cursor *input, struc
     buf_clear(&speech->field);
     out->kind = (enum message_kind)input_below(input, MESSAGE_KIND_COUNT);
     switch (out->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME: {                                                                         \
         say_##name(speech, input, &out->name);                                                     \
         const uint8_t *at = speech->field.bytes;                                                   \
@@ -306,28 +308,32 @@ void peer_speech_request(struct peer_speech *speech, struct cursor *input, struc
 {
     *out = (struct request){.kind = (enum request_kind)input_below(input, REQUEST_KIND_COUNT),
                             .keyspace = input_below(input, 3),
-                            .consistency = (enum consistency)input_below(input, CONSISTENCY_COUNT),
-                            .limit = 1};
+                            .consistency = (enum consistency)input_below(input, CONSISTENCY_COUNT)};
     switch (out->kind) {
     case REQUEST_PUT:
         out->value = input_run(input, 32);
-        out->operation.low = input_below(input, 3);
+        out->item.operation.low = input_below(input, 3);
         // Falls through: a delete has all else that a put has.
         __attribute__((fallthrough));
     case REQUEST_DELETE:
-        out->condition = (enum condition)input_below(input, CONDITION_COUNT);
-        if (out->condition == CONDITION_STAMP)
-            out->expected = any_stamp(speech, input);
+        out->item.condition = (enum condition)input_below(input, CONDITION_COUNT);
+        if (out->item.condition == CONDITION_STAMP)
+            out->item.expected = any_stamp(speech, input);
         __attribute__((fallthrough));
     case REQUEST_READ:
         out->key = peer_speech_key(input);
         break;
     case REQUEST_LIST:
-        out->limit = input_below(input, 4);
-        out->cursor.slot = (uint16_t)(input_below(input, 9) * (SLOTS / 8));
+        out->list.limit = input_below(input, 4);
+        out->list.cursor.slot = (uint16_t)(input_below(input, 9) * (SLOTS / 8));
         break;
-    default:
-        out->change =
+    case REQUEST_SCAN:
+    case REQUEST_KEPT:
+        out->list.limit = 1;
+        break;
+    case REQUEST_CHANGE:
+        out->change = &speech->change;
+        speech->change =
             (struct change){.kind = (enum change_kind)input_below(input, CHANGE_KIND_COUNT),
                             .node = (node_id)input_below(input, 5),
                             .keyspace = input_below(input, 3),
@@ -335,10 +341,12 @@ void peer_speech_request(struct peer_speech *speech, struct cursor *input, struc
                             .strategy = (enum strategy)input_below(input, STRATEGY_COUNT),
                             .replication_factor = (uint8_t)input_below(input, 4),
                             .min_in_sync = (uint8_t)input_below(input, 4)};
-        if (out->change.kind == CHANGE_COUNTERS) {
-            out->change.epoch = input_below(input, 200);
-            out->change.next_keyspace_id = input_below(input, 9);
+        if (speech->change.kind == CHANGE_COUNTERS) {
+            speech->change.epoch = input_below(input, 200);
+            speech->change.next_keyspace_id = input_below(input, 9);
         }
+        break;
+    default:
         break;
     }
 }

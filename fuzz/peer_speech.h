@@ -24,7 +24,8 @@ struct peer_speech {
     unsigned number_count; // ever kept
     struct buf runs[SPEECH_RUNS];
     unsigned run_count;
-    struct buf field; // the field that is being built, then what is built of one message
+    struct change change; // of the newest request
+    struct buf field;     // the field that is being built, then what is built of one message
 };
 
 void peer_speech_init(struct peer_speech *speech);

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "core/map/wants.h"
 #include "model/cluster_map.h"
-#include "model/request.h"
+#include "model/request_codec.h"
 #include "wire/message.h"
 
 #include <stdio.h>
@@ -107,21 +107,16 @@ static void write_requests(struct buf *seed)
         {.kind = REQUEST_PUT,
          .key = slice_of_text("{a}key"),
          .value = slice_of_text("value"),
-         .condition = CONDITION_STAMP,
-         .expected = stamp_make(1, 2, 3),
-         .operation = {5, 6}},
-        {.kind = REQUEST_DELETE, .key = slice_of_text("key"), .condition = CONDITION_PRESENT},
+         .item.condition = CONDITION_STAMP,
+         .item.expected = stamp_make(1, 2, 3),
+         .item.operation = {5, 6}},
+        {.kind = REQUEST_DELETE, .key = slice_of_text("key"), .item.condition = CONDITION_PRESENT},
         {.kind = REQUEST_LIST,
-         .prefix = slice_of_text("k"),
-         .cursor = {77, slice_of_text("key")},
-         .limit = 100},
-        {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_FAIL, .node = 2}},
-        {.kind = REQUEST_CHANGE,
-         .change = {.kind = CHANGE_KEYSPACE_CREATE,
-                    .name = "users",
-                    .strategy = STRATEGY_CONSISTENT,
-                    .replication_factor = 3,
-                    .min_in_sync = 2}},
+         .list.prefix = slice_of_text("k"),
+         .list.cursor = {77, slice_of_text("key")},
+         .list.limit = 100},
+        {.kind = REQUEST_PUT, .value = slice_of_text("under the empty key"), .item.ttl_ms = 9},
+        {.kind = REQUEST_CONDITIONAL, .slot = 5, .value = slice_of_text("steps")},
     };
     for (unsigned i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         request_encode(seed, &requests[i]);
@@ -188,9 +183,8 @@ static void write_messages(struct buf *seed)
                   .peer_address = slice_of_text("127.0.0.1:5100"),
                   .http_address = slice_of_text("127.0.0.1:5000")}},
         {.kind = MESSAGE_PROMISE, .promise = {9, 8, 7, 6, 5, 4, slice_of_text("accepted")}},
-        {.kind = MESSAGE_CHECK, .check = {1, stamp_make(2, 3, 4), true, slice_of_text("key")}},
-        {.kind = MESSAGE_TAKEOVER,
-         .takeover = {slice_of_text("after"), true, true, slice_of_text("records")}},
+        {.kind = MESSAGE_BATCH_ACK, .batch_ack = {1, 2, 3, 3, 2, 1, true}},
+        {.kind = MESSAGE_TAIL, .tail = {slice_of_text("receipts"), slice_of_text("writes")}},
         {.kind = MESSAGE_PEER_HELLO,
          .peer_hello = {true, 1700000000000, 7200000, slice_of_text("127.0.0.1:5100"),
                         slice_of_text("spaces"), slice_of_text("peers")}},

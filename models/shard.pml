@@ -33,7 +33,7 @@
 // the primary. Node CRASHER may crash once and lose its unsynced writes. The other nodes write to
 // disk at once. With LEARNER, node 2 starts as a learner with arbitrary data. RANGES enables rule I.
 //
-// As in write.pml, messages are facts that stay true, which covers loss, delay and duplication. Only
+// Messages are facts that stay true, which covers loss, delay and duplication. Only
 // the last catch-up reply is kept. A node serves until a map fences it, but may order transactions
 // even after that.
 

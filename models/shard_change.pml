@@ -26,7 +26,7 @@
 // facts that stay true, but a replica gets only the newest VAL. Writes are durable at once, and
 // there are no learners or deletes.
 //
-// With UPGRADE, epoch 1 runs the per-key protocol of transaction.pml, and map 2 starts the shards.
+// With UPGRADE, epoch 1 runs the per-key protocol of older releases, and map 2 starts the shards.
 // Map 2 can come at any step, so the first takeover meets every state that epoch 1 can leave. The
 // slots then stay together.
 //
@@ -376,7 +376,7 @@ inline learn()
         read_keys = r; written_keys = w }
 
 // The per-key protocol, with node 0 as the primary. A transaction that reads a key without writing
-// it is a barrier (rule 46).
+// it is a barrier.
 #define HAS_OLD_FLIGHT(k, tx) (tail[KEY(n, k)] != 0 && record[KEY(n, k)] == (tx))
 #define HOLDS_BACK(k, tx)                                                                          \
     (tail[KEY(n, k)] != 0 && record[KEY(n, k)] < (tx) && reads[record[KEY(n, k)]] != writes[record[KEY(n, k)]])

@@ -8,8 +8,7 @@ target_include_directories(tests_testing PUBLIC testing)
 target_link_libraries(tests_testing PUBLIC PkgConfig::CMOCKA)
 
 # These have a main() of their own, or functions in the place of a library's: each is a program of its own.
-set(programs_apart adapter/net/test_net_names store/test_store store/lmdb/test_store_pages
-  core/strong/legacy/test_strong_storm)
+set(programs_apart adapter/net/test_net_names store/test_store store/lmdb/test_store_pages)
 
 set(tested_folders "")
 
@@ -66,10 +65,9 @@ brusio_tests(core/effect core_effect tests_disk)
 brusio_tests(core/reconcile core_reconcile)
 brusio_tests(core/map core_map tests_disk)
 brusio_tests(core/txn core_txn)
-brusio_tests(core/tree core_command tests_core_txn_helpers)
-brusio_tests(core/command core_command tests_core_txn_helpers adapter_lua)
+brusio_tests(core/tree core_executor tests_core_txn_helpers)
+brusio_tests(core/command core_executor tests_core_txn_helpers adapter_lua)
 brusio_tests(core/strong core_strong tests_disk tests_broken_rule)
-brusio_tests(core/strong/legacy tests_core_strong_helpers)
 brusio_tests(core/causal core_causal tests_broken_rule)
 brusio_tests(core/space core_space tests_core_causal_helpers tests_disk tests_broken_rule)
 brusio_tests(core/gossip core_gossip tests_core_space_helpers tests_broken_rule)

@@ -1,6 +1,5 @@
-"""Finds call and include cycles between the files of one folder."""
+"""Finds call and include cycles between the files of one source tree."""
 
-import os
 import re
 
 DEFINITION = re.compile(r"^(?!static)[A-Za-z_][\w \*]*?\b(\w+)\([^;{]*\)\s*\n\{", re.M)
@@ -17,13 +16,9 @@ def calls(codes: dict[str, str]) -> Graph:
 
 
 def includes(texts: dict[str, str]) -> Graph:
-    """Maps each file to the files of the same folder that it includes."""
-    by_name = {os.path.basename(path): path for path in texts}
-    graph: Graph = {}
-    for path, text in texts.items():
-        included = {os.path.basename(name) for name in INCLUDE.findall(text)}
-        graph[path] = {by_name[name] for name in included if name in by_name} - {path}
-    return graph
+    """Maps each file to the files of `texts` that it includes. An include names a path below src/."""
+    return {path: {f"src/{name}" for name in INCLUDE.findall(text)} & set(texts) - {path}
+            for path, text in texts.items()}
 
 
 def find(graph: Graph) -> list[str]:

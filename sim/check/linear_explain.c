@@ -30,8 +30,6 @@ static void print_condition(FILE *out, const struct linear_operation *operation)
         fprintf(out, " if %s", text);
         break;
     case CONDITION_NONE:
-    case CONDITION_VALUE:
-    case CONDITION_OTHER:
     case CONDITION_COUNT:
         break;
     }

@@ -25,7 +25,7 @@ struct cluster_sim {
     uint64_t repair_delay_ms; // how long a node is down before others take its place
     bool has_entrances;       // nodes take Redis clients that find each key's node themselves
     unsigned zone_count;      // the node at index i is in zone i modulo this; 0: no zones
-    // The first node runs a release before LEVEL_SHARDS until it restarts.
+    // The first node offers only the previous release's cluster version until it restarts.
     bool upgrades;
     uint32_t sync_range_items; // 0: the default
     uint32_t page_entries_max; // of collections; 0: the default

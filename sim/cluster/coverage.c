@@ -1,6 +1,6 @@
 #include "sim/cluster/coverage.h"
 
-#include "core/strong/tail.h"
+#include "core/strong/storage/tail.h"
 
 #include <inttypes.h>
 
@@ -141,13 +141,13 @@ static const char *fault_text(unsigned kind)
 static bool message_is_spared(unsigned kind)
 {
     // These are for large values, which test_slow_links.c writes.
-    if (kind >= MESSAGE_INV_AGAIN && kind <= MESSAGE_FORWARD_STATE)
+    if (kind == MESSAGE_FORWARD_ASK || kind == MESSAGE_FORWARD_STATE)
         return true;
     // Only the Redis front starts pub/sub queries.
     if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER)
         return true;
-    // Only blocking commands and large differences need these.
-    if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_SYNC_MORE)
+    // Only blocking commands need this.
+    if (kind == MESSAGE_FORWARD_CANCEL)
         return true;
     return message_is_optimistic((enum message_kind)kind);
 }

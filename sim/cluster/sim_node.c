@@ -21,6 +21,7 @@ struct waiting_request {
     struct sim_node *node;
     host_reply *reply;
     void *context;
+    struct request *deferred; // a copy of the request while its node is paused
 };
 
 enum kept_kind { KEPT_MESSAGE, KEPT_DATA_DONE, KEPT_VOTER_DONE, KEPT_WAKE, KEPT_REQUEST };
@@ -268,6 +269,7 @@ static void end_node(struct sim_node *node, enum ending ending)
     for (struct list *link; (link = list_take_first(&node->requests)) != NULL;) {
         struct waiting_request *waiting = LIST_ITEM(link, struct waiting_request, link);
         waiting->reply(waiting->context, &(struct reply){.error = ERR_UNKNOWN});
+        free(waiting->deferred);
         free(waiting);
     }
 }
@@ -312,7 +314,7 @@ static enum err open_host(struct sim_node *node)
         .replication_factor = cluster->replication_factor,
         .primaries = cluster->primaries,
         .min_in_sync = cluster->min_in_sync,
-        .level_max = first && cluster->upgrades ? LEVEL_RESTORES : 0,
+        .level_max = first && cluster->upgrades ? LEVEL_OLDEST : 0,
         .sync_range_items = cluster->sync_range_items,
         .page_entries_max = cluster->page_entries_max,
         .repair_delay_ms = cluster->repair_delay_ms,
@@ -421,6 +423,7 @@ static void on_reply(void *context, const struct reply *reply)
     struct waiting_request *waiting = context;
     list_remove(&waiting->link);
     waiting->reply(waiting->context, reply);
+    free(waiting->deferred);
     free(waiting);
 }
 
@@ -435,11 +438,8 @@ void sim_node_request(struct sim_node *node, const struct request *request, host
     *waiting = (struct waiting_request){.node = node, .reply = reply, .context = context};
     list_append(&node->requests, &waiting->link);
     if (node->state == SIM_NODE_STOPPED) {
-        struct buf bytes;
-        buf_init(&bytes, MESSAGE_BYTES_MAX);
-        request_encode(&bytes, request);
-        keep(node, &(struct kept){.kind = KEPT_REQUEST, .waiting = waiting}, buf_slice(&bytes));
-        buf_release(&bytes);
+        waiting->deferred = request_clone(request);
+        keep(node, &(struct kept){.kind = KEPT_REQUEST, .waiting = waiting}, slice_of(NULL, 0));
         return;
     }
     host_request(node->host, request, on_reply, waiting);
@@ -448,10 +448,17 @@ void sim_node_request(struct sim_node *node, const struct request *request, host
 
 // --- going on
 
+static void submit_deferred(struct sim_node *node, struct waiting_request *waiting)
+{
+    struct request *request = waiting->deferred;
+    waiting->deferred = NULL;
+    host_request(node->host, request, on_reply, waiting);
+    free(request);
+}
+
 static void hand_over(struct sim_node *node, const struct kept *kept)
 {
     struct slice bytes = slice_of(kept->bytes, kept->length);
-    struct request request;
     switch (kept->kind) {
     case KEPT_MESSAGE:
         host_on_message(node->host, kept->number, bytes);
@@ -466,8 +473,7 @@ static void hand_over(struct sim_node *node, const struct kept *kept)
         host_on_wake(node->host);
         break;
     case KEPT_REQUEST:
-        CHECK(request_decode(bytes, &request) == ERR_OK);
-        host_request(node->host, &request, on_reply, kept->waiting);
+        submit_deferred(node, kept->waiting);
         break;
     }
     after_event(node);

@@ -1,6 +1,7 @@
 #include "sim/cluster/watcher_sim.h"
 
 #include "base/hash.h"
+#include "core/strong/replication/commits.h"
 #include "sim/cluster/cluster_sim.h"
 
 static struct watched_key *find(struct watcher_sim *watcher, struct slice key)
@@ -37,9 +38,9 @@ void watcher_sim_look(struct sim_node *node)
     struct commit commit;
     if (strong == NULL)
         return;
-    if (!recent_is_followed(&strong->commits))
+    if (!recent_is_followed(strong_commits(strong)))
         host_follow_strong(node->host);
-    while (commits_after(&strong->commits, watcher->told, &commit) == ERR_OK) {
+    while (commits_after(strong_commits(strong), watcher->told, &commit) == ERR_OK) {
         watcher->told++;
         if (commit.kind == COMMIT_MISSED)
             watcher->count = 0;

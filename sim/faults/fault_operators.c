@@ -25,7 +25,7 @@ static struct sim_node *draw_door(struct faults *faults, struct rng *rng, node_i
 static void ask(struct faults *faults, struct sim_node *node, const struct change *change)
 {
     struct cluster_sim *cluster = faults->cluster;
-    struct request request = {.kind = REQUEST_CHANGE, .change = *change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = change};
     cluster_sim_trace(cluster, "at node %u: change %d node %u strategy %d factor %u",
                       node->index + 1, (int)change->kind, change->node, (int)change->strategy,
                       change->replication_factor);

@@ -211,8 +211,7 @@ static unsigned draw_kind(const struct fault_plan *plan, struct rng *rng)
     unsigned kinds[MESSAGE_KIND_COUNT];
     unsigned count = 0;
     for (unsigned kind = 0; kind < MESSAGE_KIND_COUNT; kind++)
-        if ((plan->optimistic || !message_is_optimistic((enum message_kind)kind)) &&
-            held_kinds_successor((enum message_kind)kind) == kind)
+        if (plan->optimistic || !message_is_optimistic((enum message_kind)kind))
             kinds[count++] = kind;
     unsigned drawn = (unsigned)rng_below(rng, count);
     while (plan->held != 0 && (plan->held >> kinds[drawn] & 1) == 0)

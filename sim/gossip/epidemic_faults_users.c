@@ -39,7 +39,7 @@ bool epidemic_fault_export(struct epidemic_faults *faults, enum epidemic_fault_k
         return false;
     struct request request = {.kind = REQUEST_EXPORT,
                               .keyspace = EPIDEMIC_WORLD_KEYSPACE,
-                              .since = rng_one_in(&faults->rng, 4) ? 0 : other->store_id};
+                              .bundle.since = rng_one_in(&faults->rng, 4) ? 0 : other->store_id};
     epidemic_peer_request(peer, &request, EPIDEMIC_WORLD_BUNDLE_HANDLE);
     return true;
 }

@@ -187,10 +187,10 @@ static void ask(struct epidemic_world *world, struct epidemic_peer *peer,
 static enum err expect(const struct request *request, const struct epidemic_sight *sight)
 {
     bool there = sight->count > 0;
-    bool same = there && stamp_compare(request->expected, sight->list[0].stamp) == 0;
-    if ((request->condition == CONDITION_ABSENT && there) ||
-        (request->condition == CONDITION_PRESENT && !there) ||
-        (request->condition == CONDITION_STAMP && !same))
+    bool same = there && stamp_compare(request->item.expected, sight->list[0].stamp) == 0;
+    if ((request->item.condition == CONDITION_ABSENT && there) ||
+        (request->item.condition == CONDITION_PRESENT && !there) ||
+        (request->item.condition == CONDITION_STAMP && !same))
         return ERR_MISMATCH;
     return request->kind == REQUEST_DELETE && !there ? ERR_NOT_FOUND : ERR_OK;
 }
@@ -213,12 +213,12 @@ static void draw_condition(struct epidemic_load *load, const struct epidemic_sig
 {
     if (!rng_one_in(&load->rng, 3))
         return;
-    request->condition = (enum condition)rng_below(&load->rng, CONDITION_STAMP + 1);
-    if (request->condition != CONDITION_STAMP)
+    request->item.condition = (enum condition)rng_below(&load->rng, CONDITION_STAMP + 1);
+    if (request->item.condition != CONDITION_STAMP)
         return;
-    request->expected = sight->count > 0 ? sight->list[0].stamp : (struct stamp){1, 1};
+    request->item.expected = sight->count > 0 ? sight->list[0].stamp : (struct stamp){1, 1};
     if (rng_one_in(&load->rng, STALE_STAMPS_IN))
-        request->expected.counter++;
+        request->item.expected.counter++;
 }
 
 static void fill_value(struct epidemic_load *load, uint8_t *bytes, size_t length)
@@ -274,7 +274,7 @@ static void write_key(struct epidemic_world *world, struct epidemic_peer *peer, 
     fill_value(load, value, size);
     if (!dead) {
         request.value = slice_of(value, size);
-        request.expiry_ms = life_ms > 0 ? epidemic_peer_utc_ms(peer) + life_ms : 0;
+        request.item.expiry_ms = life_ms > 0 ? epidemic_peer_utc_ms(peer) + life_ms : 0;
     }
     if (conditional)
         draw_condition(load, &world->sight, &request);

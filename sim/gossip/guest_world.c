@@ -95,7 +95,7 @@ enum err guest_world_write(struct guest_world *world, struct guest_machine *mach
                               .channel = slice_of_text(channel),
                               .key = guest_world_key(world, person, note, key),
                               .value = value,
-                              .author = &world->persons[person].secret};
+                              .item.author = &world->persons[person].secret};
     return request.keyspace != 0 ? guest_machine_ask(machine, &request, NULL, NULL)
                                  : ERR_UNAVAILABLE;
 }
@@ -118,7 +118,7 @@ static bool publish(struct guest_world *world, const char *channel, struct contr
                                   .channel = slice_of_text(channel),
                                   .key = buf_slice(&key),
                                   .value = buf_slice(&value),
-                                  .author = &world->control};
+                                  .item.author = &world->control};
         if (request.keyspace != 0)
             error = guest_machine_ask(member, &request, NULL, NULL);
     }
@@ -234,10 +234,10 @@ static void add_member(struct guest_world *world)
 
 static void create_keyspace(struct guest_world *world, const char *name, bool is_family)
 {
-    struct request request = {
-        .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_OPTIMISTIC_CREATE, .optimistic = optimistic_keyspace_default()}};
-    struct optimistic_keyspace *keyspace = &request.change.optimistic;
+    struct change wish = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                          .optimistic = optimistic_keyspace_default()};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &wish};
+    struct optimistic_keyspace *keyspace = &wish.optimistic;
     snprintf(keyspace->name, sizeof keyspace->name, "%s", name);
     keyspace->is_family = keyspace->is_signed = is_family;
     keyspace->has_owner = strcmp(name, KEYSPACE_CONTROL) == 0;
@@ -273,11 +273,10 @@ static void plant_secrets(struct guest_world *world)
                               guest_machine_family(world->machines, GUEST_WORLD_PRIVATE_KEYSPACE),
                           .key = secret,
                           .value = secret};
-    struct request token = {
-        .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_PERMIT_MAKE,
-                   .permit = {.name = GUEST_WORLD_SECRET "-token", .role = ROLE_READ}}};
-    memcpy(token.change.permit.sum.bytes, secret.bytes, secret.length);
+    struct change wish = {.kind = CHANGE_PERMIT_MAKE,
+                          .permit = {.name = GUEST_WORLD_SECRET "-token", .role = ROLE_READ}};
+    struct request token = {.kind = REQUEST_CHANGE, .change = &wish};
+    memcpy(wish.permit.sum.bytes, secret.bytes, secret.length);
     CHECK(guest_machine_ask(world->machines, &token, NULL, NULL) == ERR_OK);
     CHECK(guest_machine_ask(world->machines, &put, NULL, NULL) == ERR_OK);
     CHECK(guest_world_write(world, world->machines, channel, 1, 0, secret) == ERR_OK);

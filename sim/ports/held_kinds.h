@@ -17,10 +17,6 @@ static inline message_kinds kind_bit(enum message_kind kind)
     return (message_kinds)1 << kind;
 }
 
-// Returns the message that replaces one of the protocol in core/strong/legacy, or else `kind`.
-// Holding a kind also holds the messages that it replaces.
-enum message_kind held_kinds_successor(enum message_kind kind);
-
 struct held_kinds {
     message_kinds kinds; // of messages, one bit each; 0: none is held
     uint64_t us_max;     // 0: they are lost

@@ -1,7 +1,7 @@
 #include "sim/runs/command_call.h"
 
 #include "base/check.h"
-#include "core/command/program.h"
+#include "sim/runs/redis_call.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -158,11 +158,7 @@ static void encode(const struct command_call *call, struct buf *program)
         buf_init(buffers[i], TEXT_BYTES_MAX);
     for (unsigned i = 0; i < call->transaction_count; i++)
         add_transaction(&encoder, &call->transactions[i], call->first_number + i, &body);
-    program_append_header(
-        program,
-        &(struct program_header){.version = RESP2,
-                                 .caller = {.name = slice_of_text("default"), .role = ROLE_ADMIN},
-                                 .attachments = buf_slice(&encoder.attachments)});
+    redis_call_begin(program, buf_slice(&encoder.attachments));
     buf_append_slice(program, buf_slice(&body));
     for (size_t i = 0; i < buffer_count; i++)
         buf_release(buffers[i]);
@@ -282,13 +278,12 @@ void command_call_send(struct command_call *call, struct sim_node *node)
     struct buf program;
     for (unsigned i = 0; i < call->transaction_count; i++) {
         call->first_number = command_history_begin(call->history, &call->transactions[i]) - i;
-        request.for_primary |= call->transactions[i].writes;
+        request.run.for_primary |= call->transactions[i].writes;
     }
     if (is_blocking(&call->transactions[0])) {
-        request.wait_ms = call->wait_ms;
-        request.wait_since_ms = sim_node_wall_ms(node);
+        request.run.wait_ms = call->wait_ms;
+        request.run.wait_since_ms = sim_node_wall_ms(node);
     }
-    buf_init(&program, RUN_BYTES_MAX);
     encode(call, &program);
     request.value = buf_slice(&program);
     cluster_sim_trace(call->cluster, "T%u goes to node %u", call->first_number, node->index + 1);

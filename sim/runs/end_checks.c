@@ -2,8 +2,9 @@
 
 #include "base/check.h"
 #include "core/map/next_slots.h"
-#include "core/strong/key_counts.h"
-#include "core/strong/key_index.h"
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/key_index.h"
+#include "core/strong/strong_state.h"
 
 enum { LOOK_US = 20000, READ_LOOKS = 1000, CLEANING_LOOKS = 2000 };
 
@@ -247,10 +248,9 @@ static void check_counters(struct cluster_sim *cluster)
         struct store_key end;
         store_key_make(&first, 0, 0, slice_of(NULL, 0));
         store_key_make(&end, 0, SLOTS, slice_of(NULL, 0));
-        if (strong->is_sharded &&
-            (!key_counts_sum(strong, 0, NULL, &counted) ||
-             tail_scan(&strong->tail, store_key_slice(&first), store_key_slice(&end), count_key,
-                       &found) != ERR_OK ||
+        if ((!key_counts_sum(&strong->storage, 0, NULL, &counted) ||
+             tail_scan(&strong->storage.tail, store_key_slice(&first), store_key_slice(&end),
+                       count_key, &found) != ERR_OK ||
              counted.keys != found.keys || counted.expiring != found.expiring))
             cluster_sim_violation(cluster, "the key counters of node %u are wrong", i + 1);
     }
@@ -283,15 +283,15 @@ static bool has_exact_index(const struct strong *strong)
     struct index_key end;
     struct record record;
     buf_init(&check.names, SIZE_MAX / 2);
-    bool is_exact = key_index_state(strong, 0) == KEY_INDEX_READY &&
-                    key_counts_sum(strong, 0, NULL, &counted) &&
-                    strong->data->ops->scan(strong->data->self, STORE_KEY_INDEX,
-                                            index_key_make(&first, 0, slice_of(NULL, 0)),
-                                            index_key_make(&end, 1, slice_of(NULL, 0)),
-                                            collect_indexed, &check) == ERR_OK &&
+    bool is_exact = key_index_state(&strong->storage, 0) == KEY_INDEX_READY &&
+                    key_counts_sum(&strong->storage, 0, NULL, &counted) &&
+                    strong->storage.data->ops->scan(strong->storage.data->self, STORE_KEY_INDEX,
+                                                    index_key_make(&first, 0, slice_of(NULL, 0)),
+                                                    index_key_make(&end, 1, slice_of(NULL, 0)),
+                                                    collect_indexed, &check) == ERR_OK &&
                     check.count == counted.keys;
     for (struct cursor in = cursor_of(buf_slice(&check.names)); is_exact && cursor_left(&in) > 0;)
-        is_exact = tail_read(&strong->tail, NULL, cursor_counted(&in), &record) == ERR_OK;
+        is_exact = tail_read(&strong->storage.tail, NULL, cursor_counted(&in), &record) == ERR_OK;
     buf_release(&check.names);
     return is_exact;
 }
@@ -299,7 +299,7 @@ static bool has_exact_index(const struct strong *strong)
 static bool has_pending_writes(const struct cluster_sim *cluster)
 {
     for (unsigned i = 0; i < cluster->node_count; i++)
-        if (host_strong(cluster->nodes[i].host)->tail.entries.count > 0)
+        if (host_strong(cluster->nodes[i].host)->storage.tail.entries.count > 0)
             return true;
     return false;
 }
@@ -312,7 +312,7 @@ static void check_key_indexes(struct workload_sim *workload)
         run_for(workload, LOOK_US);
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct strong *strong = host_strong(cluster->nodes[i].host);
-        if (strong->is_sharded && !has_exact_index(strong))
+        if (!has_exact_index(strong))
             cluster_sim_violation(cluster, "the key index of node %u is wrong", i + 1);
     }
 }

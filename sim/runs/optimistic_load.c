@@ -254,7 +254,7 @@ static void carry_bundle(struct optimistic_load *load, struct sim_node *node)
         return;
     }
     if (!rng_one_in(&load->rng, 4))
-        request.since = cluster->nodes[rng_below(&load->rng, cluster->node_count)].store_id;
+        request.bundle.since = cluster->nodes[rng_below(&load->rng, cluster->node_count)].store_id;
     cluster_sim_trace(cluster, "node %u: a bundle is exported", node->index + 1);
     cluster_sim_request(node, &request, on_exported, load);
 }

@@ -1,6 +1,7 @@
 #include "sim/runs/replica_checks.h"
 
 #include "base/check.h"
+#include "core/strong/strong_state.h"
 #include "base/hash.h"
 #include "core/tree/verify.h"
 
@@ -108,7 +109,7 @@ static const char *find_violation(const struct cluster_sim *cluster, unsigned *i
     bool *is_set = memory_zeroed(SLOTS, sizeof *is_set);
     const char *violation = NULL;
     for (unsigned i = 0; i < cluster->node_count && violation == NULL; i++) {
-        struct node_records replica = {.tail = &host_strong(cluster->nodes[i].host)->tail,
+        struct node_records replica = {.tail = &host_strong(cluster->nodes[i].host)->storage.tail,
                                        .keyspace = &cluster_sim_map(cluster)->keyspaces[0],
                                        .self = sim_node_status(&cluster->nodes[i]).self};
         *index = i;

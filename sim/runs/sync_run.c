@@ -2,7 +2,8 @@
 
 #include "base/check.h"
 #include "core/effect/parcel_stream.h"
-#include "core/strong/record_store.h"
+#include "core/strong/storage/record_store.h"
+#include "core/strong/storage/tail.h"
 #include "sim/cluster/cluster_sim.h"
 #include "sim/runs/end_checks.h"
 
@@ -148,7 +149,8 @@ static void on_changed(void *context, const struct reply *reply)
 static bool change(struct sync_bench *bench, enum change_kind kind)
 {
     bool answered = false;
-    struct request request = {.kind = REQUEST_CHANGE, .change = {.kind = kind, .node = AWAY}};
+    struct request request = {.kind = REQUEST_CHANGE,
+                              .change = &(struct change){.kind = kind, .node = AWAY}};
     cluster_sim_request(&bench->cluster.nodes[0], &request, on_changed, &answered);
     for (unsigned looks = 0; looks < WAIT_LOOKS_MAX && !answered; looks++)
         look(bench);

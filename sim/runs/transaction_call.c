@@ -1,7 +1,8 @@
 #include "sim/runs/transaction_call.h"
 
 #include "base/check.h"
-#include "model/group.h"
+#include "base/integer.h"
+#include "sim/runs/redis_call.h"
 
 #include <inttypes.h>
 
@@ -45,9 +46,8 @@ static void start_watch(struct transaction_call *call, const struct reply *reply
                         const struct transaction_observation *observation)
 {
     call->watch = (struct transaction_watch){.key = call->steps[0].key,
-                                             .condition = reply->error == ERR_OK ? CONDITION_STAMP
-                                                                                 : CONDITION_ABSENT,
-                                             .expected = reply->stamp,
+                                             .exists = reply->error == ERR_OK,
+                                             .stamp = reply->stamp,
                                              .observation = *observation};
 }
 
@@ -59,9 +59,9 @@ static bool record_step(struct transaction_call *call, const struct transaction_
     struct transaction_observation observation;
     if (step->is_write) {
         transaction_key_record_write(step->key, &step->write, call->history, call->transaction);
-        return reply->error == ERR_OK ||
-               (reply->error == ERR_NOT_FOUND && step->write.kind == TRANSACTION_DELETE &&
-                step->key->expires);
+        bool found_nothing =
+            step->write.kind == TRANSACTION_DELETE && slice_equal(reply->value, slice_of_text("0"));
+        return reply->error == ERR_OK && (!found_nothing || step->key->expires);
     }
     if (!transaction_key_observe(step->key, reply, &observation))
         return false;
@@ -78,8 +78,8 @@ static void record_commit(struct transaction_call *call, const struct reply *rep
         transaction_observation_record(&call->watch.observation, call->history, call->transaction);
     for (unsigned i = 0; i < call->step_count; i++) {
         struct reply part = *reply;
-        if (call->kind == TRANSACTION_CALL_MULTI && !group_reply_next(&replies, &part))
-            part.error = ERR_CORRUPT;
+        if (call->kind == TRANSACTION_CALL_MULTI)
+            part = redis_call_reply(result_next_reply(&replies));
         if (!record_step(call, &call->steps[i], &part))
             cluster_sim_violation(call->cluster, "invalid reply for %s in T%" PRIu32 ": %s",
                                   call->steps[i].key->name, call->transaction,
@@ -105,8 +105,7 @@ static void count_coverage(const struct transaction_call *call, enum err error)
     if (error == ERR_MISMATCH)
         coverage_met(coverage, COVERAGE_WATCH_FAILED);
     if (error == ERR_OK && is_guarded(call))
-        coverage_met(coverage, call->watch.condition == CONDITION_ABSENT ? COVERAGE_WATCH_ABSENT
-                                                                         : COVERAGE_WATCH_PRESENT);
+        coverage_met(coverage, call->watch.exists ? COVERAGE_WATCH_PRESENT : COVERAGE_WATCH_ABSENT);
 }
 
 static void on_reply(void *context, const struct reply *reply)
@@ -127,39 +126,83 @@ static void on_reply(void *context, const struct reply *reply)
     call->on_end(call->context, outcome);
 }
 
-// --- the request
-
-// Builds the request for one step (a single read or write) of a call. The request points into the
-// buffer `value`.
-static struct request step_request(const struct transaction_step *step, struct buf *value)
+static void on_result(void *context, const struct reply *reply)
 {
-    buf_clear(value);
-    if (step->is_write)
-        return transaction_key_write(step->key, &step->write, value);
-    return (struct request){.kind = REQUEST_READ, .key = slice_of_text(step->key->name)};
+    struct transaction_call *call = context;
+    struct result result = {0};
+    struct reply plain = {.error = redis_call_result(reply, &result)};
+    plain.value = result.body;
+    if (plain.error == ERR_OK && call->kind != TRANSACTION_CALL_MULTI)
+        plain = redis_call_reply(result.body);
+    on_reply(call, &plain);
 }
 
-// Encodes the call's WATCH condition and steps as one transaction request, which points into the
-// buffer `parts`.
-static struct request multi_request(const struct transaction_call *call, struct buf *parts)
+// --- the request
+
+static void append_command(struct buf *program, const struct transaction_step *step)
+{
+    static const char *const names[] = {[TRANSACTION_APPEND] = "append",
+                                        [TRANSACTION_CREATE] = "set",
+                                        [TRANSACTION_OVERWRITE] = "set",
+                                        [TRANSACTION_DELETE] = "del"};
+    char ttl[INTEGER_TEXT_BYTES_MAX];
+    struct buf value;
+    if (!step->is_write) {
+        redis_call_add(program, "get %s", step->key->name);
+        return;
+    }
+    buf_init(&value, VALUE_BYTES_MAX);
+    transaction_key_write(step->key, &step->write, &value);
+    struct slice words[] = {slice_of_text(names[step->write.kind]), slice_of_text(step->key->name),
+                            buf_slice(&value), slice_of_text("px"),
+                            slice_of(ttl, integer_write((int64_t)step->write.ttl_ms, ttl))};
+    bool has_ttl = step->write.kind == TRANSACTION_CREATE && step->write.ttl_ms != 0;
+    size_t count = step->write.kind == TRANSACTION_DELETE ? 2 : has_ttl ? 5 : 3;
+    program_append_command(program, (struct arguments){words, count});
+    buf_release(&value);
+}
+
+static void append_multi(struct buf *program, const struct transaction_call *call)
+{
+    struct buf watches;
+    buf_init(&watches, VALUE_BYTES_MAX);
+    if (is_guarded(call))
+        watch_append(&watches, &(struct watch){.key = slice_of_text(call->watch.key->name),
+                                               .exists = call->watch.exists,
+                                               .stamp = call->watch.stamp});
+    program_append_multi(program, buf_slice(&watches), call->step_count);
+    buf_release(&watches);
+}
+
+static void send_commands(struct transaction_call *call, struct sim_node *node)
 {
     const struct transaction_key *first = is_guarded(call) ? call->watch.key : call->steps[0].key;
-    struct buf value;
-    buf_init(&value, VALUE_BYTES_MAX);
-    if (is_guarded(call))
-        group_part_append(parts,
-                          &(struct group_part){.kind = GROUP_GUARD,
-                                               .request = {.kind = REQUEST_READ,
-                                                           .key = slice_of_text(first->name),
-                                                           .condition = call->watch.condition,
-                                                           .expected = call->watch.expected}});
-    for (unsigned i = 0; i < call->step_count; i++)
-        group_part_append(parts,
-                          &(struct group_part){.kind = GROUP_REQUEST,
-                                               .request = step_request(&call->steps[i], &value)});
-    buf_release(&value);
-    return (struct request){
-        .kind = REQUEST_GROUP, .key = slice_of_text(first->name), .value = buf_slice(parts)};
+    struct request request = {.kind = REQUEST_RUN,
+                              .slot = slot_of_key(slice_of_text(first->name)),
+                              .run.for_primary = is_guarded(call)};
+    struct buf program;
+    redis_call_begin(&program, slice_of(NULL, 0));
+    if (call->kind == TRANSACTION_CALL_MULTI)
+        append_multi(&program, call);
+    for (unsigned i = 0; i < call->step_count; i++) {
+        append_command(&program, &call->steps[i]);
+        request.run.for_primary |= call->steps[i].is_write;
+    }
+    request.value = buf_slice(&program);
+    cluster_sim_request(node, &request, on_result, call);
+    buf_release(&program);
+}
+
+// If the key is absent, the condition makes the read return a watermark, an upper bound on the
+// version of the key's last delete. The transaction that the WATCH guards sends the watermark back,
+// so that the primary can detect a create and delete in between (rule 47).
+static void send_read(struct transaction_call *call, struct sim_node *node)
+{
+    bool watches = call->kind == TRANSACTION_CALL_WATCH;
+    const struct request request = {.kind = REQUEST_READ,
+                                    .key = slice_of_text(call->steps[0].key->name),
+                                    .item.condition = watches ? CONDITION_ABSENT : CONDITION_NONE};
+    cluster_sim_request(node, &request, on_reply, call);
 }
 
 static void trace_call(const struct transaction_call *call, const struct sim_node *node)
@@ -192,18 +235,11 @@ static void trace_call(const struct transaction_call *call, const struct sim_nod
 void transaction_call_send(struct transaction_call *call, struct sim_node *node)
 {
     bool is_multi = call->kind == TRANSACTION_CALL_MULTI;
-    struct buf value;
     CHECK(call->step_count >= 1 && call->step_count <= (is_multi ? TRANSACTION_STEPS_MAX : 1));
-    buf_init(&value, VALUE_BYTES_MAX);
-    struct request request =
-        is_multi ? multi_request(call, &value) : step_request(&call->steps[0], &value);
-    // If the key is absent, this condition makes the read return a watermark, an upper bound on the
-    // version of the key's last delete. The transaction that the WATCH guards sends the watermark
-    // back, so that the primary can detect a create and delete in between (rule 47).
-    if (call->kind == TRANSACTION_CALL_WATCH)
-        request.condition = CONDITION_ABSENT;
     call->transaction = serial_begin(call->history, now_us(call));
     trace_call(call, node);
-    cluster_sim_request(node, &request, on_reply, call);
-    buf_release(&value);
+    if (is_multi || call->steps[0].is_write)
+        send_commands(call, node);
+    else
+        send_read(call, node);
 }

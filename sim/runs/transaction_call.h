@@ -5,6 +5,7 @@
 // guards, because that transaction may commit only if the key is unchanged.
 //
 // This is the only part of the workload that knows how a transaction is encoded as a request.
+// Writes and transactions are Redis commands; a WATCH is the read that front/resp sends for it.
 #ifndef BRUSIO_SIM_RUNS_TRANSACTION_CALL_H
 #define BRUSIO_SIM_RUNS_TRANSACTION_CALL_H
 
@@ -27,8 +28,8 @@ struct transaction_step {
 
 struct transaction_watch {
     struct transaction_key *key; // the watched key (not owned), or NULL
-    enum condition condition;
-    struct stamp expected;
+    bool exists;
+    struct stamp stamp; // the key's version, or its watermark if it is absent
     struct transaction_observation observation;
 };
 

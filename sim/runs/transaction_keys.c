@@ -21,20 +21,17 @@ void transaction_key_init(struct transaction_key *key, struct serial_history *hi
     key->delete_list = add_list(history, name, " (delete)");
 }
 
-struct request transaction_key_write(struct transaction_key *key,
-                                     const struct transaction_write *write, struct buf *value)
+void transaction_key_write(struct transaction_key *key, const struct transaction_write *write,
+                           struct buf *value)
 {
     static const uint8_t padding[TRANSACTION_PADDING_BYTES_MAX];
-    struct request request = {.kind = REQUEST_PUT, .key = slice_of_text(key->name)};
     CHECK(key->is_temporary == (write->kind != TRANSACTION_APPEND));
     CHECK(write->padding_bytes <= sizeof padding);
     key->write_count++;
     switch (write->kind) {
     case TRANSACTION_APPEND:
-        request.edit = EDIT_APPEND;
         break;
     case TRANSACTION_CREATE:
-        request.ttl_ms = write->ttl_ms;
         key->expires = write->ttl_ms != 0;
         break;
     case TRANSACTION_OVERWRITE:
@@ -42,13 +39,10 @@ struct request transaction_key_write(struct transaction_key *key,
         break;
     case TRANSACTION_DELETE:
         key->is_deleted = true;
-        request.kind = REQUEST_DELETE;
-        return request;
+        return;
     }
     buf_append_u32_be(value, write->element);
     buf_append_counted(value, slice_of(padding, write->padding_bytes));
-    request.value = buf_slice(value);
-    return request;
 }
 
 void transaction_key_record_write(const struct transaction_key *key,

@@ -62,10 +62,9 @@ struct transaction_observation {
 void transaction_key_init(struct transaction_key *key, struct serial_history *history,
                           const char *name, bool is_temporary);
 
-// Returns the request for a write, and records in `key` that the write was sent. `value` must be an
-// empty buffer. The request points into `key` and `value`.
-struct request transaction_key_write(struct transaction_key *key,
-                                     const struct transaction_write *write, struct buf *value);
+// Records in `key` that a write was sent, and appends the bytes that it writes to `value`.
+void transaction_key_write(struct transaction_key *key, const struct transaction_write *write,
+                           struct buf *value);
 
 // Records a write as an operation of a transaction in the serializability checker's history.
 void transaction_key_record_write(const struct transaction_key *key,

@@ -1,6 +1,7 @@
 #include "sim/runs/workload_sim.h"
 
 #include "base/check.h"
+#include "core/executor/conditional.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,12 +68,9 @@ void workload_release(struct workload_sim *workload)
         linear_free(workload->keys[i].history);
 }
 
-// Of a value to which others were appended, the last one.
 static uint64_t value_of(struct slice bytes)
 {
-    size_t others = bytes.length > VALUE_BYTES ? bytes.length - VALUE_BYTES : 0;
     struct cursor in = cursor_of(bytes);
-    (void)cursor_bytes(&in, others);
     return cursor_u64_be(&in);
 }
 
@@ -204,6 +202,48 @@ static void on_reply(void *context, const struct reply *reply)
     free(attempt);
 }
 
+// Turns the results of send_as_transaction into the reply of a plain write with the former value.
+static void on_transaction_reply(void *context, const struct reply *reply)
+{
+    struct cursor in = cursor_of(reply->value);
+    struct reply plain = {.error = conditional_outcome(reply)};
+    struct step_result result;
+    (void)cursor_varint(&in);
+    while (step_result_next(&in, &result)) {
+        if (result.kind == STEP_GET)
+            plain.value = result.value;
+        if (result.kind == STEP_DELETE && !result.existed)
+            plain.error = ERR_NOT_FOUND;
+        plain.existed = result.existed;
+        plain.stamp = result.stamp;
+    }
+    on_reply(context, &plain);
+}
+
+// Sends a write as a conditional transaction that reads the key in both branches.
+static void send_as_transaction(struct sim_node *node, const struct request *write,
+                                struct attempt *attempt)
+{
+    static const enum step_kind tests[] = {[CONDITION_ABSENT] = STEP_IF_ABSENT,
+                                           [CONDITION_PRESENT] = STEP_IF_EXISTS,
+                                           [CONDITION_STAMP] = STEP_IF_VERSION};
+    const struct conditional_step steps[] = {
+        {.kind = tests[write->item.condition], .key = write->key, .stamp = write->item.expected},
+        {.kind = STEP_GET, .key = write->key},
+        {.kind = write->kind == REQUEST_PUT ? STEP_PUT : STEP_DELETE,
+         .key = write->key,
+         .value = write->value},
+        {.kind = STEP_ELSE},
+        {.kind = STEP_GET, .key = write->key}};
+    struct buf value;
+    conditional_begin(&value, (struct operation_id){0});
+    for (size_t i = write->item.condition == CONDITION_NONE; i < sizeof steps / sizeof *steps; i++)
+        conditional_append(&value, &steps[i]);
+    struct request request = conditional_request(write->keyspace, buf_slice(&value));
+    cluster_sim_request(node, &request, on_transaction_reply, attempt);
+    buf_release(&value);
+}
+
 static void begin(struct workload_sim *workload, struct attempt *attempt, struct sim_node *node)
 {
     struct cluster_sim *cluster = workload->cluster;
@@ -216,14 +256,11 @@ static void begin(struct workload_sim *workload, struct attempt *attempt, struct
     struct request request = {.kind = kinds[operation->kind],
                               .keyspace = 0,
                               .key = slice_of_text(key->name),
-                              .condition = operation->condition,
-                              .expected = operation->expected,
-                              .ttl_ms = attempt->ttl_ms,
-                              .tells_former = operation->tells_former};
+                              .item.condition = operation->condition,
+                              .item.expected = operation->expected,
+                              .item.ttl_ms = attempt->ttl_ms};
     if (operation->kind == LINEAR_PUT)
         request.value = slice_of(value, sizeof value);
-    if (operation->kind == LINEAR_PUT && operation->tells_former && operation->value % 2 == 0)
-        request.edit = EDIT_APPEND;
     operation->client = attempt->client;
     attempt->workload = workload;
     attempt->index = linear_begin(key->history, operation, timeline_now_us(cluster->timeline));
@@ -234,7 +271,10 @@ static void begin(struct workload_sim *workload, struct attempt *attempt, struct
                       attempt->client, node->index + 1, key->name, attempt->index,
                       (int)operation->kind, (int)operation->condition,
                       (unsigned long long)operation->value, (unsigned long long)attempt->ttl_ms);
-    cluster_sim_request(node, &request, on_reply, attempt);
+    if (operation->tells_former)
+        send_as_transaction(node, &request, attempt);
+    else
+        cluster_sim_request(node, &request, on_reply, attempt);
 }
 
 static enum condition draw_condition(struct workload_sim *workload, const struct workload_key *key)

@@ -1,10 +1,14 @@
-// Cluster versions, called levels in the source. A cluster version is a number that identifies the
-// protocol features that nodes may use with each other.
+// Cluster versions, called levels in the source. A cluster version identifies the protocol features
+// that nodes may use with each other. Each release adds one version.
 //
-// A build supports every version up to LEVEL_KNOWN. The cluster map holds the version in effect
-// (cluster_map.level), which is the highest one that all members support, including members that
-// are down. Two releases can therefore run side by side during a rolling upgrade. New features are
-// enabled automatically once the last member runs the new release.
+// A build supports the versions from LEVEL_OLDEST, which is that of the previous release, to
+// LEVEL_KNOWN. The cluster map holds the version in effect (cluster_map.level), which is the
+// highest one that all members support, including members that are down. Two consecutive releases
+// can therefore run side by side during a rolling upgrade. New features are enabled automatically
+// once the last member runs the new release.
+//
+// A node refuses peers that use a version below LEVEL_OLDEST. No such process can therefore take
+// part, and a stored cluster map with an older version is raised to LEVEL_OLDEST when it is read.
 //
 // Every addition to the protocol between nodes is assigned a version: a message kind
 // (message_level), a request or a request field (request_level), an error code (err_at_level), a
@@ -18,30 +22,15 @@
 #define BRUSIO_BASE_LEVEL_H
 
 enum level {
-    LEVEL_FIRST, // the features that existed before cluster versions were introduced
-    // read-modify-write operations, conditions on values, replies with the old value, value types
-    LEVEL_EDITS,
-    LEVEL_GROUPS,       // single-primary keyspaces
-    LEVEL_EXPIRY,       // key expiry (TTL) in strong keyspaces
-    LEVEL_POSTS,        // pub/sub messages; writes on the condition that the value differs
-    LEVEL_PERMITS,      // named API tokens in the cluster map
-    LEVEL_TRANSACTIONS, // multi-key transactions; decimal increments
-    LEVEL_ENTRANCES,    // nodes advertise their address for Redis Cluster clients
-    LEVEL_DELETIONS,    // deletion of keyspaces
-    // Backup restore: the epoch and the next keyspace ID can be raised, and token hashes can be
-    // imported. An annotation may exceed the old size limit to keep its original signature.
-    LEVEL_RESTORES,
-    LEVEL_PEOPLE, // the reserved keyspaces for people and moderation; deletion of channels
-    // Replication of ordered batches, commands that run on the primary, and keys of up to 64 KiB.
-    LEVEL_SHARDS,
-    LEVEL_ZONES, // zones and reasons for marking a node as down in the cluster map; health reports
-    LEVEL_0_2,   // everything that release 0.2.0 adds
+    LEVEL_0_1 = 12, // the last build of release 0.1.0; earlier builds used the lower numbers
+    LEVEL_0_2,
 #ifdef BRUSIO_MUTANTS
     LEVEL_MADE_UP,
 #endif
     LEVEL_END
 };
 
+#define LEVEL_OLDEST LEVEL_0_1
 #define LEVEL_KNOWN (LEVEL_END - 1)
 
 // Expands to its arguments in test builds, which have the dummy cluster version LEVEL_MADE_UP, and

@@ -8,48 +8,40 @@
 #define BRUSIO_BASE_RULE_H
 
 #define RULE_TABLE(X)                                                                              \
-    X(FRESH_ACKS, "fresh-acks")             /* ACKs start afresh in each epoch */                  \
-    X(WHOLE_LIST, "whole-list")             /* a commit needs every list member, down ones too */  \
-    X(TAKEOVER, "takeover")                 /* in-flight records are re-sent in each new map */    \
-    X(GREATEST_RECORD, "greatest-record")   /* a new primary orders on the greatest record */      \
-    X(JOINER_IN_FLIGHT, "joiner-in-flight") /* in flight at the authority: so at the joiner */     \
-    X(KEEP_CERTIFICATE, "keep-certificate") /* certificates stay while someone joins */            \
-    X(EPOCH_STAMPS, "epoch-stamps")         /* a stamp is above all of earlier epochs */           \
-    X(KEEP_MARKS, "keep-marks")             /* what was in flight is so after a restart */         \
-    X(DONE_ONCE, "done-once")               /* a write that is tried again is not done again */    \
-    X(WHOLE_GROUPS, "whole-groups")         /* what was written in one step is sent in one */      \
-    X(TURNS, "turns")                       /* who waits for several keys is not overtaken */      \
-    X(COMMIT_ORDER, "commit-order") /* later writes commit after a transaction that read */        \
-    X(WATCH_ABSENT, "watch-absent") /* a watch notices a key that was created and deleted */       \
-    X(EXPIRY_WHOLE_LIST, "expiry-whole-list") /* expiry waits for down replicas to be dropped */   \
-    X(NO_GAPS, "no-gaps")                     /* a replica applies batches in order */             \
-    X(COMMIT_BY_BATCH, "commit-by-batch")     /* a commit does not cover later batches */          \
-    X(HOLD_READS, "hold-reads")               /* a reply waits for the records that it read */     \
-    X(ASK_LEARNERS, "ask-learners")           /* a takeover collects the learners' tails too */    \
-    X(SYNC_IN_STEP, "sync-in-step")           /* a catch-up answer applies at exactly its batch */ \
-    X(JOIN_ID, "join-id")                     /* a promotion is of this very join */               \
-    X(LEASE, "lease")                         /* a node serves only while it holds a lease */      \
-    X(LEASE_RAN_OUT, "lease-ran-out")         /* restricted only when the grants have run out */   \
-    X(WITHHOLD, "withhold")                   /* nothing is granted to who is restricted */        \
-    X(RESTART_WAIT, "restart-wait")           /* a restarted voter waits for one lease */          \
-    X(NEW_VOTER_WAIT, "new-voter-wait")       /* so does one of a changed set of voters */         \
-    X(RELEASE_EPOCH, "release-epoch")         /* a release is for one base epoch */                \
-    X(LONGEST_PREFIX, "longest-prefix") /* of suspects the one with the greatest stamp counts */   \
-    X(PREFIX_MARKS, "prefix-marks")     /* who was only joining has no prefix */                   \
-    X(PREFIX_SWEPT, "prefix-swept")     /* a prefix reaches as far as the deletes swept from it */ \
-    X(CLEAR_DELETED, "clear-deleted")   /* what deleted keyspaces leave is removed */              \
-    X(KNOWN_DATA, "known-data")     /* an older copy claims no data that others know it lacks */   \
-    X(KNOWN_VOTES, "known-votes")   /* nor votes where it may have voted before */                 \
+    X(WHOLE_LIST, "whole-list")           /* a commit needs every list member, down ones too */    \
+    X(TAKEOVER, "takeover")               /* in-flight records are re-sent in each new map */      \
+    X(GREATEST_RECORD, "greatest-record") /* a new primary orders on the greatest record */        \
+    X(KEEP_MARKS, "keep-marks")           /* what was in flight is so after a restart */           \
+    X(DONE_ONCE, "done-once")             /* a write that is tried again is not done again */      \
+    X(WATCH_ABSENT, "watch-absent")       /* a watch notices a key that was created and deleted */ \
+    X(NO_GAPS, "no-gaps")                 /* a replica applies batches in order */                 \
+    X(COMMIT_BY_BATCH, "commit-by-batch") /* a commit does not cover later batches */              \
+    X(HOLD_READS, "hold-reads")           /* a reply waits for the records that it read */         \
+    X(ASK_LEARNERS, "ask-learners")       /* a takeover collects the learners' tails too */        \
+    X(SYNC_IN_STEP, "sync-in-step")       /* a catch-up answer applies at exactly its batch */     \
+    X(JOIN_ID, "join-id")                 /* a promotion is of this very join */                   \
+    X(LEASE, "lease")                     /* a node serves only while it holds a lease */          \
+    X(LEASE_RAN_OUT, "lease-ran-out")     /* restricted only when the grants have run out */       \
+    X(WITHHOLD, "withhold")               /* nothing is granted to who is restricted */            \
+    X(RESTART_WAIT, "restart-wait")       /* a restarted voter waits for one lease */              \
+    X(NEW_VOTER_WAIT, "new-voter-wait")   /* so does one of a changed set of voters */             \
+    X(RELEASE_EPOCH, "release-epoch")     /* a release is for one base epoch */                    \
+    X(LONGEST_PREFIX, "longest-prefix")   /* of suspects the one with the greatest stamp counts */ \
+    X(PREFIX_MARKS, "prefix-marks")       /* who was only joining has no prefix */                 \
+    X(PREFIX_SWEPT, "prefix-swept")   /* a prefix reaches as far as the deletes swept from it */   \
+    X(CLEAR_DELETED, "clear-deleted") /* what deleted keyspaces leave is removed */                \
+    X(KNOWN_DATA, "known-data")       /* an older copy claims no data that others know it lacks */ \
+    X(KNOWN_VOTES, "known-votes")     /* nor votes where it may have voted before */               \
     X(KEEP_MINIMUM, "keep-minimum") /* a down replica stays in sync while too few others are up */ \
     X(NEWEST_COPY, "newest-copy")   /* a recovery continues from the newest complete copy */       \
     X(HALT_ON_ROLLBACK, "halt-on-rollback") /* proof of a missed rollback halts the cluster */     \
-    X(EXCLUSION, "exclusion")               /* broken links and slow disks keep a member down */   \
-    X(FRESH_ORIGIN, "fresh-origin")         /* a run writes under an origin of its own */          \
-    X(LIVE_FIRST, "live-first")             /* a write names what is live before all else */       \
-    X(TIDY_CONTEXT, "tidy-context")         /* a header goes only if others cover all it covers */ \
-    X(HORIZON, "horizon")                   /* garbage is dropped under the horizon only */        \
-    X(CLOSE_LAST, "close-last")             /* knowledge is taken over when a session ends well */ \
-    X(BEHIND, "behind") /* who missed what was dropped since compares everything */                \
+    X(EXCLUSION, "exclusion")         /* broken links and slow disks keep a member down */         \
+    X(FRESH_ORIGIN, "fresh-origin")   /* a run writes under an origin of its own */                \
+    X(LIVE_FIRST, "live-first")       /* a write names what is live before all else */             \
+    X(TIDY_CONTEXT, "tidy-context")   /* a header goes only if others cover all it covers */       \
+    X(HORIZON, "horizon")             /* garbage is dropped under the horizon only */              \
+    X(CLOSE_LAST, "close-last")       /* knowledge is taken over when a session ends well */       \
+    X(BEHIND, "behind")               /* who missed what was dropped since compares everything */  \
     X(DROP_UNDER_HORIZON, "drop-under-horizon") /* what is dead elsewhere is dropped */            \
     X(BUNDLE_SINCE, "bundle-since") /* a bundle's close counts for who knows its beginning */      \
     X(LIST_AGAIN, "list-again")     /* what became live behind the list is listed again */         \
@@ -77,7 +69,7 @@ enum rule {
         RULE_COUNT
 };
 
-// "fresh-acks"; never NULL.
+// "whole-list"; never NULL.
 const char *rule_name(enum rule rule);
 
 #ifdef BRUSIO_MUTANTS

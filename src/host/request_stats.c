@@ -7,36 +7,11 @@ void request_stats_count(struct request_stats *stats, enum request_kind kind, en
                          uint64_t took_us)
 {
     size_t bound = 0;
+    if (request_kinds[kind].label == NULL)
+        kind = REQUEST_RUN;
     while (bound < REQUEST_STATS_BOUNDS && (double)took_us > request_stats_bounds_s[bound] * 1e6)
         bound++;
     stats->outcomes[kind][outcome]++;
     stats->within[kind][bound]++;
     stats->total_us[kind] += took_us;
-}
-
-const char *request_stats_kind_name(enum request_kind kind)
-{
-    static const char *const names[REQUEST_KIND_COUNT] = {
-        [REQUEST_READ] = "read",
-        [REQUEST_PUT] = "put",
-        [REQUEST_DELETE] = "delete",
-        [REQUEST_LIST] = "list",
-        [REQUEST_CHANGE] = "change",
-        [REQUEST_SUBSCRIBE] = "subscribe",
-        [REQUEST_UNSUBSCRIBE] = "unsubscribe",
-        [REQUEST_EXPORT] = "bundle_export",
-        [REQUEST_IMPORT] = "bundle_import",
-        [REQUEST_SCAN] = "scan",
-        [REQUEST_KEEP] = "keep",
-        [REQUEST_KEPT] = "kept",
-        [REQUEST_EXCHANGE] = "exchange",
-        [REQUEST_POST] = "post",
-        [REQUEST_GROUP] = "group",
-        [REQUEST_RUN] = "run",
-        [REQUEST_CANCEL] = "cancel",
-        [REQUEST_COUNT] = "count",
-        [REQUEST_FEED] = "feed",
-        [REQUEST_RANGE] = "range",
-    };
-    return names[kind];
 }

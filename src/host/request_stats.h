@@ -20,7 +20,4 @@ struct request_stats {
 void request_stats_count(struct request_stats *stats, enum request_kind kind, enum err outcome,
                          uint64_t took_us);
 
-// Returns the request kind's metric label, such as "read". Never returns NULL.
-const char *request_stats_kind_name(enum request_kind kind);
-
 #endif

@@ -275,7 +275,7 @@ static bool optimistic_fits(const struct cluster_map *map, unsigned index, node_
 static bool permit_fits(const struct cluster_map *map, unsigned index)
 {
     const struct permit *permit = &map->permits[index];
-    bool fits = permit_is_valid(permit) && cluster_map_speaks(map, permit_level(permit));
+    bool fits = permit_is_valid(permit);
     for (unsigned i = 0; i < index; i++)
         fits = fits && strcmp(map->permits[i].name, permit->name) != 0 &&
                sha256_compare(&map->permits[i].sum, &permit->sum) != 0;

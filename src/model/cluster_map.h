@@ -14,7 +14,7 @@
 //  6. The primary of an optimistic keyspace is a node of the map or NODE_NONE, named in no later
 //     epoch.
 //  7. The level is one that each node knows.
-//  8. Names and sums of permits are unique; there are none below LEVEL_PERMITS.
+//  8. Names and sums of permits are unique.
 //  9. A keyspace whose slots are together has one set.
 #ifndef BRUSIO_MODEL_CLUSTER_MAP_H
 #define BRUSIO_MODEL_CLUSTER_MAP_H
@@ -45,7 +45,7 @@ enum node_state { NODE_UP, NODE_DOWN, NODE_FAILED, NODE_STATE_COUNT };
 
 // Why a node was marked as down. The numbers are part of the encoded cluster map.
 enum down_reason {
-    DOWN_UNKNOWN,     // the node is not down, or the cluster version is below LEVEL_ZONES
+    DOWN_UNKNOWN,     // the node is not down, or an older release marked it
     DOWN_SILENT,      // a quorum of voters did not hear from it for one lease period
     DOWN_STOPPED,     // it asked to be marked as down before it exited
     DOWN_STUCK,       // it renewed its lease but did not acknowledge writes
@@ -100,7 +100,6 @@ struct map_node {
     bool leaving;   // to be removed: keeps serving while others take its place
     bool replaced;  // was down for so long that others take its place
     uint32_t level; // the highest that its build knows (enum level)
-    // The remaining fields are zero below LEVEL_ZONES.
     enum down_reason down_reason;
     char zone[ZONE_BYTES_MAX + 1]; // empty if the node has no zone
     // The node has joined a cluster that uses zones, and gets no slots until it announces its own.

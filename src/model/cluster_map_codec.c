@@ -86,8 +86,7 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_u8(out, map->node_count);
     for (unsigned i = 0; i < map->node_count; i++) {
         encode_node(out, &map->nodes[i]);
-        if (cluster_map_speaks(map, LEVEL_ZONES))
-            encode_node_extension(out, &map->nodes[i]);
+        encode_node_extension(out, &map->nodes[i]);
         if (cluster_map_speaks(map, LEVEL_0_2))
             encode_restarts(out, &map->nodes[i]);
     }
@@ -97,13 +96,13 @@ void cluster_map_encode(struct buf *out, const struct cluster_map *map)
     buf_append_u8(out, map->optimistic_count);
     for (unsigned i = 0; i < map->optimistic_count; i++)
         optimistic_keyspace_encode(out, &map->optimistic[i]);
-    // Releases that do not know them never get a map of this level.
-    if (!cluster_map_speaks(map, LEVEL_PERMITS))
-        return;
     buf_append_u8(out, map->permit_count);
     for (unsigned i = 0; i < map->permit_count; i++)
         permit_encode(out, &map->permits[i]);
 }
+
+// The cluster versions from which stored maps have tokens, and zones and reasons for being down.
+enum { STORED_LEVEL_PERMITS = 5, STORED_LEVEL_ZONES = 12 };
 
 static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
 {
@@ -122,7 +121,7 @@ static void decode_node(struct cursor *in, uint8_t format, struct map_node *out)
     struct slice key = cursor_bytes(in, format >= MAP_FORMAT_KEYS ? NODE_KEY_BYTES : 0);
     if (key.length > 0)
         memcpy(out->key, key.bytes, NODE_KEY_BYTES);
-    out->level = format >= MAP_FORMAT ? (uint32_t)cursor_varint_max(in, UINT32_MAX) : LEVEL_FIRST;
+    out->level = format >= MAP_FORMAT ? (uint32_t)cursor_varint_max(in, UINT32_MAX) : 0;
 }
 
 static void decode_node_extension(struct cursor *in, struct map_node *out)
@@ -204,8 +203,20 @@ static uint8_t decode_head(struct cursor *in, struct cluster_map *out)
     out->voters = cursor_varint(in);
     out->lease_ms = (uint32_t)cursor_varint_max(in, UINT32_MAX);
     out->next_keyspace_id = (uint32_t)cursor_varint_max(in, UINT32_MAX);
-    out->level = format >= MAP_FORMAT ? (uint32_t)cursor_varint_max(in, UINT32_MAX) : LEVEL_FIRST;
+    out->level = format >= MAP_FORMAT ? (uint32_t)cursor_varint_max(in, UINT32_MAX) : 0;
     return format;
+}
+
+// Every member reads an old map in the same way, and none of them accepts an older release as a
+// peer. The version can therefore rise without a new map, even if a member never returns.
+static void raise_to_oldest_level(struct cluster_map *map)
+{
+    if (map->level >= LEVEL_OLDEST)
+        return;
+    map->level = LEVEL_OLDEST;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (map->nodes[i].level < LEVEL_OLDEST)
+            map->nodes[i].level = LEVEL_OLDEST;
 }
 
 enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
@@ -220,7 +231,7 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= nodes > NODES_MAX;
     for (unsigned i = 0; i < nodes && !in.failed; i++) {
         decode_node(&in, format, &out->nodes[out->node_count++]);
-        if (cluster_map_speaks(out, LEVEL_ZONES))
+        if (out->level >= STORED_LEVEL_ZONES)
             decode_node_extension(&in, &out->nodes[i]);
         if (cluster_map_speaks(out, LEVEL_0_2))
             decode_restarts(&in, &out->nodes[i]);
@@ -233,10 +244,11 @@ enum err cluster_map_decode(struct slice bytes, struct cluster_map *out)
     in.failed |= optimistic > OPTIMISTIC_MAX;
     for (unsigned i = 0; i < optimistic && !in.failed; i++)
         optimistic_keyspace_decode(&in, &out->optimistic[out->optimistic_count++]);
-    unsigned permits = cluster_map_speaks(out, LEVEL_PERMITS) ? cursor_u8(&in) : 0;
+    unsigned permits = out->level >= STORED_LEVEL_PERMITS ? cursor_u8(&in) : 0;
     in.failed |= permits > PERMITS_MAX;
     for (unsigned i = 0; i < permits && !in.failed; i++)
         permit_decode(&in, &out->permits[out->permit_count++]);
+    raise_to_oldest_level(out);
     if (cursor_finish(&in) == ERR_OK && cluster_map_check(out) == ERR_OK)
         return ERR_OK;
     cluster_map_release(out);

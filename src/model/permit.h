@@ -59,12 +59,6 @@ static inline bool permit_allows_scripts(const struct permit *permit)
     return permit->has_scripts || permit->role == ROLE_ADMIN;
 }
 
-// Returns the lowest cluster version that can store the token.
-static inline enum level permit_level(const struct permit *permit)
-{
-    return permit->has_scripts ? LEVEL_SHARDS : LEVEL_PERMITS;
-}
-
 static inline struct slice permit_prefix(const struct permit *permit)
 {
     return slice_of(permit->prefix, permit->prefix_bytes);

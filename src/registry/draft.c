@@ -1,7 +1,7 @@
 #include "registry/draft.h"
 
 #include "base/check.h"
-#include "model/group.h"
+#include "core/executor/conditional.h"
 
 void draft_clear(struct draft *draft)
 {
@@ -85,46 +85,37 @@ bool draft_has_writes(const struct draft *draft)
     return false;
 }
 
-static void append_guard(struct buf *parts, uint32_t keyspace, const struct draft_item *item)
+static void append_condition(struct buf *steps, const struct draft_item *item)
 {
-    struct group_part guard = {
-        .kind = GROUP_GUARD,
-        .request = {.kind = REQUEST_READ,
-                    .keyspace = keyspace,
-                    .key = entry_key_slice(&item->key),
-                    .condition = item->read == DRAFT_PRESENT ? CONDITION_STAMP : CONDITION_ABSENT,
-                    .expected = item->stamp}};
-    group_part_append(parts, &guard);
+    const struct conditional_step step = {.kind = item->read == DRAFT_PRESENT ? STEP_IF_VERSION
+                                                                              : STEP_IF_ABSENT,
+                                          .key = entry_key_slice(&item->key),
+                                          .stamp = item->stamp};
+    conditional_append(steps, &step);
 }
 
-static void append_write(struct buf *parts, uint32_t keyspace, const struct draft_item *item)
+static void append_write(struct buf *steps, const struct draft_item *item, uint64_t now_ms)
 {
-    struct group_part write = {.kind = GROUP_REQUEST,
-                               .request = {.kind = REQUEST_DELETE,
-                                           .keyspace = keyspace,
-                                           .key = entry_key_slice(&item->key)}};
+    struct conditional_step step = {.kind = STEP_DELETE, .key = entry_key_slice(&item->key)};
     if (item->write == DRAFT_PUT) {
         CHECK(!item->written.overflown);
-        write.request.kind = REQUEST_PUT;
-        write.request.value = buf_slice(&item->written);
-        write.request.expiry_ms = item->expiry_ms;
+        step.kind = STEP_PUT;
+        step.value = buf_slice(&item->written);
+        if (item->expiry_ms != 0)
+            step.ttl_ms = item->expiry_ms > now_ms ? item->expiry_ms - now_ms : 1;
     }
-    group_part_append(parts, &write);
+    conditional_append(steps, &step);
 }
 
-struct request draft_commit_request(const struct draft *draft, uint32_t keyspace, struct buf *parts)
+struct request draft_commit_request(const struct draft *draft, uint32_t keyspace, struct buf *steps)
 {
-    buf_init(parts, VALUE_BYTES_MAX);
-    for (unsigned i = 0; i < draft->count; i++) {
-        const struct draft_item *item = &draft->items[i];
-        if (item->read != DRAFT_UNREAD)
-            append_guard(parts, keyspace, item);
-        if (item->write != DRAFT_UNWRITTEN)
-            append_write(parts, keyspace, item);
-    }
-    CHECK(!parts->overflown);
-    return (struct request){.kind = REQUEST_GROUP,
-                            .keyspace = keyspace,
-                            .key = entry_key_slice(&draft->items[0].key),
-                            .value = buf_slice(parts)};
+    conditional_begin(steps, (struct operation_id){0});
+    for (unsigned i = 0; i < draft->count; i++)
+        if (draft->items[i].read != DRAFT_UNREAD)
+            append_condition(steps, &draft->items[i]);
+    for (unsigned i = 0; i < draft->count; i++)
+        if (draft->items[i].write != DRAFT_UNWRITTEN)
+            append_write(steps, &draft->items[i], draft->now_ms);
+    CHECK(!steps->overflown);
+    return conditional_request(keyspace, buf_slice(steps));
 }

@@ -63,9 +63,9 @@ bool draft_has_writes(const struct draft *draft);
 // would be absent.
 bool draft_item_value(const struct draft_item *item, struct slice *value);
 
-// Returns the transaction (model/group.h) that commits the draft. The request points into the draft
-// and into `parts`, which this function initializes and the caller must release.
+// Returns the conditional transaction that commits the draft. The request points into
+// `steps`, which this function initializes and the caller must release.
 struct request draft_commit_request(const struct draft *draft, uint32_t keyspace,
-                                    struct buf *parts);
+                                    struct buf *steps);
 
 #endif

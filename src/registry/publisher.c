@@ -25,7 +25,7 @@ void publisher_publish(struct publisher *publisher, struct slice channel,
                               .channel = channel,
                               .key = buf_slice(&key),
                               .value = buf_slice(&value),
-                              .author = &publisher->control};
+                              .item.author = &publisher->control};
     publisher->pending++;
     host_request(publisher->host, &request, publisher->on_written, publisher->context);
     buf_release(&key);

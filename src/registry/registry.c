@@ -1,6 +1,7 @@
 #include "registry/registry.h"
 
 #include "base/check.h"
+#include "core/executor/conditional.h"
 #include "registry/publisher.h"
 
 #include <errno.h>
@@ -220,13 +221,13 @@ static void on_listed(void *context, const struct reply *reply)
 // succeeded, or another member has already done it, the current job starts over.
 static void on_prepared(void *context, const struct reply *reply)
 {
-    bool is_done = reply->error == ERR_OK || reply->error == ERR_EXISTS;
-    end_request(context, is_done ? ERR_RETRY : reply->error);
+    enum err error = conditional_outcome(reply);
+    end_request(context, error == ERR_OK || error == ERR_EXISTS ? ERR_RETRY : error);
 }
 
 static void on_committed(void *context, const struct reply *reply)
 {
-    end_request(context, reply->error);
+    end_request(context, conditional_outcome(reply));
 }
 
 // Finds out whether a commit with an unknown outcome was applied. Each commit stores a random ID
@@ -329,11 +330,12 @@ static void start(struct registry *registry, const struct job *job)
     } else if (host_status(registry->host).roams) {
         finish(registry, ERR_ROAMING, NULL);
     } else if (job->page != NULL && keyspace != NULL) {
-        struct request request = {.kind = REQUEST_LIST,
-                                  .keyspace = keyspace->keyspace.id,
-                                  .prefix = slice_of_text(entry_prefix(job->page->kind)),
-                                  .cursor = {job->page->slot, entry_key_slice(&job->page->after)},
-                                  .limit = REGISTRY_PAGE_ENTRIES_MAX};
+        struct request request = {
+            .kind = REQUEST_LIST,
+            .keyspace = keyspace->keyspace.id,
+            .list.prefix = slice_of_text(entry_prefix(job->page->kind)),
+            .list.cursor = {job->page->slot, entry_key_slice(&job->page->after)},
+            .list.limit = REGISTRY_PAGE_ENTRIES_MAX};
         ask(registry, &request, on_listed);
     }
 }
@@ -354,13 +356,13 @@ static void fetch(struct registry *registry, struct draft_item *item)
 
 static void commit(struct registry *registry, host_reply *on_reply)
 {
-    struct buf parts;
+    struct buf steps;
     struct entry_key revision = entry_key_of(ENTRY_REVISION, slice_of(NULL, 0));
     buf_append_u8(draft_put(&registry->draft, &revision, 0), 0);
     struct request request =
-        draft_commit_request(&registry->draft, keyspace_of(registry)->keyspace.id, &parts);
+        draft_commit_request(&registry->draft, keyspace_of(registry)->keyspace.id, &steps);
     ask(registry, &request, on_reply);
-    buf_release(&parts);
+    buf_release(&steps);
 }
 
 // --- commits with an unknown outcome
@@ -426,7 +428,7 @@ static void create_keyspace(struct registry *registry)
                             .min_in_sync = 1,
                             .sets_primaries = true,
                             .primaries = PRIMARIES_ONE};
-    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_prepared);
+    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = &change}, on_prepared);
 }
 
 static void create_root(struct registry *registry, const struct entry_key *key)
@@ -448,7 +450,7 @@ static void create_control_family(struct registry *registry)
     family->is_family = family->is_signed = family->has_owner = true;
     family->owner = signing_key_of(&registry->publisher.control);
     registry_random(&family->secret, sizeof family->secret);
-    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = change}, on_prepared);
+    ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = &change}, on_prepared);
 }
 
 // Commits the writes of a change that has run successfully. Before that, it creates whichever of
@@ -469,8 +471,6 @@ static void conclude(struct registry *registry, const struct entry_key *root_key
     registry->publish_deadline_us = 0;
     if (error != ERR_OK || (!has_root && !has_writes))
         finish(registry, error, NULL);
-    else if (!cluster_map_speaks(map, LEVEL_PEOPLE))
-        finish(registry, ERR_NOT_YET, NULL);
     else if (keyspace_of(registry) == NULL)
         create_keyspace(registry);
     else if (!has_root)

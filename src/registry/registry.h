@@ -59,7 +59,7 @@ WARN_UNUSED enum err registry_revision(struct registry *registry, struct stamp *
 
 // Called when a registry change or listing has finished. `detail` describes an error and is valid
 // only during the call. In addition to the errors of the change, `error` can be ERR_ROAMING (this
-// node is not a member), ERR_NOT_YET (the cluster version is too old), ERR_BUSY, or an error of a
+// node is not a member), ERR_BUSY, or an error of a
 // request to a strong keyspace.
 typedef void registry_done(void *context, enum err error, const struct errmsg *detail);
 

@@ -3,7 +3,7 @@
 const char *message_name(enum message_kind kind)
 {
     static const char *const names[MESSAGE_KIND_COUNT] = {
-#define MESSAGE(name, NAME, fields) #NAME,
+#define MESSAGE(number, name, NAME, fields) #NAME,
 #include "wire/messages.def"
 #undef MESSAGE
     };
@@ -80,16 +80,8 @@ bool message_keeps_order(enum message_kind kind)
 
 enum level message_level(enum message_kind kind)
 {
-    if (kind >= MESSAGE_BATCH && kind <= MESSAGE_PUBSUB_ANSWER)
-        return LEVEL_SHARDS;
     IF_MADE_UP(if (kind == MESSAGE_MADE_UP) return LEVEL_MADE_UP;)
-    if (kind > MESSAGE_PUBSUB_ANSWER)
-        return LEVEL_0_2;
-    return kind == MESSAGE_POST        ? LEVEL_POSTS
-           : kind == MESSAGE_INV_GROUP ? LEVEL_TRANSACTIONS
-           : kind == MESSAGE_ENTRANCE  ? LEVEL_ENTRANCES
-           : kind == MESSAGE_HEALTH    ? LEVEL_ZONES
-                                       : LEVEL_FIRST;
+    return kind <= MESSAGE_PUBSUB_ANSWER ? LEVEL_0_1 : LEVEL_0_2;
 }
 
 #define F_NONE (void)body;
@@ -98,7 +90,7 @@ enum level message_level(enum message_kind kind)
 #define F_STAMP(field) stamp_encode(out, body->field);
 #define F_SLICE(field) buf_append_counted(out, body->field);
 #define F_REST(field) buf_append_slice(out, body->field);
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void encode_##name(struct buf *out, const struct message_##name *body)                  \
     {                                                                                              \
         (void)out;                                                                                 \
@@ -119,7 +111,7 @@ enum level message_level(enum message_kind kind)
 #define F_STAMP(field)
 #define F_SLICE(field) +body->field.length
 #define F_REST(field) +body->field.length
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static size_t slices_length_##name(const struct message_##name *body)                          \
     {                                                                                              \
         (void)body;                                                                                \
@@ -137,7 +129,7 @@ enum level message_level(enum message_kind kind)
 size_t message_slices_length(const struct message *message)
 {
     switch (message->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME:                                                                           \
         return slices_length_##name(&message->name);
 #include "wire/messages.def"
@@ -150,14 +142,19 @@ size_t message_slices_length(const struct message *message)
 
 void message_encode(struct buf *out, const struct message *message)
 {
-    buf_append_u8(out, (uint8_t)message->kind);
+    static const uint8_t numbers[MESSAGE_KIND_COUNT] = {
+#define MESSAGE(number, name, NAME, fields) number,
+#include "wire/messages.def"
+#undef MESSAGE
+    };
+    buf_append_u8(out, numbers[message->kind]);
     buf_append_varint(out, message->epoch);
     buf_append_varint(out, message->sequence);
     buf_append_varint(out, message->from_incarnation);
     buf_append_varint(out, message->to_incarnation);
     buf_append_varint(out, message->durable);
     switch (message->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME:                                                                           \
         encode_##name(out, &message->name);                                                        \
         break;
@@ -181,7 +178,7 @@ static bool decode_flag(struct cursor *in)
 #define F_STAMP(field) body->field = stamp_decode(in);
 #define F_SLICE(field) body->field = cursor_counted(in);
 #define F_REST(field) body->field = cursor_bytes(in, cursor_left(in));
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void decode_##name(struct cursor *in, struct message_##name *body)                      \
     {                                                                                              \
         (void)in;                                                                                  \
@@ -193,24 +190,22 @@ static bool decode_flag(struct cursor *in)
 enum err message_decode(struct slice bytes, struct message *out)
 {
     struct cursor in = cursor_of(bytes);
-    uint8_t kind = cursor_u8(&in);
+    uint8_t wire_number = cursor_u8(&in);
     out->epoch = cursor_varint(&in);
     out->sequence = cursor_varint(&in);
     out->from_incarnation = cursor_varint(&in);
     out->to_incarnation = cursor_varint(&in);
     out->durable = cursor_varint(&in);
-    if (in.failed || kind >= MESSAGE_KIND_COUNT)
-        return ERR_INVALID;
-    out->kind = (enum message_kind)kind;
-    switch (out->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
-    case MESSAGE_##NAME:                                                                           \
+    switch (wire_number) {
+#define MESSAGE(number, name, NAME, fields)                                                        \
+    case number:                                                                                   \
+        out->kind = MESSAGE_##NAME;                                                                \
         decode_##name(&in, &out->name);                                                            \
         break;
 #include "wire/messages.def"
 #undef MESSAGE
-    case MESSAGE_KIND_COUNT:
-        break;
+    default:
+        return ERR_INVALID;
     }
     return cursor_finish(&in);
 }

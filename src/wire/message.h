@@ -9,7 +9,7 @@
 #include "model/stamp.h"
 
 enum message_kind {
-#define MESSAGE(name, NAME, fields) MESSAGE_##NAME,
+#define MESSAGE(number, name, NAME, fields) MESSAGE_##NAME,
 #include "wire/messages.def"
 #undef MESSAGE
     MESSAGE_KIND_COUNT
@@ -21,7 +21,7 @@ enum message_kind {
 #define F_STAMP(field) struct stamp field;
 #define F_SLICE(field) struct slice field;
 #define F_REST(field) struct slice field;
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     struct message_##name {                                                                        \
         fields                                                                                     \
     };
@@ -42,13 +42,13 @@ struct message {
     uint64_t to_incarnation;   // the receiver's, as the sender's map has it; 0 when it has none
     uint64_t durable;          // the last token of the sender's data store that is; 0: none to tell
     union {
-#define MESSAGE(name, NAME, fields) struct message_##name name;
+#define MESSAGE(number, name, NAME, fields) struct message_##name name;
 #include "wire/messages.def"
 #undef MESSAGE
     };
 };
 
-// "INV"; never NULL.
+// "BATCH"; never NULL.
 const char *message_name(enum message_kind kind);
 
 // Whether a message of this kind must not wait behind data: leases and the agreement on the map.

@@ -16,8 +16,9 @@ TEST(test_request_stats__counts_by_kind_outcome_and_time)
     assert_true(stats.total_us[REQUEST_READ] == 201);
 }
 
-TEST(test_request_stats__names_every_kind)
+TEST(test_request_stats__count_payloads_of_the_executor_as_runs)
 {
-    for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++)
-        assert_non_null(request_stats_kind_name((enum request_kind)kind));
+    struct request_stats stats = {0};
+    request_stats_count(&stats, REQUEST_CONDITIONAL, ERR_OK, 1);
+    assert_true(stats.outcomes[REQUEST_RUN][ERR_OK] == 1);
 }

@@ -1,4 +1,4 @@
-#include "core/strong/record_store.h"
+#include "core/strong/storage/record_store.h"
 #include "host/snapshot.h"
 #include "memory_disk.h"
 #include "model/snapshot_entry.h"

@@ -15,6 +15,7 @@ static void add_node(struct cluster_map *map, node_id id, enum node_state state)
     node->incarnation = 7;
     snprintf(node->peer_address, sizeof node->peer_address, "10.0.0.%u:5100", id);
     snprintf(node->http_address, sizeof node->http_address, "10.0.0.%u:5000", id);
+    map->nodes[map->node_count - 1].level = LEVEL_OLDEST;
 }
 
 static void add_keyspace(struct cluster_map *map, const char *name, const struct replica_set *slots)
@@ -50,6 +51,7 @@ static void make_map(struct cluster_map *map)
     add_node(map, 1, NODE_UP);
     add_node(map, 2, NODE_UP);
     add_node(map, 3, NODE_DOWN);
+    map->level = LEVEL_OLDEST;
     fill_slots(slots, everywhere);
     add_keyspace(map, "default", slots);
     for (unsigned slot = 100; slot < 300; slot++)
@@ -197,11 +199,34 @@ TEST(test_cluster_map__says_that_it_is_of_a_newer_release)
         cluster_map_release(&back);
         buf_release(&bytes);
     }
-    map.level = LEVEL_FIRST;
+    map.level = LEVEL_OLDEST;
     encode(&bytes, &map);
     bytes.bytes[0]++; // a format that comes after this one
     assert_int_equal(cluster_map_decode(buf_slice(&bytes), &back), ERR_VERSION);
     buf_release(&bytes);
+    cluster_map_release(&map);
+}
+
+// The cluster version of an old map rises even if a member never runs the new release.
+TEST(test_cluster_map__of_an_older_release_is_raised_to_the_oldest_version)
+{
+    struct cluster_map map, back;
+    struct buf bytes;
+    make_map(&map);
+    cluster_map_init(&back);
+    map.node_count = 1;
+    map.voters = 1;
+    map.keyspace_count = 0;
+    map.level = map.nodes[0].level = 9;
+    encode(&bytes, &map);
+    // Such a map lacks the three bytes of the node's extension, which precede three empty counts.
+    bytes.length -= 3;
+    assert_int_equal(cluster_map_decode(buf_slice(&bytes), &back), ERR_OK);
+    assert_int_equal(back.level, LEVEL_OLDEST);
+    assert_int_equal(back.nodes[0].level, LEVEL_OLDEST);
+    map.keyspace_count = 2;
+    buf_release(&bytes);
+    cluster_map_release(&back);
     cluster_map_release(&map);
 }
 
@@ -320,7 +345,7 @@ static void break_nodes(struct cluster_map *map, unsigned way)
     if (way == 9)
         map->epoch = 0;
     if (way == 10) // 7
-        map->level = 1, map->nodes[0].level = map->nodes[1].level = 1;
+        map->level = map->nodes[0].level = map->nodes[1].level = LEVEL_OLDEST + 1;
 }
 
 enum { WAYS_OF_NODES = 11 };

@@ -73,17 +73,15 @@ TEST(test_permit__comes_back_as_it_was)
         assert_int_equal(reread(&permit, missing, &back), ERR_INVALID);
 }
 
-TEST(test_permit__the_scripts_permission_needs_a_newer_cluster_version)
+TEST(test_permit__the_scripts_permission_comes_back)
 {
     struct permit permit = sample();
     struct permit back;
     assert_false(permit_allows_scripts(&permit));
-    assert_int_equal(permit_level(&permit), LEVEL_PERMITS);
     permit.has_scripts = true;
     assert_int_equal(reread(&permit, 0, &back), ERR_OK);
     assert_int_equal(back.role, permit.role);
     assert_true(permit_allows_scripts(&back));
-    assert_int_equal(permit_level(&back), LEVEL_SHARDS);
 }
 
 TEST(test_permit__an_admin_has_no_limits)

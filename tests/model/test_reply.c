@@ -227,10 +227,10 @@ TEST(test_reply__refuses_what_no_node_says)
 // first.
 TEST(test_reply__errors_are_told_in_words_that_are_known)
 {
-    assert_int_equal(err_at_level(ERR_MADE_UP, LEVEL_FIRST), ERR_NOT_FOUND);
+    assert_int_equal(err_at_level(ERR_MADE_UP, LEVEL_OLDEST), ERR_NOT_FOUND);
     assert_int_equal(err_at_level(ERR_MADE_UP, LEVEL_MADE_UP), ERR_MADE_UP);
-    assert_int_equal(err_at_level(ERR_MISMATCH, LEVEL_FIRST), ERR_MISMATCH);
+    assert_int_equal(err_at_level(ERR_MISMATCH, LEVEL_OLDEST), ERR_MISMATCH);
     assert_int_equal(request_level(&(struct request){.made_up = true}), LEVEL_MADE_UP);
-    assert_int_equal(request_level(&(struct request){.made_up = false}), LEVEL_FIRST);
+    assert_int_equal(request_level(&(struct request){.made_up = false}), LEVEL_OLDEST);
 }
 #endif

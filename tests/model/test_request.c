@@ -1,6 +1,6 @@
 #include "base/check.h"
 #include "model/cluster_map.h"
-#include "model/request.h"
+#include "model/request_codec.h"
 #include "testing.h"
 
 #include <stdlib.h>
@@ -13,108 +13,65 @@ static const struct request samples[] = {
     {.kind = REQUEST_PUT,
      .key = {(const uint8_t *)"key", 3},
      .value = {(const uint8_t *)"value", 5},
-     .condition = CONDITION_STAMP,
-     .expected = {7, 8},
-     .operation = {9, 10},
-     .first_epoch = UINT64_MAX},
-    {.kind = REQUEST_DELETE, .key = {(const uint8_t *)"key", 3}, .condition = CONDITION_PRESENT},
-    {.kind = REQUEST_LIST,
-     .prefix = {(const uint8_t *)"k", 1},
-     .cursor = {SLOTS - 1, {(const uint8_t *)"key", 3}},
-     .limit = LIST_LIMIT_MAX},
-    {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_FAIL, .node = 2}},
-    {.kind = REQUEST_CHANGE,
-     .change = {.kind = CHANGE_KEYSPACE_CREATE,
-                .name = "users",
-                .strategy = STRATEGY_CONSISTENT,
-                .replication_factor = NODES_MAX,
-                .min_in_sync = 2}},
-    {.kind = REQUEST_CHANGE,
-     .change = {.kind = CHANGE_STRATEGY, .keyspace = 70000, .strategy = STRATEGY_CONSISTENT}},
-    {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_REMOVE, .node = NODES_MAX}},
-    {.kind = REQUEST_CHANGE,
-     .change = {.kind = CHANGE_OPTIMISTIC_CREATE,
-                .optimistic = {.name = "annotations",
-                               .is_family = true,
-                               .secret = UINT64_MAX,
-                               .rumor_k = OPTIMISTIC_RUMOR_K_MAX,
-                               .rumor_ms = OPTIMISTIC_MS_MIN,
-                               .anti_entropy_ms = 1000,
-                               .audit_ms = 2000,
-                               .retention_ms = OPTIMISTIC_MS_MAX,
-                               .stability_ms = 3000}}},
-    {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_LEASE, .lease_ms = LEASE_MS_MOST}},
-    {.kind = REQUEST_PUT,
-     .key = {(const uint8_t *)"key", 3},
-     .value = {(const uint8_t *)"value", 5},
-     .edit = EDIT_OVERWRITE,
-     .edit_at = VALUE_BYTES_MAX,
-     .tells_former = true},
+     .item.condition = CONDITION_STAMP,
+     .item.expected = {7, 8},
+     .item.operation = {9, 10},
+     .identity.first_epoch = UINT64_MAX},
     {.kind = REQUEST_DELETE,
      .key = {(const uint8_t *)"key", 3},
-     .condition = CONDITION_VALUE,
-     .comparand = {(const uint8_t *)"other", 5}},
-    {.kind = REQUEST_CHANGE,
-     .change = {.kind = CHANGE_STRATEGY,
-                .keyspace = 1,
-                .sets_primaries = true,
-                .primaries = PRIMARIES_ONE}},
+     .item.condition = CONDITION_PRESENT},
+    {.kind = REQUEST_LIST,
+     .list.prefix = {(const uint8_t *)"k", 1},
+     .list.cursor = {SLOTS - 1, {(const uint8_t *)"key", 3}},
+     .list.limit = LIST_LIMIT_MAX},
+    {.kind = REQUEST_PUT,
+     .key = {(const uint8_t *)"key", 3},
+     .identity.number = 77,
+     .item = {.expiry_ms = REQUEST_EXPIRY_MS_MAX, .ttl_ms = 1}},
+    {.kind = REQUEST_PUT, .identity.number = 78, .item = {.operation = {1, 2}, .ttl_ms = 5}},
+    {.kind = REQUEST_RUN,
+     .slot = SLOTS - 1,
+     .value = {(const uint8_t *)"\2program", 8},
+     .run = {.for_primary = true, .wait_ms = RUN_WAIT_MS_MAX, .wait_since_ms = 9}},
+    {.kind = REQUEST_RANGE,
+     .value = {(const uint8_t *)"query", 5},
+     .list.prefix = {(const uint8_t *)"k", 1}},
 };
 
 enum { SAMPLES = sizeof samples / sizeof samples[0] };
 
 static void encode(struct buf *out, const struct request *request)
 {
-    buf_init(out, VALUE_BYTES_MAX + 4096);
+    buf_init(out, 2 * (size_t)VALUE_BYTES_MAX);
     request_encode(out, request);
     assert_false(out->overflown);
 }
 
-static void expect_same_optimistic(const struct optimistic_keyspace *a,
-                                   const struct optimistic_keyspace *b)
-{
-    assert_string_equal(a->name, b->name);
-    assert_int_equal(a->is_family, b->is_family);
-    assert_int_equal(a->is_signed, b->is_signed);
-    assert_true(a->secret == b->secret);
-    assert_int_equal(a->rumor_k, b->rumor_k);
-    assert_true(a->rumor_ms == b->rumor_ms);
-    assert_true(a->anti_entropy_ms == b->anti_entropy_ms);
-    assert_true(a->audit_ms == b->audit_ms);
-    assert_true(a->retention_ms == b->retention_ms);
-    assert_true(a->stability_ms == b->stability_ms);
-}
-
 static void expect_same(const struct request *a, const struct request *b)
 {
+    enum request_member member = request_kinds[a->kind].member;
     assert_int_equal(a->kind, b->kind);
     assert_int_equal(a->keyspace, b->keyspace);
-    assert_true(slice_equal(a->key, b->key));
-    assert_true(slice_equal(a->value, b->value));
-    assert_int_equal(a->condition, b->condition);
-    assert_int_equal(stamp_compare(a->expected, b->expected), 0);
+    assert_int_equal(a->slot, b->slot);
     assert_int_equal(a->consistency, b->consistency);
-    assert_int_equal(a->operation.high, b->operation.high);
-    assert_int_equal(a->operation.low, b->operation.low);
-    assert_true(a->first_epoch == b->first_epoch);
-    assert_int_equal(a->edit, b->edit);
-    assert_int_equal(a->edit_at, b->edit_at);
-    assert_int_equal(a->tells_former, b->tells_former);
-    assert_true(slice_equal(a->comparand, b->comparand));
-    assert_true(slice_equal(a->prefix, b->prefix));
-    assert_int_equal(a->cursor.slot, b->cursor.slot);
-    assert_true(slice_equal(a->cursor.key, b->cursor.key));
-    assert_int_equal(a->limit, b->limit);
-    assert_int_equal(a->change.kind, b->change.kind);
-    assert_int_equal(a->change.node, b->change.node);
-    assert_int_equal(a->change.keyspace, b->change.keyspace);
-    assert_string_equal(a->change.name, b->change.name);
-    assert_int_equal(a->change.strategy, b->change.strategy);
-    assert_int_equal(a->change.replication_factor, b->change.replication_factor);
-    assert_int_equal(a->change.min_in_sync, b->change.min_in_sync);
-    assert_int_equal(a->change.sets_primaries, b->change.sets_primaries);
-    assert_int_equal(a->change.primaries, b->change.primaries);
-    expect_same_optimistic(&a->change.optimistic, &b->change.optimistic);
+    assert_true(slice_equal(a->key, b->key) && slice_equal(a->value, b->value));
+    assert_true(a->identity.number == b->identity.number);
+    assert_true(a->identity.first_epoch == b->identity.first_epoch);
+    if (member == MEMBER_ITEM) {
+        assert_int_equal(a->item.condition, b->item.condition);
+        assert_int_equal(stamp_compare(a->item.expected, b->item.expected), 0);
+        assert_true(operation_id_equal(a->item.operation, b->item.operation));
+        assert_true(a->item.expiry_ms == b->item.expiry_ms && a->item.ttl_ms == b->item.ttl_ms);
+    } else if (member == MEMBER_LIST) {
+        assert_true(slice_equal(a->list.prefix, b->list.prefix));
+        assert_int_equal(a->list.cursor.slot, b->list.cursor.slot);
+        assert_true(slice_equal(a->list.cursor.key, b->list.cursor.key));
+        assert_int_equal(a->list.limit, b->list.limit);
+    } else {
+        assert_int_equal(a->run.for_primary, b->run.for_primary);
+        assert_int_equal(a->run.wait_ms, b->run.wait_ms);
+        assert_true(a->run.wait_since_ms == b->run.wait_since_ms);
+    }
 }
 
 TEST(test_request__comes_back)
@@ -125,8 +82,10 @@ TEST(test_request__comes_back)
         assert_int_equal(request_check(&samples[i]), ERR_OK);
         encode(&bytes, &samples[i]);
         assert_int_equal(request_decode(buf_slice(&bytes), &back), ERR_OK);
-        expect_same(&samples[i], &back);
+        struct request *clone = request_clone(&back);
         buf_release(&bytes);
+        expect_same(&samples[i], clone);
+        free(clone);
     }
 }
 
@@ -138,7 +97,8 @@ TEST(test_request__refuses_cuts)
         encode(&bytes, &samples[i]);
         size_t shortest = bytes.length - samples[i].value.length; // a value runs to the end
         for (size_t length = 0; length < shortest; length++)
-            assert_int_equal(request_decode(slice_of(bytes.bytes, length), &back), ERR_INVALID);
+            assert_true(request_decode(slice_of(bytes.bytes, length), &back) == ERR_INVALID ||
+                        back.kind != samples[i].kind);
         buf_release(&bytes);
     }
 }
@@ -153,66 +113,46 @@ static void expect_refused(const struct request *request, enum err expected)
     buf_release(&bytes);
 }
 
-TEST(test_request__looks_at_values_once_all_members_can)
+// Release 0.1.0 tells these kinds apart by the first byte of a REQUEST_RUN's value.
+TEST(test_request__payloads_keep_their_wire_form)
 {
-    struct request request = {.kind = REQUEST_PUT, .key = slice_of_text("k")};
-    assert_int_equal(request_level(&request), LEVEL_FIRST);
-    request.edit = EDIT_ADD;
-    assert_int_equal(request_level(&request), LEVEL_EDITS);
-    // Its client could repeat it when the record is gone that has its answer.
-    request.repeatable = true;
-    expect_refused(&request, ERR_INVALID);
-    request = (struct request){.kind = REQUEST_DELETE, .key = slice_of_text("k"), .edit = EDIT_ADD};
-    expect_refused(&request, ERR_INVALID);
-    request =
-        (struct request){.kind = REQUEST_READ, .key = slice_of_text("k"), .tells_former = true};
-    expect_refused(&request, ERR_INVALID);
+    static const struct {
+        enum request_kind kind;
+        uint8_t marker;
+    } cases[] = {{REQUEST_LOAD, 0},
+                 {REQUEST_CONDITIONAL, 4},
+                 {REQUEST_COLLECTION_PAGE, 5},
+                 {REQUEST_ENTRY_PAGE, 6}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const uint8_t expected[] = {15, 7, 0, 9, 0, 0, 0, 0, 0, cases[i].marker, 'x'};
+        const struct request request = {
+            .kind = cases[i].kind, .keyspace = 7, .slot = 9, .value = slice_of_text("x")};
+        struct request back;
+        struct buf bytes;
+        encode(&bytes, &request);
+        assert_true(slice_equal(buf_slice(&bytes), slice_of(expected, sizeof expected)));
+        assert_int_equal(request_decode(buf_slice(&bytes), &back), ERR_OK);
+        expect_same(&request, &back);
+        buf_release(&bytes);
+    }
 }
 
-TEST(test_request__expires_once_all_members_know_how)
+TEST(test_request__bounds_expiry_times)
 {
-    struct request request = {.kind = REQUEST_PUT, .key = slice_of_text("k"), .ttl_ms = 1};
-    struct buf bytes;
-    struct request back;
-    assert_int_equal(request_level(&request), LEVEL_EXPIRY);
-    request.expiry_limits = EXPIRY_LIMIT_SOME | EXPIRY_LIMIT_LATER;
-    request.keeps_expiry = true;
-    request.expiry_ms = REQUEST_EXPIRY_MS_MAX;
-    encode(&bytes, &request);
-    assert_int_equal(request_decode(buf_slice(&bytes), &back), ERR_OK);
-    assert_true(back.ttl_ms == 1 && back.expiry_ms == REQUEST_EXPIRY_MS_MAX && back.keeps_expiry &&
-                back.expiry_limits == request.expiry_limits);
-    buf_release(&bytes);
-    request.expiry_ms++;
+    struct request request = samples[4];
+    request.item.expiry_ms++;
     expect_refused(&request, ERR_INVALID);
-    request = (struct request){.kind = REQUEST_DELETE, .key = slice_of_text("k"), .ttl_ms = 1};
+    request = (struct request){.kind = REQUEST_DELETE, .key = slice_of_text("k"), .item.ttl_ms = 1};
     expect_refused(&request, ERR_INVALID);
-    // What is not there cannot stay.
-    request = (struct request){.kind = REQUEST_PUT, .key = slice_of_text("k"), .edit = EDIT_STAY};
-    expect_refused(&request, ERR_INVALID);
-}
-
-TEST(test_request__compares_and_puts_no_more_than_a_message_holds)
-{
-    uint8_t *bytes = memory_zeroed(VALUE_BYTES_MAX, 1);
-    struct request request = {.kind = REQUEST_PUT,
-                              .key = slice_of_text("k"),
-                              .value = slice_of(bytes, VALUE_BYTES_MAX / 2),
-                              .condition = CONDITION_VALUE,
-                              .comparand = slice_of(bytes, VALUE_BYTES_MAX / 2)};
-    assert_int_equal(request_check(&request), ERR_OK);
-    request.value.length++;
-    assert_int_equal(request_check(&request), ERR_TOO_LARGE);
-    free(bytes);
 }
 
 TEST(test_request__bounds_keys_and_values)
 {
     struct request request = samples[1];
     uint8_t *bytes = memory_zeroed(VALUE_BYTES_MAX + 1, 1);
-    request.key = slice_of(bytes, 0);
-    expect_refused(&request, ERR_INVALID);
-    request.key = slice_of(bytes, KEY_BYTES_MAX + 1);
+    request.key = slice_of(bytes, LONG_KEY_BYTES_MAX);
+    assert_int_equal(request_check(&request), ERR_OK);
+    request.key.length++;
     expect_refused(&request, ERR_INVALID);
     request.key = slice_of(bytes, KEY_BYTES_MAX);
     request.value = slice_of(bytes, VALUE_BYTES_MAX);
@@ -226,66 +166,30 @@ TEST(test_request__bounds_lists)
 {
     uint8_t bytes[LONG_NAME_BYTES + 1] = {0};
     struct request request = samples[3];
-    request.limit = 0;
+    request.list.limit = 0;
     expect_refused(&request, ERR_INVALID);
-    request.limit = LIST_LIMIT_MAX + 1;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[3];
-    request.prefix = slice_of(bytes, sizeof bytes);
+    request.list.limit = LIST_LIMIT_MAX + 1;
     expect_refused(&request, ERR_INVALID);
     request = samples[3];
-    request.cursor.slot = SLOTS;
+    request.list.prefix = slice_of(bytes, sizeof bytes);
     expect_refused(&request, ERR_INVALID);
     request = samples[3];
-    request.cursor.key = slice_of(bytes, sizeof bytes);
+    request.list.cursor.slot = SLOTS;
+    expect_refused(&request, ERR_INVALID);
+    request = samples[3];
+    request.list.cursor.key = slice_of(bytes, sizeof bytes);
     expect_refused(&request, ERR_INVALID);
 }
 
 TEST(test_request__refuses_unknown_kinds)
 {
     struct request request = samples[1];
-    request.condition = CONDITION_COUNT;
+    request.item.condition = CONDITION_COUNT;
     expect_refused(&request, ERR_INVALID);
     request = samples[1];
     request.consistency = CONSISTENCY_COUNT;
     expect_refused(&request, ERR_INVALID);
     request = samples[1];
     request.kind = REQUEST_KIND_COUNT;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[4];
-    request.change.kind = CHANGE_NONE;
-    expect_refused(&request, ERR_INVALID);
-    request.change.kind = CHANGE_KIND_COUNT;
-    expect_refused(&request, ERR_INVALID);
-}
-
-TEST(test_request__refuses_bad_changes)
-{
-    struct request request = samples[5];
-    request.change.name[0] = 'U';
-    expect_refused(&request, ERR_INVALID);
-    request = samples[5];
-    request.change.strategy = STRATEGY_COUNT;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[5];
-    request.change.replication_factor = 0;
-    expect_refused(&request, ERR_INVALID);
-    request.change.replication_factor = NODES_MAX + 1;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[5];
-    request.change.min_in_sync = 0;
-    expect_refused(&request, ERR_INVALID);
-    request.change.kind = CHANGE_MIN_IN_SYNC;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[8];
-    request.change.optimistic.name[0] = 'A';
-    expect_refused(&request, ERR_INVALID);
-    request = samples[8];
-    request.change.optimistic.rumor_ms = OPTIMISTIC_MS_MIN - 1;
-    expect_refused(&request, ERR_INVALID);
-    request = samples[9];
-    request.change.lease_ms++;
-    expect_refused(&request, ERR_INVALID);
-    request.change.lease_ms = LEASE_MS_LEAST - 1;
-    expect_refused(&request, ERR_INVALID);
+    assert_int_equal(request_check(&request), ERR_INVALID);
 }

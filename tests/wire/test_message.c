@@ -41,7 +41,7 @@ static struct slice any_slice(void)
 #define F_STAMP(field) body->field = (struct stamp){.counter = any_u64(), .id = any_u64()};
 #define F_SLICE(field) body->field = any_slice();
 #define F_REST(field) body->field = any_slice();
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void fill_##name(struct message_##name *body)                                           \
     {                                                                                              \
         fields                                                                                     \
@@ -61,7 +61,7 @@ static struct slice any_slice(void)
 #define F_STAMP(field) assert_int_equal(stamp_compare(a->field, b->field), 0);
 #define F_SLICE(field) assert_true(slice_equal(a->field, b->field));
 #define F_REST(field) assert_true(slice_equal(a->field, b->field));
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     static void compare_##name(const struct message_##name *a, const struct message_##name *b)     \
     {                                                                                              \
         fields                                                                                     \
@@ -84,7 +84,7 @@ static struct message any_message(enum message_kind kind)
                               .to_incarnation = any_u64(),
                               .durable = any_u64()};
     switch (kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME:                                                                           \
         fill_##name(&message.name);                                                                \
         break;
@@ -105,7 +105,7 @@ static void assert_message_equal(const struct message *a, const struct message *
     assert_int_equal(a->to_incarnation, b->to_incarnation);
     assert_int_equal(a->durable, b->durable);
     switch (a->kind) {
-#define MESSAGE(name, NAME, fields)                                                                \
+#define MESSAGE(number, name, NAME, fields)                                                        \
     case MESSAGE_##NAME:                                                                           \
         compare_##name(&a->name, &b->name);                                                        \
         break;
@@ -194,22 +194,17 @@ TEST(test_message__has_the_bytes_that_it_always_had)
     message_encode(&bytes, &message);
     assert_int_equal(bytes.length, sizeof expected);
     assert_memory_equal(bytes.bytes, expected, sizeof expected);
-    assert_int_equal(MESSAGE_PING, 0);
-    assert_int_equal(MESSAGE_INV, 14);
-    assert_int_equal(MESSAGE_PEER_HELLO, MESSAGE_ANSWER + 1);
-    assert_int_equal(MESSAGE_STABILITY, MESSAGE_PEER_HELLO + 14);
-    assert_int_equal(MESSAGE_PREFIX, MESSAGE_STABILITY + 2);
     buf_release(&bytes);
 }
 
 TEST(test_message__refuses_what_no_encoder_wrote)
 {
     struct message message;
-    const uint8_t unknown_kind[] = {MESSAGE_KIND_COUNT, 1, 1, 1, 1, 1};
+    const uint8_t unknown_kind[] = {254, 1, 1, 1, 1, 1};
     const uint8_t trailing[] = {MESSAGE_MAP_WANT, 1, 1, 1, 1, 1, 0};
     const uint8_t long_varint[] = {MESSAGE_MAP_WANT, 0x81, 0x00, 1, 1, 1, 1};
-    const uint8_t bad_flag[] = {MESSAGE_TAKEOVER, 1, 1, 1, 1, 1, 0, 2};
-    const uint8_t long_slice[] = {MESSAGE_TAKEOVER, 1, 1, 1, 1, 1, 2, 0};
+    const uint8_t bad_flag[] = {MESSAGE_RELEASE_WANT, 1, 1, 1, 1, 1, 2};
+    const uint8_t long_slice[] = {51, 1, 1, 1, 1, 1, 2, 0};
     assert_int_equal(message_decode(slice_of(NULL, 0), &message), ERR_INVALID);
     assert_int_equal(message_decode(slice_of(unknown_kind, sizeof unknown_kind), &message),
                      ERR_INVALID);
@@ -223,7 +218,7 @@ TEST(test_message__refuses_what_no_encoder_wrote)
 
 TEST(test_message__has_names)
 {
-    assert_string_equal(message_name(MESSAGE_INV), "INV");
+    assert_string_equal(message_name(MESSAGE_BATCH), "BATCH");
     assert_string_equal(message_name(MESSAGE_ANSWER), "ANSWER");
     assert_string_equal(message_name(MESSAGE_KIND_COUNT), "unknown");
 }

@@ -116,7 +116,8 @@ enum err net_handshake_begin(struct net_handshake *handshake, enum net_role role
         .own = {.version = self->plain ? NET_VERSION_SEALED - 1 : NET_VERSION,
                 .version_oldest = NET_VERSION_OLDEST,
                 .level_known = LEVEL_KNOWN,
-                .level_spoken = self->level_spoken,
+                .level_spoken =
+                    self->level_spoken > LEVEL_OLDEST ? self->level_spoken : LEVEL_OLDEST,
                 .store_id = self->store_id,
                 .lane = (uint8_t)lane},
     };
@@ -166,6 +167,12 @@ static enum err check_release(const struct net_hello *own, const struct net_hell
     if (other->version_oldest > own->version || other->level_spoken > own->level_known)
         return errmsg_set(detail, ERR_VERSION,
                           "this release is too old for the peer: upgrade this node");
+    // A peer that has no cluster map yet reports version 0.
+    if (other->level_known < LEVEL_OLDEST ||
+        (other->level_spoken != 0 && other->level_spoken < LEVEL_OLDEST))
+        return errmsg_set(detail, ERR_VERSION,
+                          "the peer runs a release that is too old for a rolling upgrade: stop all "
+                          "nodes, then start them all with the new release");
     if (other->level_known < own->level_spoken)
         return errmsg_set(
             detail, ERR_VERSION,

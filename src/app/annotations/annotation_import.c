@@ -113,11 +113,10 @@ static struct slice first_proof(const struct annotation_import *import,
 }
 
 // Whether it can be stored with its proof.
-static bool fits(const struct annotation_import *import, const struct annotation *annotation)
+static bool fits(const struct annotation *annotation)
 {
     struct buf value;
-    buf_init(&value,
-             import->has_older_members ? ANNOTATION_PLAIN_BYTES_MAX : ANNOTATION_VALUE_BYTES_MAX);
+    buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
     annotation_encode(&value, annotation);
     bool does = !value.overflown;
     buf_release(&value);
@@ -159,7 +158,7 @@ static enum annotation_claim claim_of_other(struct annotation_import *import, co
     adopt(import, own, out);
     if (keeps_id(import, &original))
         out->id = original;
-    return fits(import, out) ? ANNOTATION_OURS : ANNOTATION_UNPROVEN;
+    return fits(out) ? ANNOTATION_OURS : ANNOTATION_UNPROVEN;
 }
 
 // One's own word needs no proof; what one took over keeps that of whoever said it.

@@ -21,8 +21,6 @@ struct annotation_import {
     struct signing_key author;     // who brings them in
     struct slice channel;          // all must be of this one; borrowed; no bytes: of any
     bool as_own;
-    // Some members run a release that rejects values over ANNOTATION_PLAIN_BYTES_MAX.
-    bool has_older_members;
     // The space that a channel is here, as proofs name it; 0 if there is none yet.
     uint64_t (*space_of)(void *context, struct slice channel);
     // Returns whether the importer can sign for this author. A proven annotation of such an author

@@ -49,6 +49,23 @@ struct arguments program_read_command(struct cursor *in, struct argument_list *l
     return (struct arguments){list->items, in->failed ? 0 : count};
 }
 
+struct resolved_entry {
+    const struct command *command;
+};
+
+void program_append_resolved(struct buf *out, const struct command *command)
+{
+    buf_append(out, &(struct resolved_entry){command}, sizeof(struct resolved_entry));
+}
+
+const struct command *program_read_resolved(struct cursor *in)
+{
+    struct resolved_entry entry = {NULL};
+    if (cursor_left(in) >= sizeof entry)
+        memcpy(&entry, cursor_bytes(in, sizeof entry).bytes, sizeof entry);
+    return entry.command;
+}
+
 void program_append_multi(struct buf *out, struct slice watches, size_t count)
 {
     buf_append_u8(out, MULTI_MARKER);

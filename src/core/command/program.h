@@ -48,6 +48,13 @@ bool program_read_multi(struct cursor *in, struct slice *watches, size_t *count)
 // input is malformed.
 struct arguments program_read_command(struct cursor *in, struct argument_list *list);
 
+// A gateway has looked up each command before it encodes it. It keeps the results in a list beside
+// the program, in the same order, so that the same node does not look them up again. An entry may
+// be NULL, and program_read_resolved also returns NULL after the last one.
+struct command;
+void program_append_resolved(struct buf *out, const struct command *command);
+const struct command *program_read_resolved(struct cursor *in);
+
 // The state of a key at the time of WATCH.
 struct watch {
     struct slice key;

@@ -2,8 +2,8 @@
 #include "base/integer.h"
 #include "core/command/command.h"
 #include "core/command/expiry_time.h"
+#include "core/txn/key_write.h"
 #include "model/decimal.h"
-#include "model/edit.h"
 
 static void write_value(struct call *call, const struct key *key)
 {
@@ -24,7 +24,7 @@ static bool check_length(struct call *call, uint64_t length)
 // Replaces a value of any type, and its TTL.
 static void set_value(struct txn *txn, struct key *key, struct slice value, uint64_t expiry_ms)
 {
-    key_put(txn, key, VALUE_STRING, value, expiry_ms);
+    key_write_string(txn, key, value, expiry_ms, (struct operation_id){0});
     key_notify(txn, key, EVENT_SET);
 }
 
@@ -91,35 +91,21 @@ static void getrange(struct call *call)
 // --- SET and its variants
 
 struct set_options {
-    enum condition condition;
-    struct slice comparand;
+    struct precondition precondition;
     bool returns_old;
     bool keeps_ttl;
     enum time_form form;
     size_t time_at; // the position of the expiry time among the arguments
 };
 
-static enum condition condition_at(const struct call *call, size_t i)
+static enum precondition_kind condition_at(const struct call *call, size_t i)
 {
     bool has_next = i + 1 < call_count(call);
-    return call_is(call, i, "nx")                 ? CONDITION_ABSENT
-           : call_is(call, i, "xx")               ? CONDITION_PRESENT
-           : call_is(call, i, "ifeq") && has_next ? CONDITION_VALUE
-           : call_is(call, i, "ifne") && has_next ? CONDITION_OTHER
-                                                  : CONDITION_NONE;
-}
-
-static bool compares(enum condition condition)
-{
-    return condition == CONDITION_VALUE || condition == CONDITION_OTHER;
-}
-
-static bool condition_holds(enum condition condition, struct slice comparand, const struct key *key)
-{
-    if (compares(condition))
-        return (key->exists && slice_equal(key->value, comparand)) ==
-               (condition == CONDITION_VALUE);
-    return condition == CONDITION_NONE || key->exists == (condition == CONDITION_PRESENT);
+    return call_is(call, i, "nx")                 ? IF_ABSENT
+           : call_is(call, i, "xx")               ? IF_PRESENT
+           : call_is(call, i, "ifeq") && has_next ? IF_EQUAL
+           : call_is(call, i, "ifne") && has_next ? IF_UNEQUAL
+                                                  : IF_ALWAYS;
 }
 
 // Parses EX, PX, EXAT or PXAT at argument `*i`. As in Redis, the same option may be repeated.
@@ -137,12 +123,12 @@ static bool take_time(const struct call *call, size_t *i, struct set_options *op
 static bool parse_set_options(struct call *call, struct set_options *options)
 {
     for (size_t i = 3; i < call_count(call); i++) {
-        enum condition condition = condition_at(call, i);
-        if (condition != CONDITION_NONE &&
-            (options->condition == CONDITION_NONE || options->condition == condition)) {
-            options->condition = condition;
-            if (compares(condition))
-                options->comparand = call_argument(call, ++i);
+        enum precondition_kind condition = condition_at(call, i);
+        if (condition != IF_ALWAYS &&
+            (options->precondition.kind == IF_ALWAYS || options->precondition.kind == condition)) {
+            options->precondition.kind = condition;
+            if (precondition_reads_value(&options->precondition))
+                options->precondition.value = call_argument(call, ++i);
         } else if (call_is(call, i, "get")) {
             options->returns_old = true;
         } else if (call_is(call, i, "keepttl") && options->form == TIME_NONE) {
@@ -163,11 +149,11 @@ static void set_with(struct call *call, struct slice value, const struct set_opt
         return;
     if (!check_length(call, value.length))
         return;
-    if (!options->returns_old && !compares(options->condition))
+    if (!options->returns_old && !precondition_reads_value(&options->precondition))
         (void)key_stat(call->txn, call_argument(call, 1), &key);
     else if (!call_open(call, 1, VALUE_STRING, &key))
         return;
-    bool applies = condition_holds(options->condition, options->comparand, &key);
+    bool applies = precondition_holds(&options->precondition, &key);
     if (options->returns_old)
         write_value(call, &key);
     else if (applies)
@@ -287,27 +273,29 @@ static void getdel(struct call *call)
     (void)delete_key(call->txn, &key);
 }
 
-static void delete_if(struct call *call, enum condition condition, struct slice comparand)
+static void delete_if(struct call *call, enum precondition_kind condition, struct slice comparand)
 {
     struct key key;
-    if (condition == CONDITION_NONE)
+    if (condition == IF_ALWAYS)
         (void)key_stat(call->txn, call_argument(call, 1), &key);
     else if (!call_open(call, 1, VALUE_STRING, &key))
         return;
-    writer_integer(call->out,
-                   condition_holds(condition, comparand, &key) && delete_key(call->txn, &key));
+    writer_integer(
+        call->out,
+        precondition_holds(&(struct precondition){.kind = condition, .value = comparand}, &key) &&
+            delete_key(call->txn, &key));
 }
 
 static void delifeq(struct call *call)
 {
-    delete_if(call, CONDITION_VALUE, call_argument(call, 2));
+    delete_if(call, IF_EQUAL, call_argument(call, 2));
 }
 
 static void delex(struct call *call)
 {
     if (call_count(call) == 2)
-        delete_if(call, CONDITION_NONE, slice_of(NULL, 0));
-    else if (call_count(call) == 4 && compares(condition_at(call, 2)))
+        delete_if(call, IF_ALWAYS, slice_of(NULL, 0));
+    else if (call_count(call) == 4 && (call_is(call, 2, "ifeq") || call_is(call, 2, "ifne")))
         delete_if(call, condition_at(call, 2), call_argument(call, 3));
     else
         call_syntax_error(call);
@@ -398,9 +386,15 @@ static void overwrite(struct call *call, struct key *key, uint64_t offset, struc
     if (!check_length(call, offset + bytes.length))
         return;
     buf_init(&value, VALUE_BYTES_MAX);
-    enum err error = edit_make(EDIT_OVERWRITE, (uint32_t)offset, key->value, bytes, &value);
-    if (error != ERR_OK)
-        txn_fail(call->txn, error);
+    struct slice former = key->value;
+    size_t kept = former.length < offset ? former.length : offset;
+    size_t end = offset + bytes.length;
+    buf_append(&value, former.bytes, kept);
+    if (kept < offset)
+        memset(buf_extend(&value, offset - kept), 0, offset - kept);
+    buf_append_slice(&value, bytes);
+    if (former.length > end)
+        buf_append(&value, former.bytes + end, former.length - end);
     update_value(call->txn, key, buf_slice(&value), event);
     writer_integer(call->out, (int64_t)value.length);
     buf_release(&value);

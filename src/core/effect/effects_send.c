@@ -5,7 +5,8 @@
 size_t effects_send(struct effects *effects, uint64_t peer, uint64_t to_incarnation,
                     struct message *message)
 {
-    if ((uint32_t)message_level(message->kind) > effects->level)
+    enum level needed = message_level(message->kind);
+    if (needed > LEVEL_OLDEST && (uint32_t)needed > effects->level)
         return 0;
     effects_fill_head(effects, to_incarnation, message);
     if (parcels_takes(effects->parcels, peer, message))

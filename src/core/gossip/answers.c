@@ -61,7 +61,7 @@ void answers_read(struct gossip *gossip, struct effects *effects, struct replica
     struct buf versions;
     buf_init(&versions, VERSIONS_LIVE_MAX * (VALUE_BYTES_MAX + 64u));
     buf_clear(&gossip->scratch);
-    bool begins_below = !stamp_is_zero(request->expected);
+    bool begins_below = !stamp_is_zero(request->item.expected);
     struct reading reading = {.reply = &reply,
                               .value = &gossip->scratch,
                               .conflicts = {.versions = &versions},
@@ -69,7 +69,7 @@ void answers_read(struct gossip *gossip, struct effects *effects, struct replica
     reply.error = space_read(&replica->space, request->key,
                              request->only_stable ? SPACE_STABLE : SPACE_LATEST, gather, &reading);
     if (reply.error == ERR_OK && begins_below && !request->only_stable)
-        reply.error = space_read_below(&replica->space, request->key, request->expected,
+        reply.error = space_read_below(&replica->space, request->key, request->item.expected,
                                        gather_version, &reading.conflicts);
     if (reply.error == ERR_OK) {
         reply.value = buf_slice(&gossip->scratch);
@@ -82,10 +82,10 @@ void answers_read(struct gossip *gossip, struct effects *effects, struct replica
 void answers_list(struct gossip *gossip, struct effects *effects, struct replica *replica,
                   uint64_t handle, const struct request *request)
 {
-    struct reply reply = {.cursor = request->cursor};
+    struct reply reply = {.cursor = request->list.cursor};
     buf_clear(&gossip->scratch);
-    reply.error = space_list(&replica->space, request->prefix, &reply.cursor, request->limit,
-                             &gossip->scratch);
+    reply.error = space_list(&replica->space, request->list.prefix, &reply.cursor,
+                             request->list.limit, &gossip->scratch);
     reply.entries = buf_slice(&gossip->scratch);
     effects_reply(effects, handle, &reply);
 }
@@ -96,8 +96,8 @@ static uint64_t expiry_of(const struct gossip *gossip, const struct request *req
     const struct clocks *clocks = &gossip->clocks;
     uint64_t begin_ms = clocks_begin_ms(clocks, gossip->now_us);
     uint64_t own_ms = clocks_own_ms(clocks, gossip->now_us);
-    return request->expiry_ms > own_ms ? request->expiry_ms - own_ms + begin_ms
-                                       : request->expiry_ms;
+    return request->item.expiry_ms > own_ms ? request->item.expiry_ms - own_ms + begin_ms
+                                            : request->item.expiry_ms;
 }
 
 void answers_write(struct gossip *gossip, struct effects *effects, struct replica *replica,
@@ -105,14 +105,14 @@ void answers_write(struct gossip *gossip, struct effects *effects, struct replic
 {
     bool dead = request->kind == REQUEST_DELETE;
     const struct signing_secret *author =
-        request->author != NULL ? request->author : gossip->author;
+        request->item.author != NULL ? request->item.author : gossip->author;
     struct space_written written = {0};
     struct space_write write = {.key = request->key,
                                 .value = request->value,
                                 .dead = dead,
                                 .expiry_ms = expiry_of(gossip, request),
-                                .condition = request->condition,
-                                .expected = request->expected,
+                                .condition = request->item.condition,
+                                .expected = request->item.expected,
                                 .author = replica->space.setting.is_signed ? author : NULL};
     enum err error = space_write(&replica->space, effects, &write, &written);
     struct reply reply = {.error = error, .existed = written.existed, .stamp = written.stamp};
@@ -150,7 +150,7 @@ static enum err scan_key(struct replica *replica, const struct request *request,
     enum err error =
         space_read(&replica->space, key, request->only_stable ? SPACE_STABLE : SPACE_LATEST,
                    gather_version, &gathered);
-    if (error == ERR_OK && request->with_operations)
+    if (error == ERR_OK && request->list.with_operations)
         error = append_operation(replica, &gathered, &operation);
     struct scan_entry entry = {
         .key = key, .versions = buf_slice(&versions), .operation = buf_slice(&operation)};
@@ -184,17 +184,18 @@ static enum err scan_page(struct replica *replica, const struct request *request
 void answers_scan(struct gossip *gossip, struct effects *effects, struct replica *replica,
                   uint64_t handle, const struct request *request)
 {
-    struct reply reply = {.cursor = request->cursor};
+    struct reply reply = {.cursor = request->list.cursor};
     struct buf entries;
     struct buf last_key;
     buf_init(&entries, EFFECTS_BYTES_MAX / 2);
     buf_init(&last_key, KEY_BYTES_MAX);
     buf_clear(&gossip->scratch);
-    reply.error = request->label != 0
-                      ? space_list_labelled(&replica->space, request->label, request->prefix,
-                                            &reply.cursor, request->limit, &gossip->scratch)
-                      : space_list(&replica->space, request->prefix, &reply.cursor, request->limit,
-                                   &gossip->scratch);
+    reply.error =
+        request->list.label != 0
+            ? space_list_labelled(&replica->space, request->list.label, request->list.prefix,
+                                  &reply.cursor, request->list.limit, &gossip->scratch)
+            : space_list(&replica->space, request->list.prefix, &reply.cursor, request->list.limit,
+                         &gossip->scratch);
     // The cursor's key lies in what the next reads overwrite.
     buf_append_slice(&last_key, reply.cursor.key);
     reply.cursor.key = buf_slice(&last_key);
@@ -253,11 +254,12 @@ static void answer_kept(struct gossip *gossip, struct effects *effects, uint64_t
                         const struct request *request)
 {
     struct buf first;
-    bool goes_on = slice_compare(request->cursor.key, request->prefix) >= 0;
-    struct kept kept = {.prefix = request->prefix, .out = &gossip->scratch, .left = request->limit};
+    bool goes_on = slice_compare(request->list.cursor.key, request->list.prefix) >= 0;
+    struct kept kept = {
+        .prefix = request->list.prefix, .out = &gossip->scratch, .left = request->list.limit};
     struct reply reply = {.cursor = {.slot = SLOTS}};
-    own_name(&first, goes_on ? request->cursor.key : request->prefix);
-    if (goes_on && request->cursor.key.length > 0)
+    own_name(&first, goes_on ? request->list.cursor.key : request->list.prefix);
+    if (goes_on && request->list.cursor.key.length > 0)
         buf_append_u8(&first, 0);
     buf_init(&kept.last_key, KEY_BYTES_MAX);
     buf_clear(&gossip->scratch);

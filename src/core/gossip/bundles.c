@@ -102,8 +102,8 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
     struct bundle_header header = {
         .space = replica->space.id, .exporter = gossip->config.self, .created_ms = request->now_ms};
     const struct replica_friend *friend =
-        request->since != 0 ? replica_find_friend(replica, request->since) : NULL;
-    if (request->since != 0 && friend == NULL)
+        request->bundle.since != 0 ? replica_find_friend(replica, request->bundle.since) : NULL;
+    if (request->bundle.since != 0 && friend == NULL)
         return ERR_NOT_FOUND;
     name_space(replica, &header);
     carried->restored = gossip->world.restored;
@@ -111,10 +111,7 @@ static enum err begin_export(struct gossip *gossip, struct replica *replica,
         header.since = friend->known; // shallow copy; the replica still owns the memory
     enum err error =
         bundle_export_begin(&carried->export, &replica->space, &header, &carried->bytes);
-    // Authenticate the bundle with a MAC (a seal, bundle.h) only if the cluster version supports
-    // it, because earlier releases cannot read such bundles.
-    const struct cluster_map *map = replica->primary.map;
-    if (replica->space.setting.is_signed && map != NULL && cluster_map_speaks(map, LEVEL_PEOPLE))
+    if (replica->space.setting.is_signed)
         carried->export.writer.seal_key = gossip->config.seal_key;
     return error;
 }
@@ -303,7 +300,7 @@ static enum err begin(struct gossip *gossip, struct replica *replica, const stru
     bundle_import_init(&carried->import, &replica->space);
     // Only signed keyspaces check an untrusted import. In an unsigned keyspace, a client that may
     // import may also delete any key, so the checks would protect nothing.
-    carried->import.is_untrusted = request->is_untrusted && replica->space.setting.is_signed;
+    carried->import.is_untrusted = request->bundle.is_untrusted && replica->space.setting.is_signed;
     carried->import.checker.seal_key = gossip->config.seal_key;
     return ERR_OK;
 }
@@ -311,9 +308,9 @@ static enum err begin(struct gossip *gossip, struct replica *replica, const stru
 static bool continues(const struct carried *carried, const struct replica *replica,
                       const struct request *request)
 {
-    return !request->piece.cancels && carried->replica == replica &&
+    return !request->bundle.piece.cancels && carried->replica == replica &&
            carried->imports == (request->kind == REQUEST_IMPORT) &&
-           request->piece.offset == (carried->imports ? end_offset(carried) : carried->done);
+           request->bundle.piece.offset == (carried->imports ? end_offset(carried) : carried->done);
 }
 
 // Finds or starts the bundle import or export that the request belongs to, and passes it the
@@ -321,16 +318,17 @@ static bool continues(const struct carried *carried, const struct replica *repli
 static enum err take_request(struct gossip *gossip, struct replica *replica,
                              const struct request *request, struct carried **out)
 {
-    *out = find_paused(gossip, request->piece.transfer);
+    *out = find_paused(gossip, request->bundle.piece.transfer);
     if (*out != NULL && !continues(*out, replica, request)) {
         end(gossip, *out);
         *out = NULL;
     }
-    if (request->piece.cancels)
+    if (request->bundle.piece.cancels)
         return ERR_OK;
     enum err error = ERR_OK;
     if (*out == NULL)
-        error = request->piece.offset == 0 ? begin(gossip, replica, request, out) : ERR_TIMEOUT;
+        error =
+            request->bundle.piece.offset == 0 ? begin(gossip, replica, request, out) : ERR_TIMEOUT;
     if (error != ERR_OK || request->kind != REQUEST_IMPORT)
         return error;
     buf_append_slice(&(*out)->bytes, request->value);
@@ -349,7 +347,7 @@ void bundles_answer(struct gossip *gossip, struct effects *effects, struct repli
         return;
     }
     carried->handle = handle;
-    carried->piece = request->piece;
+    carried->piece = request->bundle.piece;
     carried->is_paused = false;
     if (error == ERR_OK)
         go_on(gossip, effects, carried);

@@ -399,7 +399,7 @@ static void answer(struct effects *effects, uint64_t handle, enum err error)
 static void answer_exchange(struct gossip *gossip, struct effects *effects, struct replica *replica,
                             uint64_t handle, const struct request *request)
 {
-    enum err error = sessions_open(gossip, effects, replica, request->since, false);
+    enum err error = sessions_open(gossip, effects, replica, request->bundle.since, false);
     answer(effects, handle, error == ERR_EXISTS ? ERR_OK : error);
 }
 
@@ -413,13 +413,16 @@ void gossip_request(struct gossip *gossip, struct effects *effects, uint64_t han
         replica->space.utc_ms = pace_utc_ms(gossip);
     bool writes = request->kind == REQUEST_PUT || request->kind == REQUEST_DELETE ||
                   request->kind == REQUEST_IMPORT;
+    bool continues_import = request->kind == REQUEST_IMPORT && request->bundle.piece.offset > 0;
+    if (request_kinds[request->kind].member == MEMBER_ITEM && !key_is_valid(request->key))
+        error = ERR_INVALID;
     if (error != ERR_OK)
         answer(effects, handle, error);
     else if (replica == NULL)
         answer(effects, handle, ERR_NOT_FOUND);
     else if (writes && gossip->parts_for_good)
         answer(effects, handle, ERR_RETRY);
-    else if (writes && request->piece.offset == 0 && deferred_is_busy(gossip))
+    else if (writes && !continues_import && deferred_is_busy(gossip))
         answer(effects, handle, ERR_BUSY);
     else if (request->kind == REQUEST_READ)
         answers_read(gossip, effects, replica, handle, request);

@@ -27,13 +27,13 @@ static void copy_public_fields(struct cluster_map *view, const struct cluster_ma
     view->epoch = map->epoch;
     view->voters = node_bit(map->nodes[0].id);
     view->lease_ms = LEASE_MS_DEFAULT;
-    view->level = LEVEL_PEOPLE;
+    view->level = LEVEL_0_1;
     view->node_count = map->node_count;
     for (unsigned i = 0; i < map->node_count; i++) {
         const struct map_node *member = &map->nodes[i];
         struct map_node *node = &view->nodes[i];
         *node = (struct map_node){
-            .id = member->id, .state = NODE_UP, .store_id = member->id, .level = LEVEL_PEOPLE};
+            .id = member->id, .state = NODE_UP, .store_id = member->id, .level = LEVEL_0_1};
         memcpy(node->key, member->key, sizeof node->key);
         memcpy(node->peer_address, addresses->of[member->id], sizeof node->peer_address);
     }

@@ -76,11 +76,10 @@ static bool begins_without_joins(const struct map_keyspace *keyspace)
     return true;
 }
 
-// Members of older releases would keep the data of one that goes; and clients name none where
-// `default` is meant.
-static bool may_go(const struct cluster_map *base, const char *name)
+// Clients name no keyspace where `default` is meant.
+static bool may_go(const char *name)
 {
-    return cluster_map_speaks(base, LEVEL_DELETIONS) && strcmp(name, KEYSPACE_DEFAULT) != 0;
+    return strcmp(name, KEYSPACE_DEFAULT) != 0;
 }
 
 static bool none_is_lost(const struct cluster_map *base, const struct cluster_map *next)
@@ -88,11 +87,11 @@ static bool none_is_lost(const struct cluster_map *base, const struct cluster_ma
     bool none = true;
     for (unsigned i = 0; i < base->keyspace_count; i++) {
         const struct keyspace *before = &base->keyspaces[i].keyspace;
-        none &= cluster_map_keyspace(next, before->id) != NULL || may_go(base, before->name);
+        none &= cluster_map_keyspace(next, before->id) != NULL || may_go(before->name);
     }
     for (unsigned i = 0; i < base->optimistic_count; i++) {
         const struct optimistic_keyspace *before = &base->optimistic[i];
-        none &= cluster_map_optimistic(next, before->id) != NULL || may_go(base, before->name);
+        none &= cluster_map_optimistic(next, before->id) != NULL || may_go(before->name);
     }
     return none;
 }
@@ -132,12 +131,11 @@ static bool optimistic_follow(const struct cluster_map *base, const struct clust
     return true;
 }
 
-// Rule 48: a step may skip epochs once every member accepts such a step.
+// Rule 48: a step may skip epochs.
 static bool epoch_follows(const struct cluster_map *base, const struct cluster_map *next)
 {
     return next->epoch == base->epoch + 1 ||
-           (cluster_map_speaks(base, LEVEL_RESTORES) && next->epoch > base->epoch &&
-            next->epoch <= RAISED_EPOCH_MAX);
+           (next->epoch > base->epoch && next->epoch <= RAISED_EPOCH_MAX);
 }
 
 enum err map_step_check(const struct cluster_map *base, const struct cluster_map *next)

@@ -15,7 +15,7 @@
 //  4. a live in-sync replica is dropped only where another live one stays, a down one only where a
 //     live one stays (so that no list becomes empty, and none is left to nodes that may miss
 //     writes);
-//  5. keyspace ids are not reused; no keyspace goes below LEVEL_DELETIONS, and `default` never;
+//  5. keyspace ids are not reused; `default` is never deleted;
 //  6. the level does not sink.
 WARN_UNUSED enum err map_step_check(const struct cluster_map *base, const struct cluster_map *next);
 

@@ -72,10 +72,9 @@ static void choose_primaries(struct cluster_map *map, struct progress *progress)
     }
 }
 
-static bool may_be_together(const struct cluster_map *map, const struct map_keyspace *keyspace)
+static bool may_be_together(const struct map_keyspace *keyspace)
 {
-    return cluster_map_speaks(map, LEVEL_TRANSACTIONS) &&
-           keyspace_has_one_primary(&keyspace->keyspace) && keyspace->set_count == 1;
+    return keyspace_has_one_primary(&keyspace->keyspace) && keyspace->set_count == 1;
 }
 
 // A new keyspace is empty: who is live and should hold it is in sync, and nobody has to join.
@@ -91,7 +90,7 @@ static void fill_keyspace(const struct cluster_map *map, struct map_keyspace *cr
     next_slots_choose_primaries(&created->keyspace, live, slots);
     map_keyspace_intern(created, slots);
     free(slots);
-    created->keyspace.together = may_be_together(map, created);
+    created->keyspace.together = may_be_together(created);
 }
 
 static bool is_placed(const struct keyspace *keyspace, const struct change *change)
@@ -318,7 +317,7 @@ bool next_map_compute(const struct cluster_map *base, const struct wants *wants,
         }
         progress.placed[i] |= parts(&out->keyspaces[i].keyspace, wants);
         progress.changed |= step_slots(&step, &out->keyspaces[i], progress.placed[i]);
-        if (!out->keyspaces[i].keyspace.together && may_be_together(out, &out->keyspaces[i])) {
+        if (!out->keyspaces[i].keyspace.together && may_be_together(&out->keyspaces[i])) {
             out->keyspaces[i].keyspace.together = true;
             progress.changed = true;
         }
@@ -342,9 +341,8 @@ void next_map_first(struct cluster_id cluster, const struct want_admit *node,
                             .name = KEYSPACE_DEFAULT,
                             .strategy = strategy,
                             .replication_factor = replication_factor,
-                            .min_in_sync = 1};
-    if (cluster_map_speaks(out, LEVEL_GROUPS))
-        change.primaries = primaries;
+                            .min_in_sync = 1,
+                            .primaries = primaries};
     create_keyspace(out, &change);
     fill_keyspace(out, &out->keyspaces[0]);
     CHECK(cluster_map_check(out) == ERR_OK);
@@ -401,8 +399,6 @@ static enum err check_permit(const struct cluster_map *map, const struct permit 
 {
     if (!permit_is_valid(permit))
         return ERR_INVALID;
-    if (!cluster_map_speaks(map, permit_level(permit)))
-        return ERR_NOT_YET;
     if (has_permit(map, permit))
         return ERR_OK;
     if (cluster_map_permit_named(map, slice_of_text(permit->name)) != NULL)
@@ -425,15 +421,14 @@ static enum err check_deletion(const struct cluster_map *map, uint32_t id)
         return ERR_NOT_FOUND;
     if (strong != NULL && strcmp(strong->keyspace.name, KEYSPACE_DEFAULT) == 0)
         return ERR_ILLEGAL;
-    return cluster_map_speaks(map, LEVEL_DELETIONS) ? ERR_OK : ERR_NOT_YET;
+    return ERR_OK;
 }
 
 enum err next_map_check_change(const struct cluster_map *map, const struct change *change)
 {
-    if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE)
+    if (change->kind == CHANGE_LEASE || change->kind == CHANGE_PERMIT_REVOKE ||
+        change->kind == CHANGE_COUNTERS)
         return ERR_OK;
-    if (change->kind == CHANGE_COUNTERS)
-        return cluster_map_speaks(map, LEVEL_RESTORES) ? ERR_OK : ERR_NOT_YET;
     if (change->kind == CHANGE_PERMIT_MAKE)
         return check_permit(map, &change->permit);
     if (change->kind == CHANGE_KEYSPACE_DELETE)

@@ -46,7 +46,7 @@ bool next_map_satisfies(const struct cluster_map *map, const struct change *chan
 // ERR_ILLEGAL (nobody would be left to take what a removed node has; keyspace `default` stays),
 // ERR_INVALID (a factor above
 // the number of nodes and above REPLICATION_FACTOR_DEFAULT), ERR_TOO_LARGE (no room for another
-// keyspace or permit), ERR_NOT_YET (some members do not know what it makes).
+// keyspace or permit).
 WARN_UNUSED enum err next_map_check_change(const struct cluster_map *map,
                                            const struct change *change);
 

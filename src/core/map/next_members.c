@@ -142,8 +142,6 @@ void next_members_admit(struct cluster_map *map, const struct wants *wants,
 void next_members_set_zones(struct cluster_map *map, const struct wants *wants,
                             struct progress *progress)
 {
-    if (!cluster_map_speaks(map, LEVEL_ZONES))
-        return;
     for (unsigned i = 0; i < map->node_count; i++) {
         struct map_node *node = &map->nodes[i];
         if (!node_set_has(wants->zoned, node->id) ||
@@ -163,8 +161,7 @@ void next_members_apply_fate(struct cluster_map *map, const struct wants_fate *f
         struct map_node *node = &map->nodes[i];
         if (node->state == NODE_UP && node_set_has(fate->down, node->id)) {
             node->state = NODE_DOWN;
-            if (cluster_map_speaks(map, LEVEL_ZONES))
-                node->down_reason = fate->reasons[node->id];
+            node->down_reason = fate->reasons[node->id];
         } else if (node->state == NODE_DOWN && node_set_has(fate->up, node->id)) {
             set_up(node, progress);
         } else if (node->state == NODE_DOWN && !node->replaced &&

@@ -18,7 +18,7 @@
 //  3. Memory is bounded by keyspaces and slots, whatever is told, and taken only while somebody
 //     is suspect.
 //
-// It does not decide who is admitted (suspects.h), nor read stores (core/strong/prefix.c).
+// It does not decide who is admitted (suspects.h), nor read stores (core/strong/storage/prefix.c).
 #ifndef BRUSIO_CORE_MAP_PREFIXES_H
 #define BRUSIO_CORE_MAP_PREFIXES_H
 

@@ -8,8 +8,8 @@ enum want_kind {
     WANT_PROMOTE,
     WANT_STOP,
     WANT_STUCK,
-    WANT_PART,   // with LEVEL_TRANSACTIONS
-    WANT_ZONE,   // with LEVEL_ZONES
+    WANT_PART,
+    WANT_ZONE,
     WANT_READMIT // with LEVEL_0_2: WANT_ADMIT, followed by the store's position
 };
 
@@ -161,7 +161,7 @@ static void encode_change(struct buf *out, const struct change *change)
 {
     struct buf bytes;
     buf_init(&bytes, 4096);
-    request_encode(&bytes, &(struct request){.kind = REQUEST_CHANGE, .change = *change});
+    change_encode(&bytes, change);
     buf_append_counted(out, buf_slice(&bytes));
     buf_release(&bytes);
 }
@@ -259,9 +259,9 @@ static void decode_admit(struct cursor *in, bool has_origin, struct wants *out)
 
 static void decode_change(struct cursor *in, struct wants *out)
 {
-    struct request request;
-    if (request_decode(cursor_counted(in), &request) == ERR_OK && request.kind == REQUEST_CHANGE)
-        wants_add_change(out, &request.change);
+    struct change change;
+    if (change_decode(cursor_counted(in), &change) == ERR_OK)
+        wants_add_change(out, &change);
     else
         in->failed = true;
 }

@@ -271,7 +271,7 @@ static bool released_for_long(struct membership *membership, uint64_t now_us)
 static void announce_zone(struct membership *membership)
 {
     const struct agreement *agreement = membership->agreement;
-    if (!agreement_is_named(agreement) || !cluster_map_speaks(&agreement->map, LEVEL_ZONES))
+    if (!agreement_is_named(agreement))
         return;
     const struct map_node *self = cluster_map_node(&agreement->map, agreement_self(agreement));
     if (self->awaits_zone || strcmp(self->zone, membership->zone) != 0)

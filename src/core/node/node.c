@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
 #include "core/node/bootstrap.h"
@@ -13,6 +13,7 @@
 #include "core/node/rollback_check.h"
 #include "core/node/rollback_halt.h"
 #include "core/node/router.h"
+#include "core/strong/strong_state.h"
 
 #include <stdlib.h>
 
@@ -63,13 +64,14 @@ static void first_map(const struct node_config *config, const struct identity *i
 static void set_script_budget(struct node *node)
 {
     uint32_t lease_ms = node->agreement.map.lease_ms;
-    executor_scripts(&node->strong.executor)->lease_ms = lease_ms > 0 ? lease_ms : LEASE_MS_DEFAULT;
+    executor_scripts(&node->strong.execution.executor)->lease_ms =
+        lease_ms > 0 ? lease_ms : LEASE_MS_DEFAULT;
 }
 
 static void receive_post(struct node *node, struct slice channel, struct slice text)
 {
     if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL)))
-        scripts_forget(executor_scripts(&node->strong.executor));
+        scripts_forget(executor_scripts(&node->strong.execution.executor));
     else
         posts_add(&node->posts, &(struct post){.channel = channel, .text = text});
 }
@@ -92,7 +94,8 @@ static void hear_of_map(struct node *node, struct effects *effects)
         !readiness_is_catching_up(&node->agreement.map, self, !node->has_caught_up);
     membership_on_map(&node->membership, effects);
     redis_addresses_on_map(&node->redis_addresses, effects);
-    node->agreement.abstains = node->strong.draining && membership_has_left(&node->membership);
+    node->agreement.abstains =
+        node->strong.replication.draining && membership_has_left(&node->membership);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     set_script_budget(node);
     strong_on_map(&node->strong, effects);
@@ -108,10 +111,10 @@ static void hear_of_map(struct node *node, struct effects *effects)
 static void tell_wants(struct node *node, struct effects *effects)
 {
     struct wants *wants = &node->membership.outgoing;
-    bool dirty = node->strong.wants_changed || node->router.changes_dirty;
+    bool dirty = node->strong.replication.wants_changed || node->router.changes_dirty;
     if (node->rollback_check.asks || !membership_tells_now(&node->membership, effects, dirty))
         return;
-    node->strong.wants_changed = false;
+    node->strong.replication.wants_changed = false;
     node->router.changes_dirty = false;
     wants_clear(wants);
     membership_stop_wants(&node->membership, wants, strong_has_finished_writes(&node->strong),
@@ -204,19 +207,18 @@ enum err node_new(const struct node_config *config, const struct identity *ident
                          config->version);
     redis_addresses_init(&node->redis_addresses, config->redis_address);
     bootstrap_init(&node->bootstrap, config);
-    error =
-        strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng), effects->now_us);
+    error = strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng));
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
-    node->strong.sync_bytes_per_s = config->sync_bytes_per_s;
-    node->strong.executor = executor_open();
+    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
+    node->strong.execution.executor = executor_open();
     if (config->sync_range_items != 0)
-        node->strong.sync_range_items = config->sync_range_items;
-    node->strong.txn.page_entries_max = config->page_entries_max;
-    executor_scripts(&node->strong.executor)->engine = config->script_engine;
+        node->strong.catch_up.sync_range_items = config->sync_range_items;
+    node->strong.execution.txn.page_entries_max = config->page_entries_max;
+    executor_scripts(&node->strong.execution.executor)->engine = config->script_engine;
     set_script_budget(node);
-    node->strong.answer = router_answer;
-    node->strong.answer_context = &node->router;
+    node->strong.replication.answer = router_answer;
+    node->strong.replication.answer_context = &node->router;
     node->rng = rng;
     node->min_in_sync = config->min_in_sync;
     effects->incarnation = identity->incarnation;
@@ -241,7 +243,7 @@ void node_free(struct node *node)
     coordinator_release(&node->coordinator);
     router_release(&node->router);
     strong_release(&node->strong);
-    executor_close(&node->strong.executor);
+    executor_close(&node->strong.execution.executor);
     recent_release(&node->posts);
     agreement_release(&node->agreement);
     parcels_release(&node->parcels);
@@ -588,8 +590,7 @@ static void request_elsewhere(struct node *node, struct effects *effects,
                               const struct node_event *event)
 {
     const struct request *request = event->request;
-    bool here = request->kind <= REQUEST_CHANGE || request->kind == REQUEST_GROUP ||
-                request_has_slot(request);
+    bool here = request_kinds[request->kind].route != ROUTE_NONE;
     bool is_local = request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL;
     if (here && !is_local && rollback_halt_is_active(&node->halt))
         effects_reply(effects, event->handle, &(struct reply){.error = ERR_CUT_OFF});
@@ -602,7 +603,7 @@ static void request_elsewhere(struct node *node, struct effects *effects,
 
 static void cancel(struct node *node, struct effects *effects, const struct node_event *event)
 {
-    router_cancel(&node->router, effects, event->request->tag);
+    router_cancel(&node->router, effects, event->request->run.tag);
     effects_reply(effects, event->handle, &(struct reply){.error = ERR_OK});
 }
 
@@ -644,7 +645,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     bool slept = has_slept(node, effects);
     if (event->utc_ms != 0)
         peering_tell_utc(&node->peering, event->now_us, event->utc_ms);
-    node->strong.utc_ms = peering_utc_ms(&node->peering, event->now_us);
+    node->strong.execution.utc_ms = peering_utc_ms(&node->peering, event->now_us);
     switch (event->kind) {
     case NODE_EVENT_TICK:
         tick(node, effects);
@@ -678,7 +679,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     case NODE_EVENT_STOP:
         membership_stop(&node->membership, event->now_us);
         peering_on_stop(&node->peering, effects, membership_is_removed(&node->membership));
-        node->strong.draining = true;
+        node->strong.replication.draining = true;
         break;
     case NODE_EVENT_DATA_FAILED:
         membership_stop(&node->membership, event->now_us);
@@ -712,7 +713,7 @@ bool node_read_now(struct node *node, uint64_t now_us, const struct request *req
         cluster_map_optimistic(&agreement->map, request->keyspace) != NULL)
         return false;
     agreement->lease.now_us = now_us;
-    node->strong.utc_ms = peering_utc_ms(&node->peering, now_us);
+    node->strong.execution.utc_ms = peering_utc_ms(&node->peering, now_us);
     return router_read_now(&node->router, now_us, request, reply);
 }
 
@@ -736,7 +737,7 @@ const struct cluster_map *node_map(const struct node *node)
 
 void node_retune(struct node *node, const struct node_config *config)
 {
-    node->strong.sync_bytes_per_s = config->sync_bytes_per_s;
+    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
     coordinator_set_repair_delay(&node->coordinator, config->repair_delay_ms);
     gossip_set_rate(&node->peering.gossip, config->gossip_bytes_per_s);
 }
@@ -769,12 +770,13 @@ bool node_has_left(const struct node *node)
 
 bool node_is_serving(const struct node *node)
 {
-    return node->strong.live && node->strong.ready && agreement_serves(&node->agreement);
+    return node->strong.local.live && node->strong.replication.ready &&
+           agreement_serves(&node->agreement);
 }
 
 bool node_serves_slot(const struct node *node, uint32_t keyspace, uint16_t slot)
 {
-    return node->strong.ready && strong_serves(&node->strong, keyspace, slot);
+    return node->strong.replication.ready && strong_serves(&node->strong, keyspace, slot);
 }
 
 void node_hold_writes(struct node *node, uint64_t until_us)
@@ -803,8 +805,8 @@ struct node_status node_status(const struct node *node)
                                 .cut_off_us = cut_off_us,
                                 .unheard = unheard(node),
                                 .in_flight = strong_in_flight(strong),
-                                .sync_records = strong->sync_records,
-                                .sync_bytes = strong->sync_bytes};
+                                .sync_records = strong->catch_up.sync_records,
+                                .sync_bytes = strong->catch_up.sync_bytes};
 }
 
 const struct health *node_health(const struct node *node)

@@ -5,7 +5,7 @@
 //
 // Invariants
 //  1. A message of core/strong is handed on only in its own epoch, between the incarnations that
-//     the map names, and, but for sync, only if it was sent after every other that was taken from
+//     the map names, and only if it was sent after every other that was taken from
 //     that peer: reordered and repeated ones count as lost.
 //  2. Nothing acts on a map before agreement has learned it; every core hears of each map that is
 //     learned.

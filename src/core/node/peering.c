@@ -590,8 +590,7 @@ bool peering_request(struct peering *peering, struct effects *effects, uint64_t 
         return false;
     begin(peering, effects);
     tell_primaries(peering);
-    enum err error =
-        request_looks_at_value(request) ? ERR_INVALID : change_kept(peering, optimistic, request);
+    enum err error = change_kept(peering, optimistic, request);
     if (error != ERR_OK)
         answer(effects, handle, error);
     else if (request->kind == REQUEST_SUBSCRIBE || request->kind == REQUEST_UNSUBSCRIBE)

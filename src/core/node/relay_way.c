@@ -20,7 +20,7 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
         return moved_us;
     // Replication batches commit in order, so even a small request can wait behind a large one. Any
     // progress of a large transfer therefore counts as progress for this request.
-    if (relay->state == RELAY_HERE && (relay_is_large(relay) || router->strong->is_sharded))
+    if (relay->state == RELAY_HERE)
         moved_us = effects->parcels->moved_us;
     else if (relay->state == RELAY_SENT && relay_is_large(relay) &&
              parcels_sent_us(effects->parcels, store_id) > moved_us)
@@ -40,7 +40,7 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         relay->retry_us = relay_moved_us(router, effects, relay) + READ_AGAIN_US;
         return router->now_us < relay->retry_us;
     }
-    if ((!relay_is_large(relay) && relay->request.number == 0) ||
+    if ((!relay_is_large(relay) && relay->request.identity.number == 0) ||
         map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;

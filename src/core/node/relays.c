@@ -51,25 +51,14 @@ struct relay *relays_find(const struct relays *relays, uint64_t id)
 struct relay *relays_add(struct relays *relays, uint64_t now_us, uint64_t origin_peer,
                          uint64_t origin_id, const struct request *request)
 {
-    size_t bytes = request->key.length + request->value.length + request->prefix.length +
-                   request->comparand.length;
-    struct relay *relay = memory_new(sizeof *relay + bytes);
-    uint8_t *at = relay->bytes;
+    struct relay *relay = memory_new(sizeof *relay + request_copy_bytes(request));
     *relay = (struct relay){.id = ++relays->next_id,
                             .origin_peer = origin_peer,
                             .origin_id = origin_id,
-                            .since_us = now_us,
-                            .request = *request};
-    if (origin_peer == 0)
-        relay->request.repeatable = !operation_id_is_zero(request->operation);
-    relay->request.key = slice_copy_to(&at, request->key);
-    relay->request.value = slice_copy_to(&at, request->value);
-    relay->request.prefix = slice_copy_to(&at, request->prefix);
-    relay->request.comparand = slice_copy_to(&at, request->comparand);
+                            .since_us = now_us};
+    relay->request = request_copy(request, relay->bytes);
     buf_init(&relay->entries, LIST_BYTES_MAX);
     buf_init(&relay->cursor_key, LONG_NAME_BYTES);
-    buf_append_slice(&relay->cursor_key, request->cursor.key);
-    relay->request.cursor.key = buf_slice(&relay->cursor_key);
     list_init(&relay->link);
     list_append(&relays->all, &relay->link);
     table_add(&relays->by_id, &relay->node, id_hash(relay->id));

@@ -3,7 +3,9 @@
 #ifndef BRUSIO_CORE_NODE_RELAYS_H
 #define BRUSIO_CORE_NODE_RELAYS_H
 
-#include "core/strong/strong.h"
+#include "base/list.h"
+#include "base/table.h"
+#include "model/request.h"
 
 // Size limit of the entries in one reply to a key listing.
 #define LIST_BYTES_MAX (4 << 20)
@@ -31,12 +33,10 @@ struct relay {
     uint64_t heard_us;      // when the primary last confirmed that it has the request
     // cluster map epoch of the last attempt; 0 once that attempt is answered
     uint64_t sent_epoch;
-    struct stamp sent_stamp; // version of a write attempt that the primary reported as undecided
-    bool lost_try;      // an attempt was never answered, so the version that it wrote is unknown
     struct buf entries; // the entries of a key listing collected so far
     struct buf cursor_key;
     struct request request; // its slices point into `bytes` and `cursor_key`
-    uint8_t bytes[];
+    _Alignas(max_align_t) uint8_t bytes[];
 };
 
 struct relays {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "core/map/next_map.h"
+#include "model/request_codec.h"
 
 enum {
     RETRY_US = 10 * 1000,
@@ -92,26 +93,16 @@ static void finish_error(struct router *router, struct effects *effects, struct 
 // A write that is tried may be taken, now or by a try before.
 static void note_try(struct router *router, struct relay *relay)
 {
-    struct request *request = &relay->request;
-    if (!request_is_write(request) || relay->origin_peer != 0)
+    struct write_identity *identity = &relay->request.identity;
+    if (!request_is_write(&relay->request) || relay->origin_peer != 0)
         return;
-    if (operation_id_is_zero(request->operation))
-        request->operation =
-            (struct operation_id){.high = rng_u64(&router->rng), .low = rng_u64(&router->rng) | 1};
-    if (request->first_epoch == 0) {
-        request->first_epoch = relay->sent_epoch;
-        request->first_stamp = relay->sent_stamp;
+    if (identity->first_epoch == 0)
+        identity->first_epoch = relay->sent_epoch;
+    if (identity->number == 0) {
+        identity->number = ++router->last_number;
+        identity->gateway = (struct gateway){router->agreement->identity.store_id,
+                                             router->agreement->identity.incarnation};
     }
-    // An attempt from before LEVEL_SHARDS has left no receipt, so such a write gets no number.
-    if (request->number == 0 && request->first_epoch == 0 && router->strong->is_sharded) {
-        request->number = ++router->last_number;
-        request->gateway = (struct gateway){router->agreement->identity.store_id,
-                                            router->agreement->identity.incarnation};
-    }
-    relay->lost_try |= relay->sent_epoch != 0 && stamp_is_zero(relay->sent_stamp);
-    if (relay->lost_try)
-        request->first_stamp = (struct stamp){0};
-    relay->sent_stamp = (struct stamp){0};
     relay->sent_epoch = router->agreement->map.epoch;
 }
 
@@ -136,7 +127,7 @@ static void forward(struct router *router, struct effects *effects, struct relay
     if (!request_is_write(&relay->request) || !relay_is_large(relay))
         again_us = cluster_map_paced_us(&router->agreement->map, again_us);
     // With long leases too, the primary must be able to confirm a write before its deadline.
-    if (relay->request.number != 0 && again_us > WRITE_AGAIN_US)
+    if (relay->request.identity.number != 0 && again_us > WRITE_AGAIN_US)
         again_us = WRITE_AGAIN_US;
     relay->retry_us = router->now_us + again_us;
     effects_wake(effects, relay->retry_us);
@@ -178,13 +169,12 @@ static bool can_here(const struct router *router, const struct request *request)
     if (request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL)
         return true;
     if (!is_for_primary(request))
-        return strong_serves(strong, request->keyspace, request_slot(request)) &&
-               !strong_leaves_read(strong, request);
+        return strong_serves(strong, request->keyspace, request_slot(request));
     // A node that has released its epoch queues writes for the next one, unless it is cut off.
     bool awaits_map = router->agreement->releasing && router_cut_off_us(router) == 0;
-    return keyspace != NULL && strong->live && !strong->draining &&
+    return keyspace != NULL && strong_takes_writes(strong) &&
            (agreement_serves(router->agreement) || awaits_map) &&
-           map_keyspace_slot(keyspace, request_slot(request))->primary == strong->self;
+           strong_is_primary(strong, request->keyspace, request_slot(request));
 }
 
 // Returns whether this is a read that a replica could not serve, and another node is the primary.
@@ -192,9 +182,9 @@ static bool needs_other_primary(const struct router *router, const struct relay 
 {
     const struct map_keyspace *keyspace =
         cluster_map_keyspace(&router->agreement->map, relay->request.keyspace);
-    return relay->for_primary && router->strong->is_sharded && keyspace != NULL &&
-           map_keyspace_slot(keyspace, request_slot(&relay->request))->primary !=
-               router->strong->self;
+    return relay->for_primary && keyspace != NULL &&
+           !strong_is_primary(router->strong, relay->request.keyspace,
+                              request_slot(&relay->request));
 }
 
 // Who else could answer: the primary of a write's slot, any live in-sync replica for the rest. What
@@ -206,8 +196,7 @@ static node_id choose_other(struct router *router, const struct relay *relay,
     if (is_for_primary(&relay->request))
         return set->primary;
     node_set candidates = set->in_sync & live & ~node_bit(agreement_self(router->agreement));
-    bool for_primary = relay->for_primary || strong_leaves_read(router->strong, &relay->request);
-    if (for_primary && node_set_has(candidates, set->primary))
+    if (relay->for_primary && node_set_has(candidates, set->primary))
         return set->primary;
     if ((candidates & ~router->unreachable) != 0)
         candidates &= ~router->unreachable;
@@ -221,7 +210,7 @@ static node_id choose_other(struct router *router, const struct relay *relay,
 // Returns whether an attempt of this write may have taken effect.
 static bool may_be_applied(const struct relay *relay)
 {
-    return relay->request.first_epoch != 0 || relay->sent_epoch != 0;
+    return relay->request.identity.first_epoch != 0 || relay->sent_epoch != 0;
 }
 
 // What a write is told when it was tried before, and this try came to nothing.
@@ -243,7 +232,7 @@ static bool is_cut_off(const struct router *router, const struct relay *relay)
 
 bool router_takes_of_peers(const struct request *request)
 {
-    return request->kind == REQUEST_CHANGE && request->change.kind == CHANGE_OPTIMISTIC_CREATE;
+    return request->kind == REQUEST_CHANGE && request->change->kind == CHANGE_OPTIMISTIC_CREATE;
 }
 
 // The end of a drill needs no lease, only the voters: after a loss of power all others may wait for
@@ -253,7 +242,7 @@ static bool needs_no_lease(const struct router *router, const struct relay *rela
     if (router->agreement->roams)
         return router_takes_of_peers(&relay->request);
     return router->hears_voters && relay->request.kind == REQUEST_CHANGE &&
-           relay->request.change.kind == CHANGE_RECOVER;
+           relay->request.change->kind == CHANGE_RECOVER;
 }
 
 // Nothing is wished for by a node that is cut off: the wish would come true when nobody expects it.
@@ -264,7 +253,7 @@ static void try_change(struct router *router, struct effects *effects, struct re
         finish_error(router, effects, relay, ERR_CUT_OFF);
     } else if (!has_lease) {
         wait_and_retry(router, effects, relay);
-    } else if (next_map_satisfies(&router->agreement->map, &relay->request.change)) {
+    } else if (next_map_satisfies(&router->agreement->map, relay->request.change)) {
         finish_error(router, effects, relay, ERR_OK);
     } else {
         relay->state = RELAY_CHANGE;
@@ -331,16 +320,17 @@ static void begin_change(struct router *router, struct effects *effects, uint64_
                          const struct request *request)
 {
     const struct cluster_map *map = &router->agreement->map;
-    const struct map_node *node = cluster_map_node(map, request->change.node);
-    enum err error = next_map_check_change(map, &request->change);
+    struct change change = *request->change;
+    const struct map_node *node = cluster_map_node(map, change.node);
+    enum err error = next_map_check_change(map, &change);
     if (error != ERR_OK) {
         effects_reply(effects, handle, &(struct reply){.error = error});
         return;
     }
-    struct relay *relay = relays_add(&router->relays, router->now_us, 0, handle, request);
     // A later node may get the same number: that one is not meant.
-    relay->request.change.store_id = node != NULL ? node->store_id : 0;
-    try_change(router, effects, relay);
+    change.store_id = node != NULL ? node->store_id : 0;
+    const struct request wish = {.kind = REQUEST_CHANGE, .change = &change};
+    try_change(router, effects, relays_add(&router->relays, router->now_us, 0, handle, &wish));
 }
 
 bool router_read_now(struct router *router, uint64_t now_us, const struct request *request,
@@ -356,10 +346,11 @@ void router_request(struct router *router, struct effects *effects, uint64_t han
 {
     struct reply reply = {.error = request_check(request)};
     look_at_time(router, effects->now_us);
-    if (reply.error == ERR_OK && (uint32_t)request_level(request) > router->agreement->map.level)
-        reply.error = ERR_NOT_YET;
     if (reply.error == ERR_OK && router->agreement->map.epoch == 0)
         reply.error = ERR_UNAVAILABLE;
+    if (reply.error == ERR_OK &&
+        !cluster_map_speaks(&router->agreement->map, request_level(request)))
+        reply.error = ERR_NOT_YET;
     if (reply.error == ERR_OK && is_busy(router))
         reply.error = ERR_BUSY;
     if (reply.error != ERR_OK) {
@@ -380,10 +371,10 @@ static bool answers_anew(struct router *router, uint64_t peer, uint64_t id,
     for (struct list *link = router->relays.all.next; link != &router->relays.all;
          link = link->next) {
         struct relay *relay = LIST_ITEM(link, struct relay, link);
-        if (relay->origin_peer != peer || relay->request.number != request->number ||
-            !operation_id_equal(relay->request.operation, request->operation) ||
+        if (relay->origin_peer != peer ||
+            relay->request.identity.number != request->identity.number ||
             !request_is_write(&relay->request) ||
-            relay->request.gateway.incarnation != request->gateway.incarnation)
+            relay->request.identity.gateway.incarnation != request->identity.gateway.incarnation)
             continue;
         relay->origin_id = id;
         return true;
@@ -397,17 +388,15 @@ void router_on_forward(struct router *router, struct effects *effects, uint64_t 
     struct request request;
     struct reply reply;
     look_at_time(router, effects->now_us);
-    if (request_decode(message->request, &request) != ERR_OK ||
-        (request.kind >= REQUEST_CHANGE && request.kind != REQUEST_GROUP &&
-         !request_has_slot(&request)))
+    if (request_decode(message->request, &request) != ERR_OK)
         return;
-    request.gateway = (struct gateway){peer, to_incarnation};
+    request.identity.gateway = (struct gateway){peer, to_incarnation};
     if (request_is_write(&request) && !current) {
         reply = (struct reply){.error = ERR_RETRY};
         answer_origin(effects, peer, message->id, to_incarnation, &reply);
         return;
     }
-    if (request_is_write(&request) && request.first_epoch != 0 &&
+    if (request_is_write(&request) && request.identity.first_epoch != 0 &&
         answers_anew(router, peer, message->id, &request)) {
         // While large batches are in transit, the gateway should extend the request's deadline.
         struct message state = {.kind = MESSAGE_FORWARD_STATE,
@@ -439,10 +428,11 @@ static bool take_page(struct relay *relay, const struct reply *page)
     buf_append_slice(&relay->entries, page->entries);
     buf_clear(&relay->cursor_key);
     buf_append_slice(&relay->cursor_key, page->cursor.key);
-    relay->request.cursor =
+    relay->request.list.cursor =
         (struct list_cursor){.slot = page->cursor.slot, .key = buf_slice(&relay->cursor_key)};
-    relay->request.limit -= count < relay->request.limit ? count : relay->request.limit;
-    return page->cursor.slot < SLOTS && relay->request.limit > 0 &&
+    relay->request.list.limit -=
+        count < relay->request.list.limit ? count : relay->request.list.limit;
+    return page->cursor.slot < SLOTS && relay->request.list.limit > 0 &&
            relay->entries.length < LIST_BYTES_MAX / 2;
 }
 
@@ -454,7 +444,7 @@ static void on_page(struct router *router, struct effects *effects, struct relay
     } else if (take_page(relay, page)) {
         // A page that ends inside a slot has used up a step's budget, so the event loop runs first.
         relay->since_us = router->now_us;
-        if (relay->state == RELAY_HERE && relay->request.cursor.key.length > 0) {
+        if (relay->state == RELAY_HERE && relay->request.list.cursor.key.length > 0) {
             relay->state = RELAY_WAITING;
             relay->retry_us = router->now_us;
             effects_wake(effects, relay->retry_us);
@@ -463,7 +453,7 @@ static void on_page(struct router *router, struct effects *effects, struct relay
         }
     } else {
         struct reply whole = {.entries = buf_slice(&relay->entries),
-                              .cursor = relay->request.cursor};
+                              .cursor = relay->request.list.cursor};
         finish(router, effects, relay, &whole);
     }
 }
@@ -472,9 +462,7 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
                      const struct reply *reply)
 {
     bool again = reply->error == ERR_RETRY || reply->error == ERR_UNDECIDED;
-    if (reply->error == ERR_UNDECIDED)
-        relay->sent_stamp = reply->stamp;
-    else
+    if (reply->error != ERR_UNDECIDED)
         relay->sent_epoch = 0; // this try ends with an answer
     bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
                            relay->request.kind != REQUEST_LIST;
@@ -483,7 +471,8 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
     if (is_refused_read && was_here && relay->origin_peer == 0 &&
         needs_other_primary(router, relay))
         try_relay(router, effects, relay);
-    else if (reply->error == ERR_RETRY && relay->is_cancelled && relay->request.first_epoch == 0)
+    else if (reply->error == ERR_RETRY && relay->is_cancelled &&
+             relay->request.identity.first_epoch == 0)
         finish_error(router, effects, relay, ERR_TIMEOUT);
     else if (again && relay->origin_peer == 0)
         wait_and_retry(router, effects, relay);
@@ -532,7 +521,8 @@ static void cancel(struct router *router, struct effects *effects, struct relay 
 {
     struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
     relay->is_cancelled = true;
-    relay->request.wait_ms = 0;
+    if (relay->request.kind == REQUEST_RUN)
+        relay->request.run.wait_ms = 0;
     if (relay->state == RELAY_SENT)
         agreement_send(router->agreement, effects, relay->sent_to, &message);
     else if (relay->state == RELAY_HERE ? strong_withdraw(router->strong, relay->id)
@@ -547,7 +537,7 @@ void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
          link = link->next) {
         struct relay *relay = LIST_ITEM(link, struct relay, link);
         if (relay->origin_peer == 0 && relay->request.kind == REQUEST_RUN &&
-            relay->request.tag == tag) {
+            relay->request.run.tag == tag) {
             cancel(router, effects, relay);
             return;
         }
@@ -575,8 +565,8 @@ void router_report_open(const struct router *router, struct effects *effects, no
     for (const struct list *link = router->relays.all.next; link != &router->relays.all;
          link = link->next) {
         const struct relay *relay = LIST_ITEM(link, const struct relay, link);
-        if (relay->origin_peer == 0 && relay->request.number != 0)
-            buf_append_varint(&numbers, relay->request.number);
+        if (relay->origin_peer == 0 && relay->request.identity.number != 0)
+            buf_append_varint(&numbers, relay->request.identity.number);
     }
     struct message message = {
         .kind = MESSAGE_REQUESTS_OPEN,
@@ -649,7 +639,7 @@ static void look_at_all(struct router *router, struct effects *effects, bool new
         struct relay *relay = LIST_ITEM(link, struct relay, link);
         list_append(&router->relays.all, &relay->link);
         bool change = relay->request.kind == REQUEST_CHANGE;
-        const struct change *wished = &relay->request.change;
+        const struct change *wished = change ? relay->request.change : NULL;
         enum err refused =
             change && new_map ? next_map_check_change(&router->agreement->map, wished) : ERR_OK;
         uint64_t age_max_us = !change                    ? RELAY_AGE_MAX_US
@@ -717,6 +707,6 @@ void router_wants(const struct router *router, struct wants *out)
          link = link->next) {
         const struct relay *relay = LIST_ITEM(link, const struct relay, link);
         if (relay->state == RELAY_CHANGE)
-            wants_add_change(out, &relay->request.change);
+            wants_add_change(out, relay->request.change);
     }
 }

@@ -372,8 +372,6 @@ static enum err check_condition(const struct space_write *write, const struct ve
         holds =
             winner != NULL && stamp_compare(operation_stamp(&winner->header), write->expected) == 0;
         break;
-    case CONDITION_VALUE: // only strong keyspaces support value conditions
-    case CONDITION_OTHER:
     case CONDITION_COUNT:
         return ERR_INVALID;
     }

@@ -1,210 +1,94 @@
-#include "core/strong/strong.h"
+#include "core/strong/strong_state.h"
 
-#include "base/check.h"
-#include "core/strong/execute.h"
-#include "core/strong/failover.h"
-#include "core/strong/housekeeping.h"
-#include "core/strong/key_counts.h"
-#include "core/strong/key_index.h"
-#include "core/strong/learner.h"
-#include "core/strong/legacy/legacy.h"
-#include "core/strong/primary.h"
-#include "core/strong/replica.h"
-#include "core/strong/strong_parts.h"
-#include "core/strong/sync_range.h"
-#include "core/strong/sync_source.h"
-
-#include <stdlib.h>
-
-enum { SETTLE_US_MAX = 150 * 1000, SETTLE_ASK_US = 10 * 1000, SCRATCH_KEPT_BYTES = 1 << 20 };
+#include "core/strong/catch_up/learner.h"
+#include "core/strong/catch_up/sync_source.h"
+#include "core/strong/cleanup/clear.h"
+#include "core/strong/cleanup/housekeeping.h"
+#include "core/strong/cleanup/sweep.h"
+#include "core/strong/execution/execute.h"
+#include "core/strong/execution/fast_read.h"
+#include "core/strong/execution/shard_view.h"
+#include "core/strong/replication/commits.h"
+#include "core/strong/replication/failover.h"
+#include "core/strong/replication/follow.h"
+#include "core/strong/replication/primary.h"
+#include "core/strong/replication/replica.h"
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/key_index.h"
+#include "core/strong/storage/prefix.h"
 
 // --- start
 
 enum err strong_init(struct strong *strong, const struct agreement *agreement,
-                     const struct store *data, uint64_t seed, uint64_t now_us)
+                     const struct store *data, uint64_t seed)
 {
-    memset(strong, 0, sizeof *strong);
-    strong->agreement = agreement;
-    strong->data = data;
-    rng_init(&strong->rng, seed);
-    txn_init(&strong->txn);
-    tail_init(&strong->tail, data);
-    intents_init(&strong->intents);
-    receipts_init(&strong->receipts);
-    shards_init(&strong->shards);
-    waiting_init(&strong->waiting);
-    list_init(&strong->key_counts);
-    list_init(&strong->index_scans);
-    buf_init(&strong->scratch, MEMBER_MESSAGE_BYTES_MAX);
-    strong->housekeeping = housekeeping_new();
-    strong->learner = learner_new();
-    strong->sync_range_items = SYNC_RANGE_ITEMS;
-    strong->clears = true;
-    strong->is_sharded = cluster_map_speaks(&agreement->map, LEVEL_SHARDS);
-    enum err error = strong->is_sharded ? ERR_OK : legacy_init(strong, now_us);
-    if (error == ERR_OK)
-        error = expiries_init(&strong->expiries, data);
-    if (error == ERR_OK)
-        error = sweep_load(strong);
-    if (error == ERR_OK)
-        error = key_counts_load(strong);
-    // The stored cluster map can be older than the data, so new write intents are always loaded.
-    return error != ERR_OK ? error
-                           : intents_load(&strong->intents, &strong->tail, strong->is_sharded,
-                                          receipts_load, &strong->receipts);
+    strong->local = (struct local_node){.agreement = agreement};
+    strong->failed = false;
+    enum err stored = storage_init(&strong->storage, &strong->local, data);
+    enum err replicated = replication_init(&strong->replication, &strong->storage);
+    catch_up_init(&strong->catch_up, &strong->replication, seed);
+    listings_reset(&strong->listings, &strong->replication);
+    execution_init(&strong->execution, &strong->listings, ~seed);
+    enum err error = cleanup_init(&strong->cleanup, &strong->execution);
+    return stored != ERR_OK ? stored : replicated != ERR_OK ? replicated : error;
 }
 
 void strong_release(struct strong *strong)
 {
-    if (!strong->is_sharded)
-        legacy_release(strong);
-    waiting_abandon_held(strong, NULL);
-    waiting_release(&strong->waiting);
-    sync_source_release(strong);
-    shards_discard(strong);
-    learner_free(strong->learner);
-    housekeeping_free(strong->housekeeping);
-    key_counts_release(strong);
-    key_index_release(strong);
-    free(strong->prefix_job);
-    promotions_release(&strong->promotions);
-    receipts_release(&strong->receipts);
-    intents_release(&strong->intents);
-    tail_release(&strong->tail);
-    txn_release(&strong->txn);
-    buf_release(&strong->scratch);
-    slot_pasts_release(&strong->pasts);
-    recent_release(&strong->commits);
+    cleanup_release(&strong->cleanup);
+    execution_release(&strong->execution);
+    catch_up_release(&strong->catch_up);
+    replication_release(&strong->replication);
+    storage_release(&strong->storage);
 }
 
 // --- a new map
 
-// The slots of a keyspace that this node may have data of. Before the first map after a start: all,
-// for there may be leftovers that were not swept.
-static struct holding *holding_of(struct strong *strong, uint32_t keyspace)
-{
-    unsigned at = 0;
-    while (at < strong->holding_count && strong->holdings[at].keyspace != keyspace)
-        at++;
-    if (at == strong->holding_count) {
-        CHECK(at < KEYSPACES_MAX);
-        strong->holdings[at].keyspace = keyspace;
-        memset(&strong->holdings[at].slots, 0xff, sizeof strong->holdings[at].slots);
-        strong->holding_count++;
-    }
-    return &strong->holdings[at];
-}
-
-// Data of slots that this node holds no more, by the newest map, is to be swept.
-static void sweep_keyspace_on_map(struct strong *strong, const struct map_keyspace *keyspace)
-{
-    struct holding *holding = holding_of(strong, keyspace->keyspace.id);
-    for (unsigned slot = 0; slot < SLOTS; slot++) {
-        const struct replica_set *set = map_keyspace_slot(keyspace, (uint16_t)slot);
-        bool holds = node_set_has(set->in_sync | set->joining | set->target, strong->self);
-        bool held = slot_set_has(&holding->slots, slot);
-        if (holds == held)
-            continue;
-        if (holds) {
-            slot_set_add(&holding->slots, slot);
-        } else {
-            sweep_add(strong, holding->keyspace, slot);
-            slot_set_remove(&holding->slots, slot);
-        }
-    }
-}
-
-static void sweep_on_map(struct strong *strong)
-{
-    const struct cluster_map *map = &strong->agreement->map;
-    unsigned kept = 0;
-    for (unsigned i = 0; i < strong->holding_count; i++)
-        if (cluster_map_keyspace(map, strong->holdings[i].keyspace) != NULL)
-            strong->holdings[kept++] = strong->holdings[i];
-    strong->holding_count = kept;
-    kept = 0;
-    for (unsigned i = 0; i < strong->sweep_count; i++)
-        if (cluster_map_keyspace(map, strong->sweeps[i].keyspace) != NULL)
-            strong->sweeps[kept++] = strong->sweeps[i];
-    strong->sweep_count = kept;
-    for (unsigned i = 0; i < map->keyspace_count; i++)
-        sweep_keyspace_on_map(strong, &map->keyspaces[i]);
-}
-
-// The open batches are written as if they had been sealed just before the new map arrived. The held
-// requests are retried by their gateways, and find their receipts.
-static void end_epoch(struct strong *strong, struct effects *effects)
-{
-    struct list *all = &strong->shards.all;
-    for (struct list *link = all->next; link != all; link = link->next)
-        primary_seal(strong, effects, LIST_ITEM(link, struct shard, link));
-    waiting_abandon_held(strong, effects);
-    shards_discard(strong);
-}
-
-static void place_records(struct strong *strong, struct effects *effects)
-{
-    if (strong->is_sharded)
-        shards_place(strong, effects);
-    else if (cluster_map_speaks(&strong->agreement->map, LEVEL_SHARDS))
-        legacy_upgrade(strong, effects);
-    else
-        legacy_revise(strong, effects);
-}
-
 static void begin_epoch(struct strong *strong, struct effects *effects)
 {
-    strong->sweep_next.length = 0;
-    housekeeping_on_map(strong);
-    sync_source_on_map(strong);
-    learner_on_map(strong, effects);
-    failover_begin(strong, effects);
-    execute_unblock_all(strong);
-    execute_waiting(strong, effects);
+    strong->cleanup.sweep_next.length = 0;
+    housekeeping_on_map(&strong->cleanup);
+    sync_source_on_map(&strong->catch_up);
+    learner_on_map(&strong->catch_up, effects);
+    failover_begin(&strong->replication, effects);
+    execute_unblock_all(&strong->execution);
+    execute_waiting(&strong->execution, effects);
 }
 
 void strong_on_map(struct strong *strong, struct effects *effects)
 {
-    const struct cluster_map *map = &strong->agreement->map;
-    const struct identity *identity = &strong->agreement->identity;
+    const struct cluster_map *map = &strong->local.agreement->map;
+    const struct identity *identity = &strong->local.agreement->identity;
     const struct map_node *node = cluster_map_node_of_store(map, identity->store_id);
     bool named = node != NULL && node->incarnation == identity->incarnation;
-    end_epoch(strong, effects);
-    strong->self = named ? node->id : NODE_NONE;
-    strong->live = named && node->state == NODE_UP && !strong->failed;
-    strong->sequence = 0;
-    strong->stuck = 0;
-    strong->settle_us = 0;
-    strong->ready = false;
-    follow_on_map(strong);
-    slot_pasts_on_map(&strong->pasts, map, strong->live ? strong->self : NODE_NONE);
-    wants_clear(&strong->wants);
-    promotion_on_map(strong);
-    place_records(strong, effects);
+    replication_end_epoch(&strong->replication, effects);
+    strong->local.self = named ? node->id : NODE_NONE;
+    strong->local.live = named && node->state == NODE_UP && !strong->failed;
+    listings_reset(&strong->listings, &strong->replication);
+    follow_on_map(&strong->replication);
+    slot_pasts_on_map(&strong->storage.pasts, map,
+                      strong->local.live ? strong->local.self : NODE_NONE);
+    promotion_on_map(&strong->catch_up);
+    shards_place(&strong->replication, effects);
     if (named)
-        sweep_on_map(strong);
+        sweep_on_map(&strong->cleanup);
     if (named && !strong->failed) {
-        prefix_on_map(strong, effects, node->id);
-        expiries_on_map(&strong->expiries, map);
-        if (strong->is_sharded) {
-            key_counts_on_map(strong, effects);
-            key_index_on_map(strong, effects);
-        }
+        strong->cleanup.clears |= prefix_on_map(&strong->storage, effects, node->id);
+        expiries_on_map(&strong->storage.expiries, map);
+        key_counts_on_map(&strong->storage, effects);
+        key_index_on_map(&strong->storage, effects);
     }
-    if (strong->sweep_count > 0)
-        strong->sweep_token = effects_token(effects, EFFECT_DATA);
-    if (strong->is_sharded)
-        begin_epoch(strong, effects);
-    else
-        legacy_begin_epoch(strong, effects);
-    strong->wants_changed = true;
-    clear_on_map(strong, effects);
+    if (strong->cleanup.sweep_count > 0)
+        strong->cleanup.sweep_token = effects_token(effects, EFFECT_DATA);
+    begin_epoch(strong, effects);
+    strong->replication.wants_changed = true;
+    clear_on_map(&strong->cleanup, effects);
 }
 
 void strong_on_room(struct strong *strong, node_id member, bool full)
 {
-    strong->full &= ~node_bit(member);
-    strong->full |= full ? node_bit(member) : 0;
+    strong->execution.full &= ~node_bit(member);
+    strong->execution.full |= full ? node_bit(member) : 0;
 }
 
 void strong_on_data_failed(struct strong *strong, struct effects *effects)
@@ -218,69 +102,75 @@ void strong_on_data_failed(struct strong *strong, struct effects *effects)
 void strong_request(struct strong *strong, struct effects *effects, uint64_t handle,
                     const struct request *request)
 {
-    if (strong->is_sharded)
-        execute_request(strong, effects, handle, request);
-    else
-        legacy_request(strong, effects, handle, request);
+    execute_request(&strong->execution, effects, handle, request);
+}
+
+bool strong_read_now(const struct strong *strong, const struct request *request,
+                     struct reply *reply)
+{
+    return fast_read(&strong->execution, request, reply);
 }
 
 bool strong_withdraw(struct strong *strong, uint64_t handle)
 {
-    struct queued_request *waiter = waiting_find(&strong->waiting, handle);
+    struct queued_request *waiter = waiting_find(&strong->execution.waiting, handle);
     if (waiter != NULL)
-        waiting_remove(&strong->waiting, waiter);
+        waiting_remove(&strong->execution.waiting, waiter);
     return waiter != NULL;
 }
 
 void strong_give_back(struct strong *strong, struct effects *effects)
 {
-    if (strong->is_sharded)
-        execute_give_back(strong, effects);
-    else
-        legacy_give_back(strong, effects);
+    execute_give_back(&strong->execution, effects);
 }
 
 void strong_on_open_requests(struct strong *strong, struct effects *effects, struct gateway gateway,
                              const struct message_requests_open *report)
 {
-    receipts_on_report(&strong->receipts, effects, gateway, report);
+    receipts_on_report(&strong->replication.receipts, effects, gateway, report);
 }
 
 // --- messages, completions, time
+
+void strong_tell_prefix(struct strong *strong, struct effects *effects, uint64_t peer,
+                        const struct message_prefix_want *want)
+{
+    prefix_tell(&strong->storage, effects, peer, want);
+}
 
 static void route(struct strong *strong, struct effects *effects, node_id from,
                   const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_BATCH:
-        replica_on_batch(strong, effects, from, &message->batch);
+        replica_on_batch(&strong->replication, effects, from, &message->batch);
         break;
     case MESSAGE_BATCH_ACK:
-        primary_on_batch_ack(strong, effects, from, &message->batch_ack);
+        primary_on_batch_ack(&strong->replication, effects, from, &message->batch_ack);
         break;
     case MESSAGE_BATCH_COMMIT:
-        replica_on_commit(strong, effects, from, &message->batch_commit);
+        replica_on_commit(&strong->replication, effects, from, &message->batch_commit);
         break;
     case MESSAGE_TAIL_WANT:
-        failover_on_tail_want(strong, effects, from);
+        failover_on_tail_want(&strong->replication, effects, from);
         break;
     case MESSAGE_TAIL:
-        failover_on_tail(strong, effects, from, &message->tail);
+        failover_on_tail(&strong->replication, effects, from, &message->tail);
         break;
     case MESSAGE_RANGE_OPEN:
-        sync_source_on_open(strong, effects, from, &message->range_open);
+        sync_source_on_open(&strong->catch_up, effects, from, &message->range_open);
         break;
     case MESSAGE_RANGE_SYMBOLS:
-        learner_on_symbols(strong, effects, from, &message->range_symbols);
+        learner_on_symbols(&strong->catch_up, effects, from, &message->range_symbols);
         break;
     case MESSAGE_RANGE_MORE:
-        sync_source_on_more(strong, effects, from, &message->range_more);
+        sync_source_on_more(&strong->catch_up, effects, from, &message->range_more);
         break;
     case MESSAGE_RANGE_FETCH:
-        sync_source_on_fetch(strong, effects, from, &message->range_fetch);
+        sync_source_on_fetch(&strong->catch_up, effects, from, &message->range_fetch);
         break;
     case MESSAGE_RANGE_RECORDS:
-        learner_on_records(strong, effects, from, &message->range_records);
+        learner_on_records(&strong->catch_up, effects, from, &message->range_records);
         break;
     default:
         break;
@@ -290,109 +180,55 @@ static void route(struct strong *strong, struct effects *effects, node_id from,
 void strong_on_message(struct strong *strong, struct effects *effects, node_id from,
                        const struct message *message)
 {
-    if (!strong->is_sharded) {
-        legacy_on_message(strong, effects, from, message);
-        return;
-    }
     route(strong, effects, from, message);
-    execute_waiting(strong, effects);
+    execute_waiting(&strong->execution, effects);
 }
 
 void strong_on_durable(struct strong *strong, struct effects *effects, uint64_t token)
 {
-    struct list *active = &strong->shards.active;
-    strong->durable_token = token;
-    strong->acked_us[strong->self] = effects->now_us;
-    if (!strong->is_sharded) {
-        legacy_on_durable(strong, effects, token);
-        return;
-    }
-    tail_on_durable(&strong->tail, token);
-    for (struct list *link = active->next; link != active; link = link->next) {
-        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
-        if (!shard_update_durable(strong, shard))
-            continue;
-        if (shard->is_primary)
-            primary_advance(strong, effects, shard);
-        else
-            replica_acknowledge(strong, effects, shard);
-    }
-    learner_on_durable(strong, effects);
-    execute_waiting(strong, effects);
+    strong->storage.durable_token = token;
+    tail_on_durable(&strong->storage.tail, token);
+    replication_on_durable(&strong->replication, effects);
+    learner_on_durable(&strong->catch_up, effects);
+    execute_waiting(&strong->execution, effects);
 }
 
 void strong_end_loop_turn(struct strong *strong, struct effects *effects)
 {
-    struct list *active = &strong->shards.active;
-    struct list *next;
-    for (struct list *link = active->next; link != active; link = next) {
-        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
-        next = link->next;
-        if (shard->is_primary)
-            primary_end_turn(strong, effects, shard);
-        if (list_empty(&shard->entries) && list_empty(&shard->batches))
-            list_remove(link);
-    }
-    strong->shards.has_turn_work = false;
-    housekeeping_schedule(strong, effects);
+    replication_end_turn(&strong->replication, effects);
+    housekeeping_schedule(&strong->cleanup, effects);
+}
+
+bool strong_has_turn_work(const struct strong *strong)
+{
+    return strong->replication.shards.has_turn_work;
 }
 
 void strong_end_store_batch(struct strong *strong, struct effects *effects)
 {
-    key_counts_save(strong, effects);
-}
-
-static void tick_shards(struct strong *strong, struct effects *effects)
-{
-    struct list *active = &strong->shards.active;
-    for (struct list *link = active->next; link != active; link = link->next) {
-        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
-        if (list_empty(&shard->batches))
-            continue;
-        if (effects->now_us >= shard->touched_us + SHARD_PROBE_US) {
-            shard->touched_us = effects->now_us;
-            if (shard->is_primary)
-                primary_on_timeout(strong, effects, shard);
-            else
-                replica_acknowledge(strong, effects, shard);
-        }
-        effects_wake(effects, shard->touched_us + SHARD_PROBE_US);
-    }
-}
-
-static void tick_sharded(struct strong *strong, struct effects *effects)
-{
-    uint32_t keyspace;
-    failover_tick(strong, effects);
-    tick_shards(strong, effects);
-    receipts_tick(&strong->receipts, effects, strong->agreement);
-    learner_tick(strong, effects);
-    if (key_counts_find_scan(strong, &keyspace)) {
-        primary_send_open_batches(strong, effects, keyspace);
-        key_counts_scan(strong, effects, keyspace);
-    }
-    if (key_index_find_scan(strong, &keyspace)) {
-        primary_send_open_batches(strong, effects, keyspace);
-        key_index_scan(strong, effects, keyspace);
-    }
-    housekeeping_tick(strong, effects);
-    execute_tick(strong, effects);
-    execute_waiting(strong, effects);
-    strong_end_loop_turn(strong, effects);
-    if (strong->scratch.capacity > SCRATCH_KEPT_BYTES)
-        buf_release(&strong->scratch);
+    key_counts_save(&strong->storage, effects);
 }
 
 void strong_tick(struct strong *strong, struct effects *effects)
 {
-    stuck_look(strong, effects, effects->now_us);
-    if (strong->is_sharded)
-        tick_sharded(strong, effects);
-    else
-        legacy_tick(strong, effects);
-    prefix_tick(strong, effects);
-    sweep_tick(strong, effects);
-    clear_tick(strong, effects);
+    uint32_t keyspace;
+    replication_tick(&strong->replication, effects);
+    learner_tick(&strong->catch_up, effects);
+    if (key_counts_find_scan(&strong->storage, &keyspace)) {
+        primary_send_open_batches(&strong->replication, effects, keyspace);
+        key_counts_scan(&strong->storage, effects, keyspace);
+    }
+    if (key_index_find_scan(&strong->storage, &keyspace)) {
+        primary_send_open_batches(&strong->replication, effects, keyspace);
+        key_index_scan(&strong->storage, effects, keyspace);
+    }
+    housekeeping_tick(&strong->cleanup, effects);
+    execute_tick(&strong->execution, effects);
+    execute_waiting(&strong->execution, effects);
+    strong_end_loop_turn(strong, effects);
+    prefix_tick(&strong->storage, effects);
+    sweep_tick(&strong->cleanup, effects);
+    clear_tick(&strong->cleanup, effects);
     strong_invariants(strong);
 }
 
@@ -400,76 +236,94 @@ void strong_tick(struct strong *strong, struct effects *effects)
 
 void strong_settle(struct strong *strong, uint64_t now_us)
 {
-    if (strong->settle_us != 0)
+    if (strong->replication.settle_us != 0)
         return;
-    strong->settle_us = now_us;
-    strong->settle_sent_us = 0;
-    strong->settle_wanted = strong_peers(strong);
+    strong->replication.settle_us = now_us;
+    strong->replication.settle_sent_us = 0;
 }
 
 bool strong_has_settled(struct strong *strong, struct effects *effects)
 {
-    uint64_t end_us =
-        strong->settle_us + cluster_map_paced_us(&strong->agreement->map, SETTLE_US_MAX);
-    if (strong->settle_us == 0)
-        return false;
-    if (!strong->live || effects->now_us >= end_us)
-        return true;
-    bool may_ask =
-        strong->ready && strong_has_finished_writes(strong) &&
-        (strong->settle_sent_us == 0 || effects->now_us >= strong->settle_sent_us + SETTLE_ASK_US);
-    if (may_ask)
-        strong->settle_sent_us = effects->now_us;
-    effects_wake(effects, effects->now_us + SETTLE_ASK_US);
-    return strong->is_sharded ? failover_is_drained(strong, effects, may_ask)
-                              : legacy_is_drained(strong, effects, may_ask);
+    return replication_has_settled(&strong->replication, effects);
 }
 
 // --- status
 
 size_t strong_in_flight(const struct strong *strong)
 {
-    return strong->is_sharded ? strong->tail.uncommitted
-                              : strong->flights.table.count - strong->flights.kept_count;
+    return strong->storage.tail.uncommitted;
 }
 
 bool strong_has_finished_writes(const struct strong *strong)
 {
-    const struct list *active = &strong->shards.active;
-    for (const struct list *link = active->next; link != active; link = link->next) {
-        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
-        if (shard->is_primary && strong->ready && !list_empty(&shard->entries))
-            return false;
-    }
-    return strong->is_sharded || strong->ordered_count == 0;
+    return replication_has_finished_writes(&strong->replication);
 }
 
 void strong_wants(const struct strong *strong, struct wants *out)
 {
-    for (unsigned i = 0; i < strong->wants.shrink_count; i++)
-        wants_add_shrink(out, strong->wants.shrinks[i].keyspace, &strong->wants.shrinks[i].slots);
-    out->bump |= strong_needs_new_epoch(strong);
-    wants_add_stuck(out, strong->self, strong->stuck);
-    if (strong->is_sharded)
-        housekeeping_wants(strong, out);
-    else
-        legacy_wants(strong, out);
-    promotion_wants(strong, out);
+    for (unsigned i = 0; i < strong->replication.wants.shrink_count; i++)
+        wants_add_shrink(out, strong->replication.wants.shrinks[i].keyspace,
+                         &strong->replication.wants.shrinks[i].slots);
+    out->bump |= shard_view_needs_new_epoch(&strong->execution);
+    wants_add_stuck(out, strong->local.self, strong->replication.stuck);
+    housekeeping_wants(&strong->cleanup, out);
+    promotion_wants(&strong->catch_up, out);
+}
+
+bool strong_is_full(const struct strong *strong)
+{
+    return storage_is_full(&strong->storage);
+}
+
+bool strong_serves(const struct strong *strong, uint32_t keyspace, uint16_t slot)
+{
+    return local_serves(&strong->local, keyspace, slot);
+}
+
+bool strong_has_all(const struct strong *strong, uint32_t keyspace)
+{
+    return local_has_all(&strong->local, keyspace);
+}
+
+bool strong_is_primary(const struct strong *strong, uint32_t keyspace, uint16_t slot)
+{
+    return local_slot(&strong->local, keyspace, slot)->primary == strong->local.self;
+}
+
+bool strong_takes_writes(const struct strong *strong)
+{
+    return strong->local.live && !strong->replication.draining;
+}
+
+void strong_follow(struct strong *strong)
+{
+    commits_follow(&strong->replication.commits);
+}
+
+const struct recent *strong_commits(const struct strong *strong)
+{
+    return &strong->replication.commits;
+}
+
+uint64_t strong_expired_keys(const struct strong *strong)
+{
+    return strong->replication.expired_keys;
+}
+
+bool strong_count_keys(const struct strong *strong, uint32_t keyspace, uint64_t *out)
+{
+    struct key_count count;
+    bool is_counted = key_counts_sum(&strong->storage, keyspace, NULL, &count);
+    *out = count.keys;
+    return is_counted;
+}
+
+const struct store *strong_data(const struct strong *strong)
+{
+    return strong->storage.data;
 }
 
 void strong_invariants(const struct strong *strong)
 {
-    const struct list *active = &strong->shards.active;
-    CHECK(!strong->live || strong->self != NODE_NONE);
-    CHECK(!strong->ready || strong->live);
-    CHECK(!strong->ready || strong->takeover_wanted == 0);
-    if (!strong->is_sharded)
-        legacy_invariants(strong);
-    CHECK(!strong->live || !strong->is_sharded || list_empty(&strong->tail.unplaced));
-    for (const struct list *link = active->next; link != active; link = link->next) {
-        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
-        CHECK(shard->durable <= shard->applied);
-        CHECK(shard->committed <= shard->applied || shard->committed == 1);
-        CHECK(shard_newest_batch(shard) <= shard->applied + 1);
-    }
+    replication_invariants(&strong->replication);
 }

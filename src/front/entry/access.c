@@ -1,7 +1,6 @@
 #include "front/entry/access.h"
 
 #include "front/entry/token.h"
-#include "model/group.h"
 
 struct access access_of_root(void)
 {
@@ -64,11 +63,11 @@ bool access_is_valid(struct access *access, const struct cluster_map *map)
 // `prefix` and the listing's own prefix have no key in common.
 static bool narrow_listing(struct slice prefix, struct request *request)
 {
-    if (slice_begins(request->prefix, prefix))
+    if (slice_begins(request->list.prefix, prefix))
         return true;
-    if (!slice_begins(prefix, request->prefix))
+    if (!slice_begins(prefix, request->list.prefix))
         return false;
-    request->prefix = prefix;
+    request->list.prefix = prefix;
     return true;
 }
 
@@ -77,37 +76,27 @@ static bool has_key(const struct permit *permit, uint32_t keyspace, struct slice
     return permit_has_keyspace(permit, keyspace) && slice_begins(key, permit_prefix(permit));
 }
 
-// Returns whether every key of a multi-key transaction is within the token's scope.
-static bool has_group(const struct permit *permit, const struct request *request)
-{
-    struct cursor parts = cursor_of(request->value);
-    struct group_part part;
-    while (group_part_next(&parts, &part))
-        if (!has_key(permit, part.request.keyspace, part.request.key) ||
-            (part.source.length > 0 && !has_key(permit, part.request.keyspace, part.source)))
-            return false;
-    return !parts.failed && has_key(permit, request->keyspace, request->key);
-}
-
 static bool is_inside(const struct permit *permit, struct request *request)
 {
     struct slice prefix = permit_prefix(permit);
     switch (request->kind) {
     case REQUEST_CHANGE:
-        return request->change.kind == CHANGE_FAIL || request->change.kind == CHANGE_RECOVER;
+        return request->change->kind == CHANGE_FAIL || request->change->kind == CHANGE_RECOVER;
     case REQUEST_KEEP:
     case REQUEST_KEPT:
     case REQUEST_CANCEL:
         return true;
     case REQUEST_FEED: // the handler of a watch restricts it to the token's key prefix
-    case REQUEST_RUN:  // each key is checked against the token's prefix when the commands run
+    case REQUEST_LOAD: // the handlers of these four check their keys
+    case REQUEST_CONDITIONAL:
+    case REQUEST_COLLECTION_PAGE:
+    case REQUEST_ENTRY_PAGE:
+    case REQUEST_RUN: // each key is checked against the token's prefix when the commands run
         return permit_has_keyspace(permit, request->keyspace);
     case REQUEST_READ:
     case REQUEST_PUT:
     case REQUEST_DELETE:
         return has_key(permit, request->keyspace, request->key);
-    case REQUEST_GROUP:
-        return has_group(permit, request);
     case REQUEST_LIST:
     case REQUEST_RANGE:
     case REQUEST_SCAN:

@@ -17,6 +17,7 @@ void batch_init(struct batch *batch)
 {
     *batch = (struct batch){.count = 0};
     buf_init(&batch->program, RUN_BYTES_MAX);
+    buf_init(&batch->resolved, RUN_BYTES_MAX);
     buf_init(&batch->replacement, RUN_BYTES_MAX);
     buf_init(&batch->missing, RUN_BYTES_MAX);
     buf_init(&batch->messages, RUN_REPLY_BYTES_MAX);
@@ -26,6 +27,7 @@ void batch_init(struct batch *batch)
 void batch_release(struct batch *batch)
 {
     buf_release(&batch->program);
+    buf_release(&batch->resolved);
     buf_release(&batch->replacement);
     buf_release(&batch->missing);
     buf_release(&batch->messages);
@@ -34,8 +36,8 @@ void batch_release(struct batch *batch)
 
 size_t batch_held(const struct batch *batch)
 {
-    return batch->program.capacity + batch->replacement.capacity + batch->missing.capacity +
-           batch->messages.capacity + batch->attachments.capacity;
+    return batch->program.capacity + batch->resolved.capacity + batch->replacement.capacity +
+           batch->missing.capacity + batch->messages.capacity + batch->attachments.capacity;
 }
 
 // --- building the program
@@ -44,6 +46,7 @@ static void start_program(struct client *client)
 {
     struct batch *batch = &client->batch;
     spares_borrow(&client->resp->spares, &batch->program);
+    spares_borrow(&client->resp->spares, &batch->resolved);
     program_append_header(&batch->program,
                           &(struct program_header){.version = client->out.version,
                                                    .caller = client_caller(client),
@@ -69,17 +72,19 @@ void batch_add(struct client *client, const struct command *command)
 {
     struct batch *batch = &client->batch;
     program_append_command(&batch->program, client->arguments);
+    program_append_resolved(&batch->resolved, command);
     batch->flags |= command->flags;
     batch->is_stale |= client->stale > 0;
     batch->count++;
 }
 
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
-                     size_t count, unsigned flags, batch_finish *finish)
+                     struct slice resolved, size_t count, unsigned flags, batch_finish *finish)
 {
     struct batch *batch = &client->batch;
     program_append_multi(&batch->program, watches, count);
     buf_append_slice(&batch->program, commands);
+    buf_append_slice(&batch->resolved, resolved);
     // Mark a transaction with watched keys as a write, so that it runs at the primary. Only the
     // primary knows whether a watched key that is absent was created and deleted in the meantime.
     batch->flags = flags | (watches.length > 0 ? WRITES : 0);
@@ -108,11 +113,20 @@ static void rewrite_program(struct client *client)
 {
     struct batch *batch = &client->batch;
     struct buf old = batch->program;
+    struct buf old_resolved = batch->resolved;
     struct cursor in = transactions_of(batch);
-    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++)
+    struct cursor resolved = cursor_of(buf_slice(&old_resolved));
+    for (size_t i = 0; i < batch->answered + (batch->replacement.length > 0); i++) {
         (void)program_read_command(&in, &client->resp->arguments);
+        (void)program_read_resolved(&resolved);
+    }
     buf_init(&batch->program, RUN_BYTES_MAX);
+    buf_init(&batch->resolved, RUN_BYTES_MAX);
     start_program(client);
+    if (batch->replacement.length > 0)
+        program_append_resolved(&batch->resolved, NULL);
+    buf_append_slice(&batch->resolved, cursor_bytes(&resolved, cursor_left(&resolved)));
+    spares_return(&client->resp->spares, &old_resolved);
     buf_append_slice(&batch->program, buf_slice(&batch->replacement));
     buf_append_slice(&batch->program, cursor_bytes(&in, cursor_left(&in)));
     buf_release(&batch->replacement);
@@ -135,6 +149,7 @@ static void complete(struct client *client)
     batch->is_stale = false;
     batch->refused_us = 0;
     spares_return(&client->resp->spares, &batch->program);
+    spares_return(&client->resp->spares, &batch->resolved);
 }
 
 // Updates the statistics and the slow log for the first unanswered command.
@@ -248,8 +263,10 @@ static void respond(struct client *client, unsigned place, const struct reply *r
 // --- submitting
 
 // Returns the hash slot of the first key in the encoded commands, or 0 if they have no keys.
-static uint16_t first_slot(struct resp *resp, struct cursor in)
+static uint16_t first_slot(struct resp *resp, const struct batch *batch)
 {
+    struct cursor in = transactions_of(batch);
+    struct cursor resolved = cursor_of(buf_slice(&batch->resolved));
     struct slice key = {0};
     size_t count = 0;
     struct watch watch;
@@ -259,8 +276,9 @@ static uint16_t first_slot(struct resp *resp, struct cursor in)
         return slot_of_key(watch.key);
     while (cursor_left(&in) > 0) {
         struct arguments arguments = program_read_command(&in, &resp->arguments);
-        const struct command *command =
-            command_resolve(&resp->commands.table, arguments, &resp->discarded);
+        const struct command *command = program_read_resolved(&resolved);
+        if (command == NULL)
+            command = command_resolve(&resp->commands.table, arguments, &resp->discarded);
         struct key_iterator keys = command_keys(command, arguments);
         if (key_iterator_next(&keys, &key))
             return slot_of_key(key);
@@ -278,10 +296,10 @@ static void prepare_wait(struct client *client, struct request *request)
     uint64_t left_ms = batch->deadline_us > now_us ? (batch->deadline_us - now_us) / 1000 + 1 : 1;
     (void)program_read_command(&in, &client->resp->arguments);
     request->value.length -= cursor_left(&in);
-    request->wait_ms =
+    request->run.wait_ms =
         batch->deadline_us == 0 || left_ms > RUN_WAIT_MS_MAX ? RUN_WAIT_MS_MAX : (uint32_t)left_ms;
-    request->wait_since_ms = batch->blocked_ms;
-    request->tag = client->id;
+    request->run.wait_since_ms = batch->blocked_ms;
+    request->run.tag = client->id;
     batch->polled_us = now_us;
 }
 
@@ -300,13 +318,15 @@ void batch_continue(struct client *client)
         return;
     }
     if (batch->kind == BATCH_REMOTE) {
-        remote_run(client, batch->keyspace, buf_slice(&batch->program), respond);
+        remote_run(client, batch->keyspace, buf_slice(&batch->program), buf_slice(&batch->resolved),
+                   respond);
         return;
     }
     struct request request = {.kind = REQUEST_RUN,
                               .keyspace = batch->keyspace,
-                              .slot = first_slot(client->resp, transactions_of(batch)),
-                              .for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .slot = first_slot(client->resp, batch),
+                              .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .run.resolved = buf_slice(&batch->resolved),
                               .value = buf_slice(&batch->program)};
     if (batch->is_blocked)
         prepare_wait(client, &request);
@@ -318,7 +338,7 @@ void batch_cancel(struct client *client)
     if (client->batch.is_blocked && client->asked > 0)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
                                                   .keyspace = client->batch.keyspace,
-                                                  .tag = client->id});
+                                                  .run.tag = client->id});
 }
 
 bool batch_unblock(struct client *client, bool with_error)

@@ -35,6 +35,7 @@ struct batch {
     uint16_t slot;
     unsigned flags; // the combined flags of all commands in the batch
     struct buf program;
+    struct buf resolved; // the commands in `program` (program_append_resolved)
     size_t header_bytes;
     size_t count;         // transactions that have no reply yet
     size_t answered;      // transactions at the start of `program` that already have a reply
@@ -74,10 +75,10 @@ void batch_begin(struct client *client, uint32_t keyspace, enum batch_kind kind)
 // Adds the client's current command to its batch, the pipelined commands that are submitted as one
 // request.
 void batch_add(struct client *client, const struct command *command);
-// Adds a MULTI of `count` encoded commands with the combined flags `flags`, as the only
-// transaction.
+// Adds a MULTI of `count` encoded and resolved commands with the combined flags `flags`, as the
+// only transaction.
 void batch_add_multi(struct client *client, struct slice watches, struct slice commands,
-                     size_t count, unsigned flags, batch_finish *finish);
+                     struct slice resolved, size_t count, unsigned flags, batch_finish *finish);
 
 static inline bool batch_has_room(const struct batch *batch)
 {

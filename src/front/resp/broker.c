@@ -36,7 +36,7 @@ static const struct map_node *own_member(const struct resp *resp)
 
 bool broker_reaches_members(const struct resp *resp)
 {
-    return own_member(resp) != NULL && cluster_map_speaks(host_map(resp->host), LEVEL_SHARDS);
+    return own_member(resp) != NULL;
 }
 
 static node_set other_live_members(const struct resp *resp)

@@ -1,7 +1,6 @@
 #include "front/resp/client.h"
 
 #include "base/check.h"
-#include "core/command/long_key.h"
 #include "front/entry/listener.h"
 #include "front/resp/empty_database.h"
 
@@ -214,19 +213,10 @@ static void on_reply(void *context, const struct reply *reply)
 
 static void submit(struct client *client, const struct request *request, struct question *question)
 {
-    bool is_on_key = request->kind == REQUEST_READ || request->kind == REQUEST_DELETE;
-    struct buf value;
-    if (request->keyspace == KEYSPACE_NOT_CREATED) {
+    if (request->keyspace == KEYSPACE_NOT_CREATED)
         empty_database_read(client->resp, request, on_reply, question);
-        return;
-    }
-    if (!is_on_key || key_is_valid(request->key)) {
+    else
         host_request(client->resp->host, request, on_reply, question);
-        return;
-    }
-    struct request run = long_key_wrap(request, &value);
-    host_request(client->resp->host, &run, on_reply, question);
-    buf_release(&value);
 }
 
 void client_ask(struct client *client, unsigned place, const struct request *request,
@@ -282,11 +272,9 @@ bool client_check_key(struct client *client, uint32_t keyspace, struct slice key
 {
     if (key_is_valid(key))
         return true;
-    enum keyspace_mode mode = keyspace_mode(host_map(client->resp->host), keyspace);
-    if (mode_is_remote(mode))
-        writer_error(&client->out, "ERR a key must have 1 to %d bytes %s", KEY_BYTES_MAX,
-                     mode == MODE_OPTIMISTIC ? "in an optimistic keyspace"
-                                             : "until all members have been upgraded");
+    if (keyspace_mode(host_map(client->resp->host), keyspace) == MODE_OPTIMISTIC)
+        writer_error(&client->out, "ERR a key must have 1 to %d bytes in an optimistic keyspace",
+                     KEY_BYTES_MAX);
     else if (key.length > LONG_KEY_BYTES_MAX)
         client_fail(client, ERR_TOO_LARGE);
     else

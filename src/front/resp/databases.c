@@ -7,8 +7,6 @@ enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspac
     const struct map_keyspace *strong = cluster_map_keyspace(map, keyspace);
     if (strong == NULL && cluster_map_optimistic(map, keyspace) != NULL)
         return MODE_OPTIMISTIC;
-    if (!cluster_map_speaks(map, LEVEL_SHARDS))
-        return MODE_UPGRADING;
     if (keyspace == KEYSPACE_NOT_CREATED)
         return MODE_ONE_PRIMARY;
     return strong != NULL && keyspace_has_one_primary(&strong->keyspace) ? MODE_ONE_PRIMARY

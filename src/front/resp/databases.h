@@ -25,19 +25,11 @@ enum keyspace_mode {
     MODE_ONE_PRIMARY,
     // As transactions on each hash slot's primary; a transaction is limited to one slot.
     MODE_SLOTS,
-    // On this node against fetched copies of the keys (remote.h), because an upgrade to cluster
-    // version LEVEL_SHARDS is not complete.
-    MODE_UPGRADING,
     // On this node against fetched copies of the keys (remote.h); MULTI is not supported.
     MODE_OPTIMISTIC
 };
 
 enum keyspace_mode keyspace_mode(const struct cluster_map *map, uint32_t keyspace);
-
-static inline bool mode_is_remote(enum keyspace_mode mode)
-{
-    return mode >= MODE_UPGRADING;
-}
 
 // Describes the keyspace `id`. Returns false if clients cannot select it.
 bool database_of_keyspace(const struct host *host, uint32_t id, struct database *out);

@@ -146,14 +146,14 @@ static bool start_on_keys(struct client *client, const struct command *command)
     if (serve_get(client, keyspace, mode))
         return false;
     bool spans_slots = mode == MODE_SLOTS && !find_slot(client, command, &slot);
-    if ((spans_slots || mode_is_remote(mode)) && each_key_serve(client, keyspace))
+    if ((spans_slots || mode == MODE_OPTIMISTIC) && each_key_serve(client, keyspace))
         return false;
-    if (mode_is_remote(mode) && !remote_admit(client, command, keyspace))
+    if (mode == MODE_OPTIMISTIC && !remote_admit(client, command, keyspace))
         return false;
     // A read-only string command with keys in several hash slots, such as LCS, cannot run as one
     // transaction. It runs on this node instead, which fetches each key separately.
-    bool is_remote =
-        mode_is_remote(mode) || (spans_slots && (command->flags & (PORTABLE | WRITES)) == PORTABLE);
+    bool is_remote = mode == MODE_OPTIMISTIC ||
+                     (spans_slots && (command->flags & (PORTABLE | WRITES)) == PORTABLE);
     batch_begin(client, keyspace,
                 is_remote            ? BATCH_REMOTE
                 : mode == MODE_SLOTS ? BATCH_ONE_SLOT

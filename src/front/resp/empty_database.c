@@ -1,6 +1,6 @@
 #include "front/resp/empty_database.h"
 
-#include "core/command/runner.h"
+#include "core/executor/runner.h"
 #include "front/resp/remote_view.h"
 
 static enum err scan_nothing(void *source, struct slice first, struct slice end, txn_visit *visit,
@@ -14,7 +14,7 @@ static enum err scan_nothing(void *source, struct slice first, struct slice end,
     return ERR_OK;
 }
 
-static struct reply run_on_empty_view(struct resp *resp, struct slice program)
+static struct reply run_on_empty_view(struct resp *resp, const struct request *request)
 {
     struct remote_view view;
     remote_view_init(&view, KEYSPACE_NOT_CREATED);
@@ -23,7 +23,8 @@ static struct reply run_on_empty_view(struct resp *resp, struct slice program)
     ops.scan = scan_nothing;
     resp->txn.setting.ops = &ops;
     resp->txn.setting.may_write = false;
-    struct reply reply = {.error = runner_run(&resp->commands, &resp->txn, program)};
+    struct reply reply = {
+        .error = runner_run(&resp->commands, &resp->txn, request->value, request->run.resolved)};
     if (reply.error == ERR_OK)
         reply.value = buf_slice(&resp->txn.output);
     remote_view_release(&view);
@@ -41,6 +42,6 @@ void empty_database_read(struct resp *resp, const struct request *request, host_
     else if (request->kind == REQUEST_LIST)
         reply = (struct reply){.cursor.slot = SLOTS};
     else if (request->kind == REQUEST_RUN)
-        reply = run_on_empty_view(resp, request->value);
+        reply = run_on_empty_view(resp, request);
     respond(context, &reply);
 }

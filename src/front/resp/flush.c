@@ -72,7 +72,7 @@ static void flush_at_once(struct client *client, uint32_t keyspace)
     program_append_command(&program, (struct arguments){&name, 1});
     struct request request = {.kind = REQUEST_RUN,
                               .keyspace = keyspace,
-                              .for_primary = true,
+                              .run.for_primary = true,
                               .value = buf_slice(&program)};
     client_ask(client, 0, &request, respond_flushed);
     buf_release(&program);
@@ -127,8 +127,8 @@ static void go_on(struct client *client)
     }
     struct request request = {.kind = REQUEST_LIST,
                               .keyspace = flush->keyspace,
-                              .cursor = flush->next,
-                              .limit = LIST_LIMIT_MAX};
+                              .list.cursor = flush->next,
+                              .list.limit = LIST_LIMIT_MAX};
     client_ask(client, 0, &request, respond_page);
 }
 

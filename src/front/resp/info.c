@@ -1,5 +1,6 @@
 // INFO, with the field names that Redis clients and monitoring tools expect.
 #include "front/resp/client.h"
+#include "core/strong/storage/expiry.h"
 #include "front/resp/key_count.h"
 
 #include <inttypes.h>
@@ -152,7 +153,7 @@ static void append_count(struct buf *out, const struct resp *resp, const struct 
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
     // Optimistic (eventually consistent) keyspaces have no expiry index.
     if (strong != NULL && cluster_map_keyspace(host_map(resp->host), database->keyspace) != NULL &&
-        expiries_scan_from(strong->data, database->keyspace, 0, slice_of(NULL, 0), add_life,
+        expiries_scan_from(strong_data(strong), database->keyspace, 0, slice_of(NULL, 0), add_life,
                            &lives) == ERR_OK)
         buf_append_format(out, ",expires=%" PRIu64,
                           expiring > lives.count ? expiring : lives.count);
@@ -261,7 +262,7 @@ static void respond_keys(struct client *client, unsigned place, const struct rep
 static void handle_info(struct client *client)
 {
     const struct host *host = client->resp->host;
-    struct request request = {.kind = REQUEST_LIST, .limit = KEYS_SEEN_MAX};
+    struct request request = {.kind = REQUEST_LIST, .list.limit = KEYS_SEEN_MAX};
     struct database database;
     struct slot_set all;
     memset(&all, 0xff, sizeof all);

@@ -3,8 +3,8 @@
 bool key_count_is_possible(const struct client *client, uint32_t keyspace)
 {
     const struct cluster_map *map = host_map(client->resp->host);
-    return map != NULL && cluster_map_speaks(map, LEVEL_SHARDS) &&
-           cluster_map_keyspace(map, keyspace) != NULL && client->access.permit.prefix_bytes == 0;
+    return map != NULL && cluster_map_keyspace(map, keyspace) != NULL &&
+           client->access.permit.prefix_bytes == 0;
 }
 
 void key_count_ask(struct client *client, unsigned place, uint32_t keyspace,

@@ -53,7 +53,6 @@ static void refuse(struct client *client, enum err error)
 {
     const char *reason = error == ERR_EXISTS      ? "another keyspace already has that name"
                          : error == ERR_TOO_LARGE ? "the cluster has too many keyspaces"
-                         : error == ERR_NOT_YET   ? err_sentence(error)
                                                   : NULL;
     // Treat this as a failed write, so that the writes pipelined behind it fail too.
     client->is_writing = true;
@@ -70,13 +69,11 @@ static void continue_creation(struct client *client)
     struct creation *creation = client->work;
     const struct cluster_map *map = host_map(client->resp->host);
     bool exists = client_keyspace_id(client) != KEYSPACE_NOT_CREATED;
-    if (creation->error == ERR_OK && !cluster_map_speaks(map, LEVEL_SHARDS))
-        creation->error = ERR_NOT_YET;
-    else if (creation->error == ERR_OK && creation->requests++ == REQUESTS_MAX)
+    if (creation->error == ERR_OK && creation->requests++ == REQUESTS_MAX)
         creation->error = ERR_TIMEOUT;
     if (!exists && creation->error == ERR_OK) {
-        struct request request = {.kind = REQUEST_CHANGE,
-                                  .change = next_change(map, client->database)};
+        struct change change = next_change(map, client->database);
+        struct request request = {.kind = REQUEST_CHANGE, .change = &change};
         client_then(client, continue_creation);
         client_ask_unscoped(client, &request, respond_change);
         return;

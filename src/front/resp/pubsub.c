@@ -143,7 +143,7 @@ static struct request post_of(struct slice channel, struct slice text)
 }
 
 // Implements PUBLISH. Normally the other nodes acknowledge the message and report their number of
-// receivers. If the cluster does not support that, as during a rolling upgrade, the message is
+// receivers. On a node that is not a member, the message is
 // broadcast without acknowledgment.
 static void handle_publish(struct client *client)
 {

@@ -42,7 +42,7 @@ static void look(struct client *client)
 {
     const struct choice *choice = client->work;
     struct request request = {
-        .kind = REQUEST_LIST, .cursor = {.slot = choice->slot}, .limit = PAGE_KEYS};
+        .kind = REQUEST_LIST, .list.cursor = {.slot = choice->slot}, .list.limit = PAGE_KEYS};
     if (client_keyspace(client, &request.keyspace))
         client_ask(client, 0, &request, respond_page);
 }

@@ -1,7 +1,6 @@
 #include "front/resp/remote_view.h"
 
 #include "base/check.h"
-#include "model/group.h"
 #include "model/value_type.h"
 
 #include <stdlib.h>
@@ -9,7 +8,6 @@
 void remote_view_init(struct remote_view *view, uint32_t keyspace)
 {
     *view = (struct remote_view){.keyspace = keyspace};
-    buf_init(&view->writes, 2 * (size_t)TXN_WRITTEN_BYTES_MAX);
 }
 
 void remote_view_release(struct remote_view *view)
@@ -17,7 +15,7 @@ void remote_view_release(struct remote_view *view)
     for (size_t i = 0; i < view->count; i++)
         buf_release(&view->keys[i].value);
     free(view->keys);
-    buf_release(&view->writes);
+    free(view->write);
 }
 
 void remote_view_add(struct remote_view *view, struct slice text)
@@ -93,17 +91,15 @@ static enum err get(void *source, struct slice name, struct record *out)
 static void collect_write(void *source, const struct txn_write *write)
 {
     struct remote_view *view = source;
-    const struct group_part part = {
-        .kind = GROUP_REQUEST,
-        .request = {.kind = write->record.dead ? REQUEST_DELETE : REQUEST_PUT,
-                    .keyspace = view->keyspace,
-                    .key = store_key_name(write->name),
-                    .value = write->record.value,
-                    .expiry_ms = write->record.expiry_ms}};
+    const struct request request = {.kind = write->record.dead ? REQUEST_DELETE : REQUEST_PUT,
+                                    .keyspace = view->keyspace,
+                                    .key = store_key_name(write->name),
+                                    .value = write->record.value,
+                                    .item.expiry_ms = write->record.expiry_ms};
     if (write->record.dead && !write->former.exists)
         return;
-    group_part_append(&view->writes, &part);
-    view->write_count++;
+    CHECK(view->write == NULL);
+    view->write = request_clone(&request);
 }
 
 // Reports that no FLUSHDB has happened. The keys were fetched with ordinary reads, which already
@@ -114,22 +110,12 @@ static struct stamp flushed(void *source)
     return (struct stamp){0};
 }
 
-// Always reports that a watched absent key is unchanged. The primary does the real check later,
-// when it receives the transaction's conditions.
-static bool is_quiet(void *source, struct slice key, uint64_t watermark)
-{
-    (void)source;
-    (void)key;
-    (void)watermark;
-    return true;
-}
-
 void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rng, uint64_t now_ms)
 {
-    // The callbacks for scanning keys and for starting a WATCH are omitted, because the commands
+    // The callbacks for scanning keys and for WATCH are omitted, because the commands
     // that may run here (flag PORTABLE) do not use them.
     static const struct txn_source_ops ops = {
-        .get = get, .write = collect_write, .flushed = flushed, .is_quiet = is_quiet};
+        .get = get, .write = collect_write, .flushed = flushed};
     // Only a key's primary may decide that the key has expired (rule 40). If a fetched key looks
     // expired by this node's clock, run the transaction at a time just before its expiry.
     for (size_t i = 0; i < view->count; i++) {
@@ -137,8 +123,8 @@ void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rn
         if (view->keys[i].exists && expiry_ms != 0 && expiry_ms <= now_ms)
             now_ms = expiry_ms - 1;
     }
-    buf_clear(&view->writes);
-    view->write_count = 0;
+    free(view->write);
+    view->write = NULL;
     txn_begin(txn, &(struct txn_setting){.ops = &ops,
                                          .source = view,
                                          .rng = rng,

@@ -1,7 +1,6 @@
 // A data source for a transaction (core/txn/txn.h) that holds copies of keys, which were fetched
-// from their replicas beforehand. Keys that were not fetched appear absent. The transaction's
-// writes are not applied, but collected so that they can be submitted as one atomic request
-// (REQUEST_GROUP).
+// from their replicas beforehand. Keys that were not fetched appear absent. The transaction may
+// write one key. That write is not applied, but turned into a request.
 #ifndef BRUSIO_FRONT_RESP_REMOTE_VIEW_H
 #define BRUSIO_FRONT_RESP_REMOTE_VIEW_H
 
@@ -19,9 +18,7 @@ struct remote_view {
     struct remote_key *keys; // sorted and distinct after remote_view_sort
     size_t count;
     size_t capacity;
-    // The collected writes, encoded as the parts of a REQUEST_GROUP (model/group.h).
-    struct buf writes;
-    size_t write_count;
+    struct request *write; // the put or delete that the transaction made, or NULL; owned
 };
 
 void remote_view_init(struct remote_view *view, uint32_t keyspace);
@@ -34,7 +31,7 @@ void remote_view_sort(struct remote_view *view);
 WARN_UNUSED enum err remote_view_store(struct remote_view *view, size_t i,
                                        const struct reply *reply);
 
-// Starts a transaction on the fetched keys, and discards the writes collected in the previous
+// Starts a transaction on the fetched keys, and discards the write of the previous
 // attempt.
 void remote_view_begin(struct remote_view *view, struct txn *txn, struct rng *rng, uint64_t now_ms);
 

@@ -14,7 +14,7 @@ static void ask_store(struct client *client, struct arguments arguments, client_
     program_append_command(&program, arguments);
     struct request request = {.kind = REQUEST_RUN,
                               .slot = SCRIPT_STORE_SLOT,
-                              .for_primary =
+                              .run.for_primary =
                                   !argument_is(action, "show") && !argument_is(action, "exists"),
                               .value = buf_slice(&program)};
     if (program.overflown)
@@ -89,13 +89,8 @@ static void respond_script(struct client *client, unsigned place, const struct r
 static void handle_script(struct client *client)
 {
     uint32_t keyspace = 0;
-    if (!client_keyspace(client, &keyspace))
-        return;
-    if (cluster_map_speaks(host_map(client->resp->host), LEVEL_SHARDS))
+    if (client_keyspace(client, &keyspace))
         ask_store(client, client->arguments, respond_script);
-    else
-        writer_error(&client->out, "ERR 'script' is not available yet: %s",
-                     err_sentence(ERR_NOT_YET));
 }
 
 // SCRIPT KILL never finds a running script. Scripts are stopped automatically at their time limit,

@@ -114,7 +114,7 @@ uint64_t stats_end_in_batch(struct client *client, const struct result *result)
 uint64_t stats_expired_keys(const struct resp *resp)
 {
     const struct strong *strong = host_strong(resp->host);
-    return strong == NULL ? 0 : strong->expired_keys - resp->stats.expired_before;
+    return strong == NULL ? 0 : strong_expired_keys(strong) - resp->stats.expired_before;
 }
 
 void stats_reset(struct resp *resp)

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/command/glob.h"
+#include "core/strong/replication/commits.h"
 #include "front/resp/client.h"
 #include "front/resp/databases.h"
 
@@ -108,7 +109,7 @@ static void follow(struct resp *resp)
         host_follow_posts(resp->host);
     if (needs_commits(topics) && !topics->follows_commits) {
         host_follow_strong(resp->host);
-        topics->delivered_commits = strong->commits.last;
+        topics->delivered_commits = strong_commits(strong)->last;
     }
     topics->follows_commits = needs_commits(topics);
 }
@@ -368,7 +369,7 @@ void topics_run(struct resp *resp)
     follow(resp);
     if (!topics->follows_commits)
         return;
-    const struct recent *commits = &host_strong(resp->host)->commits;
+    const struct recent *commits = strong_commits(host_strong(resp->host));
     while ((error = commits_after(commits, topics->delivered_commits, &commit)) == ERR_OK) {
         topics->delivered_commits++;
         // Skip keyspaces that are not Redis databases. The keys of the internal user registry must
@@ -388,5 +389,5 @@ bool topics_have_news(const struct resp *resp)
     const struct strong *strong = host_strong(resp->host);
     return has_subscribers(topics) && strong != NULL &&
            (!recent_is_followed(host_posts(resp->host)) ||
-            (topics->follows_commits && topics->delivered_commits < strong->commits.last));
+            (topics->follows_commits && topics->delivered_commits < strong_commits(strong)->last));
 }

@@ -16,6 +16,7 @@ struct transaction {
     bool is_broken;
     size_t count;        // the total number of queued commands
     struct buf commands; // the queued commands that access keys, encoded
+    struct buf resolved; // the same commands, already looked up
     size_t command_count;
     unsigned flags; // the combined flags of the commands in `commands`
     // The queued commands that run outside the transaction, such as INFO. Each is encoded after the
@@ -38,6 +39,7 @@ void transaction_end(struct client *client)
     if (transaction == NULL)
         return;
     buf_release(&transaction->commands);
+    buf_release(&transaction->resolved);
     buf_release(&transaction->locals);
     buf_release(&transaction->replies);
     free(transaction->arguments.items);
@@ -72,10 +74,8 @@ static bool queue_on_keys(struct client *client, const struct command *command)
     uint32_t keyspace = 0;
     if (!client_keyspace(client, &keyspace))
         return false;
-    if (keyspace_mode(host_map(client->resp->host), keyspace) == MODE_UPGRADING &&
-        !remote_admit(client, command, keyspace))
-        return false;
     program_append_command(&transaction->commands, client->arguments);
+    program_append_resolved(&transaction->resolved, command);
     transaction->command_count++;
     transaction->flags |= command->flags;
     return true;
@@ -180,12 +180,14 @@ static void submit(struct client *client, uint32_t keyspace, bool with_commands)
     }
     buf_init(&watches, QUEUED_BYTES_MAX);
     watches_take(client, keyspace, &watches);
-    batch_begin(client, keyspace, mode_is_remote(mode) ? BATCH_REMOTE : BATCH_ANY_SLOT);
+    batch_begin(client, keyspace, BATCH_ANY_SLOT);
     if (with_commands)
         batch_add_multi(client, buf_slice(&watches), buf_slice(&transaction->commands),
-                        transaction->command_count, transaction->flags, finish_commands);
+                        buf_slice(&transaction->resolved), transaction->command_count,
+                        transaction->flags, finish_commands);
     else
-        batch_add_multi(client, buf_slice(&watches), slice_of(NULL, 0), 0, 0, finish_check);
+        batch_add_multi(client, buf_slice(&watches), slice_of(NULL, 0), slice_of(NULL, 0), 0, 0,
+                        finish_check);
     buf_release(&watches);
 }
 
@@ -250,6 +252,7 @@ static void handle_multi(struct client *client)
     }
     struct transaction *transaction = memory_zeroed(1, sizeof *transaction);
     buf_init(&transaction->commands, QUEUED_BYTES_MAX);
+    buf_init(&transaction->resolved, QUEUED_BYTES_MAX);
     buf_init(&transaction->locals, QUEUED_BYTES_MAX);
     buf_init(&transaction->replies, RUN_REPLY_BYTES_MAX);
     client->transaction = transaction;

@@ -153,12 +153,12 @@ static void ask_page(struct client *client)
 {
     struct walk *walk = client->work;
     struct request request = {.kind = REQUEST_LIST,
-                              .prefix = glob_prefix(walk->pattern),
-                              .cursor = walk->cursor,
-                              .only_type = walk->only_type,
-                              .limit = walk->limit};
-    if (request.prefix.length > KEY_BYTES_MAX)
-        request.prefix.length = KEY_BYTES_MAX;
+                              .list.prefix = glob_prefix(walk->pattern),
+                              .list.cursor = walk->cursor,
+                              .list.only_type = walk->only_type,
+                              .list.limit = walk->limit};
+    if (request.list.prefix.length > KEY_BYTES_MAX)
+        request.list.prefix.length = KEY_BYTES_MAX;
     if (client_keyspace(client, &request.keyspace))
         client_ask(client, 0, &request, respond_page);
 }
@@ -231,7 +231,8 @@ static bool take_type(const struct client *client, size_t i, struct walk *walk)
     uint8_t type = 0;
     while (type < VALUE_TYPE_COUNT && !client_argument_is(client, i, value_type_name(type)))
         type++;
-    bool has_types = map != NULL && !mode_is_remote(keyspace_mode(map, client_keyspace_id(client)));
+    bool has_types =
+        map != NULL && keyspace_mode(map, client_keyspace_id(client)) != MODE_OPTIMISTIC;
     walk->only_type = has_types ? type + 1 : 0;
     return has_types || type == VALUE_STRING;
 }

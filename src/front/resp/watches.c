@@ -74,7 +74,7 @@ static void watch_some(struct client *client)
 {
     struct watching *watching = client->work;
     struct request request = {
-        .kind = REQUEST_READ, .keyspace = watching->keyspace, .condition = CONDITION_ABSENT};
+        .kind = REQUEST_READ, .keyspace = watching->keyspace, .item.condition = CONDITION_ABSENT};
     size_t count = client_argument_count(client);
     if (client->watched.overflown) {
         writer_error(&client->out, "ERR the watched keys exceed the limit of %d bytes",

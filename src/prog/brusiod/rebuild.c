@@ -278,8 +278,9 @@ static void on_removal(void *context, const struct reply *reply)
 
 static void ask_removal(struct rebuild *rebuild, struct host *host, uint64_t now_ms)
 {
-    struct request request = {.kind = REQUEST_CHANGE,
-                              .change = {.kind = CHANGE_REMOVE, .node = rebuild->old_node}};
+    struct request request = {
+        .kind = REQUEST_CHANGE,
+        .change = &(struct change){.kind = CHANGE_REMOVE, .node = rebuild->old_node}};
     if (rebuild->asking || now_ms < rebuild->ask_ms)
         return;
     rebuild->asking = true;

@@ -251,9 +251,18 @@ TEST(test_net_handshake__says_where_to_install_the_newer_release)
                               .level_spoken = LEVEL_KNOWN + 1};
     assert_int_equal(answer_to(&ahead, 0, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "upgrade this node"));
-    struct net_hello behind = {.version = NET_VERSION, .version_oldest = NET_VERSION};
-    assert_int_equal(answer_to(&behind, 1, &detail), ERR_VERSION);
+    struct net_hello behind = {
+        .version = NET_VERSION, .version_oldest = NET_VERSION, .level_known = LEVEL_OLDEST};
+    assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_OK);
+    assert_int_equal(answer_to(&behind, LEVEL_OLDEST + 1, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "upgrade the peer"));
+    behind.level_spoken = LEVEL_OLDEST - 1;
+    assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_VERSION);
+    assert_non_null(strstr(detail.text, "too old for a rolling upgrade"));
+    behind.level_known = behind.level_spoken;
+    behind.level_spoken = 0;
+    assert_int_equal(answer_to(&behind, LEVEL_OLDEST, &detail), ERR_VERSION);
+    assert_non_null(strstr(detail.text, "too old for a rolling upgrade"));
     struct net_hello before_levels = {.version = 2};
     assert_int_equal(answer_to(&before_levels, 0, &detail), ERR_VERSION);
     assert_non_null(strstr(detail.text, "stop all nodes"));

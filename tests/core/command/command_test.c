@@ -1,7 +1,7 @@
 #include "command_test.h"
 
 #include "base/check.h"
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 
 #include <inttypes.h>
 #include <stdio.h>

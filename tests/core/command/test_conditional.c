@@ -1,5 +1,5 @@
 #include "command_test.h"
-#include "core/command/conditional.h"
+#include "core/executor/conditional.h"
 
 static enum err run_put(const char *text, struct operation_id operation)
 {
@@ -10,9 +10,12 @@ static enum err run_put(const char *text, struct operation_id operation)
     conditional_append(&value, &(struct conditional_step){.kind = STEP_PUT,
                                                           .key = slice_of_text("new"),
                                                           .value = slice_of_text(text)});
-    enum err error = fixture_submit(buf_slice(&value)).error;
+    struct request request = conditional_request(0, buf_slice(&value));
+    struct reply reply;
+    fixture.executor.run(fixture.executor.context, memory_source_begin(&fixture.source), &request,
+                         &reply);
     buf_release(&value);
-    return error;
+    return reply.error;
 }
 
 COMMAND_TEST(test_conditional__changes_nothing_if_a_put_finds_no_space)

@@ -1,5 +1,5 @@
 #include "command_test.h"
-#include "core/command/runner.h"
+#include "core/executor/runner.h"
 
 static struct buf program;
 static struct cursor results;

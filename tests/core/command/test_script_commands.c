@@ -1,7 +1,7 @@
 #include "command_test.h"
 
 #include "adapter/lua/script_lua.h"
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 #include "core/command/script_store.h"
 
 #define RETURN_1 "e0e1f9fabfc9d4800c877a703b823ac0578ff8db" // the digest of "return 1"

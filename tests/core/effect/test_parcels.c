@@ -71,8 +71,8 @@ static void give(struct bench *bench, unsigned from, uint64_t number, size_t len
 {
     uint8_t *bytes = memory_new(length);
     memset(bytes, (int)number, length);
-    struct message message = {.kind = MESSAGE_INV,
-                              .inv = {.keyspace = number, .record = slice_of(bytes, length)}};
+    struct message message = {.kind = MESSAGE_FORWARD,
+                              .forward = {.id = number, .request = slice_of(bytes, length)}};
     effects_send(&bench->ends[from].effects, store_of(1 - from), 1, &message);
     free(bytes);
 }
@@ -100,11 +100,11 @@ static void take_whole(struct end *end, struct slice whole)
 {
     struct message message;
     assert_int_equal(message_decode(whole, &message), ERR_OK);
-    assert_int_equal(message.kind, MESSAGE_INV);
-    for (size_t i = 0; i < message.inv.record.length; i++)
-        assert_int_equal(message.inv.record.bytes[i], message.inv.keyspace);
+    assert_int_equal(message.kind, MESSAGE_FORWARD);
+    for (size_t i = 0; i < message.forward.request.length; i++)
+        assert_int_equal(message.forward.request.bytes[i], message.forward.id);
     assert_true(end->count < MESSAGES);
-    end->arrived[end->count++] = message.inv.keyspace;
+    end->arrived[end->count++] = message.forward.id;
 }
 
 static void deliver_one(struct bench *bench)
@@ -216,7 +216,7 @@ TEST(test_parcels__small_and_urgent_messages_go_as_they_are)
     struct bench *bench = bench_new(1);
     struct effects *effects = &bench->ends[ONE].effects;
     static uint8_t bytes[PARCEL_BYTES_MIN];
-    struct message small = {.kind = MESSAGE_VAL, .val = {.key = slice_of(bytes, 100)}};
+    struct message small = {.kind = MESSAGE_ANSWER, .answer = {.reply = slice_of(bytes, 100)}};
     struct message map = {.kind = MESSAGE_MAP, .map = {.map = slice_of(bytes, sizeof bytes)}};
     effects_send(effects, store_of(OTHER), 1, &small);
     effects_send(effects, store_of(OTHER), 1, &map);
@@ -254,8 +254,8 @@ TEST(test_parcels__are_given_up_when_nobody_takes_them)
     carry(bench, ONE);
     assert_true(parcels_has(parcels, store_of(OTHER), sequence));
     assert_false(parcels_has(parcels, store_of(OTHER), 0));
-    assert_true(parcels_has_kind(parcels, store_of(OTHER), MESSAGE_INV));
-    assert_false(parcels_has_kind(parcels, store_of(OTHER), MESSAGE_FORWARD));
+    assert_true(parcels_has_kind(parcels, store_of(OTHER), MESSAGE_FORWARD));
+    assert_false(parcels_has_kind(parcels, store_of(OTHER), MESSAGE_ANSWER));
     for (uint64_t us = 0; us < PARCEL_PATIENCE_US; us += 100 * TURN_US)
         pass(bench, 100 * TURN_US);
     assert_false(parcels_has(parcels, store_of(OTHER), UINT64_MAX));

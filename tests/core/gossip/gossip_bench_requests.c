@@ -68,7 +68,8 @@ size_t gossip_bench_delete(struct gossip_bench *bench, unsigned peer, const char
 
 size_t gossip_bench_exchange(struct gossip_bench *bench, unsigned peer, unsigned other)
 {
-    const struct request request = {.kind = REQUEST_EXCHANGE, .since = GOSSIP_BENCH_ID(other)};
+    const struct request request = {.kind = REQUEST_EXCHANGE,
+                                    .bundle.since = GOSSIP_BENCH_ID(other)};
     return gossip_bench_ask(bench, peer, &request);
 }
 

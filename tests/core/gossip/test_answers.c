@@ -56,13 +56,13 @@ static void list_all(struct gossip_bench *bench, const struct request *first,
 {
     struct request request = *first;
     memset(scanned, 0, sizeof *scanned);
-    while (request.cursor.slot < SLOTS) {
+    while (request.list.cursor.slot < SLOTS) {
         size_t handle = gossip_bench_ask(bench, A, &request);
         const struct gossip_bench_reply *reply = &bench->replies[handle];
         assert_int_equal(reply->error, ERR_OK);
         take_page(scanned, reply);
-        request.cursor.slot = reply->slot;
-        request.cursor.key = buf_slice(&reply->key);
+        request.list.cursor.slot = reply->slot;
+        request.list.cursor.key = buf_slice(&reply->key);
         assert_in_range(scanned->pages, 1, 2 * KEYS);
     }
 }
@@ -107,7 +107,7 @@ TEST(test_answers__give_every_key_once_page_by_page)
     struct scanned scanned;
     put_keys(bench, "k", KEYS, 10);
     for (uint32_t limit = 1; limit <= KEYS + 1; limit += 6) {
-        const struct request request = {.kind = REQUEST_SCAN, .limit = limit};
+        const struct request request = {.kind = REQUEST_SCAN, .list.limit = limit};
         list_all(bench, &request, &scanned);
         expect_keys(&scanned, "k", KEYS);
         assert_in_range(scanned.pages, KEYS / limit, KEYS / limit + 1);
@@ -119,7 +119,7 @@ TEST(test_answers__end_a_page_that_is_large_enough)
 {
     struct gossip_bench *bench = gossip_bench_new(1);
     struct scanned scanned;
-    const struct request request = {.kind = REQUEST_SCAN, .limit = LIST_LIMIT_MAX};
+    const struct request request = {.kind = REQUEST_SCAN, .list.limit = LIST_LIMIT_MAX};
     put_keys(bench, "large", 20, LARGE);
     list_all(bench, &request, &scanned);
     expect_keys(&scanned, "large", 20);
@@ -133,7 +133,7 @@ TEST(test_answers__pass_over_deleted_keys_and_other_prefixes)
     struct gossip_bench *bench = gossip_bench_new(1);
     struct scanned scanned;
     const struct request request = {
-        .kind = REQUEST_SCAN, .limit = 3, .prefix = slice_of_text("a/")};
+        .kind = REQUEST_SCAN, .list.limit = 3, .list.prefix = slice_of_text("a/")};
     put_keys(bench, "a/", 20, 1);
     put_keys(bench, "b/", 20, 1);
     gossip_bench_put(bench, A, "a/zzz", "v");
@@ -147,7 +147,7 @@ TEST(test_answers__show_all_versions_greatest_first)
 {
     struct gossip_bench *bench = gossip_bench_new(2);
     struct scanned scanned;
-    struct request request = {.kind = REQUEST_SCAN, .limit = 10};
+    struct request request = {.kind = REQUEST_SCAN, .list.limit = 10};
     gossip_bench_put(bench, A, "k", "a");
     gossip_bench_put(bench, B, "x", "b");
     gossip_bench_put(bench, B, "k", "b"); // later by its clock
@@ -196,7 +196,7 @@ TEST(test_answers__show_so_many_versions_at_most)
         value[0] = (uint8_t)i;
         deliver_version(bench, i, slice_of(value, LARGE));
     }
-    const struct request scan = {.kind = REQUEST_SCAN, .limit = 10};
+    const struct request scan = {.kind = REQUEST_SCAN, .list.limit = 10};
     const struct request read = {.kind = REQUEST_READ, .key = slice_of_text("k")};
     size_t scanned = gossip_bench_ask(bench, A, &scan);
     size_t seen = gossip_bench_ask(bench, A, &read);
@@ -240,7 +240,7 @@ TEST(test_answers__tell_the_other_conflicts_when_asked)
         assert_in_range(count, 1, VERSIONS_LIVE_MAX - 1);
         for (unsigned i = 0; i < count; i++)
             assert_int_equal(counters[i], next--);
-        read.expected = (struct stamp){.counter = next + 1, .id = next + 1};
+        read.item.expected = (struct stamp){.counter = next + 1, .id = next + 1};
     }
     gossip_bench_free(bench);
 }
@@ -266,8 +266,8 @@ TEST(test_answers__refuse_what_is_no_list)
     struct gossip_bench *bench = gossip_bench_new(1);
     struct request request = {.kind = REQUEST_SCAN};
     assert_int_equal(gossip_bench_error(bench, gossip_bench_ask(bench, A, &request)), ERR_INVALID);
-    request.limit = 1;
-    request.cursor.slot = SLOTS;
+    request.list.limit = 1;
+    request.list.cursor.slot = SLOTS;
     assert_int_equal(gossip_bench_error(bench, gossip_bench_ask(bench, A, &request)), ERR_INVALID);
     gossip_bench_free(bench);
 }
@@ -308,7 +308,7 @@ TEST(test_answers__keep_for_users_across_restarts)
 {
     struct gossip_bench *bench = gossip_bench_new(2);
     struct scanned scanned;
-    const struct request request = {.kind = REQUEST_KEPT, .limit = 10};
+    const struct request request = {.kind = REQUEST_KEPT, .list.limit = 10};
     gossip_bench_meet_all(bench);
     keep(bench, "mute/a", "old");
     keep(bench, "mute/a", "new");
@@ -339,12 +339,12 @@ TEST(test_answers__list_what_is_kept_page_by_page)
     keep_keys(bench, "c/", 20);
     for (uint32_t limit = 1; limit <= 21; limit++) {
         const struct request request = {
-            .kind = REQUEST_KEPT, .limit = limit, .prefix = slice_of_text("b/")};
+            .kind = REQUEST_KEPT, .list.limit = limit, .list.prefix = slice_of_text("b/")};
         list_all(bench, &request, &scanned);
         expect_keys(&scanned, "b/", 20);
         assert_in_range(scanned.pages, 20 / limit, 20 / limit + 1);
     }
-    const struct request all = {.kind = REQUEST_KEPT, .limit = 7};
+    const struct request all = {.kind = REQUEST_KEPT, .list.limit = 7};
     list_all(bench, &all, &scanned);
     assert_int_equal(scanned.count, 60);
     gossip_bench_free(bench);
@@ -354,7 +354,7 @@ TEST(test_answers__end_a_page_of_what_is_kept_too)
 {
     struct gossip_bench *bench = gossip_bench_new(1);
     struct scanned scanned;
-    const struct request request = {.kind = REQUEST_KEPT, .limit = LIST_LIMIT_MAX};
+    const struct request request = {.kind = REQUEST_KEPT, .list.limit = LIST_LIMIT_MAX};
     char key[NAME_BYTES];
     for (unsigned i = 0; i < 20; i++) {
         name_key(key, "large", i);
@@ -380,8 +380,9 @@ TEST(test_answers__keep_within_bounds)
     assert_int_equal(gossip_bench_error(bench, keep_bytes(bench, key, 1)), ERR_INVALID);
     key[KEY_BYTES_MAX] = '\0';
     assert_int_equal(gossip_bench_error(bench, keep_bytes(bench, key, 1)), ERR_COUNT);
-    const struct request request = {
-        .kind = REQUEST_KEPT, .limit = 1, .cursor = {.key = slice_of(key, KEY_BYTES_MAX)}};
+    const struct request request = {.kind = REQUEST_KEPT,
+                                    .list.limit = 1,
+                                    .list.cursor = {.key = slice_of(key, KEY_BYTES_MAX)}};
     size_t last = gossip_bench_ask(bench, A, &request);
     assert_int_equal(bench->replies[last].slot, SLOTS);
     // Nothing is added without room; to keep no more is always possible.

@@ -21,7 +21,7 @@ static struct gossip_bench *bench_new(unsigned count)
 
 static size_t export(struct gossip_bench *bench, unsigned peer, uint64_t since)
 {
-    const struct request request = {.kind = REQUEST_EXPORT, .since = since, .now_ms = 1};
+    const struct request request = {.kind = REQUEST_EXPORT, .bundle.since = since, .now_ms = 1};
     return gossip_bench_ask(bench, peer, &request);
 }
 
@@ -254,20 +254,20 @@ TEST(test_bundles__of_any_size_are_transferred_in_pieces)
     struct gossip_bench *bench = bench_new(2);
     put_large(bench, A, 10);
     assert_int_equal(export_answer(bench, A), ERR_TOO_LARGE);
-    struct request out = {.kind = REQUEST_EXPORT, .piece = {.transfer = 1}};
-    struct request in = {.kind = REQUEST_IMPORT, .piece = {.transfer = 1, .has_more = true}};
+    struct request out = {.kind = REQUEST_EXPORT, .bundle.piece = {.transfer = 1}};
+    struct request in = {.kind = REQUEST_IMPORT, .bundle.piece = {.transfer = 1, .has_more = true}};
     struct gossip_bench_reply *reply = NULL;
-    while (in.piece.has_more) {
+    while (in.bundle.piece.has_more) {
         reply = ask_piece(bench, A, &out);
         assert_int_equal(reply->error, ERR_OK);
         in.value = buf_slice(&reply->value);
-        in.piece.offset = out.piece.offset;
-        in.piece.has_more = !reply->bundle.closed;
-        out.piece.offset += in.value.length;
+        in.bundle.piece.offset = out.bundle.piece.offset;
+        in.bundle.piece.has_more = !reply->bundle.closed;
+        out.bundle.piece.offset += in.value.length;
         // The importer applies nothing before the checkpoint, and does not wait for the end.
         uint64_t applied = knowledge_dots(&gossip_bench_space(bench, B)->known);
-        assert_true(in.piece.offset > BUNDLE_BYTES_MAX || applied == 0);
-        assert_true(in.piece.has_more || applied >= BUNDLE_BYTES_MAX / LARGE);
+        assert_true(in.bundle.piece.offset > BUNDLE_BYTES_MAX || applied == 0);
+        assert_true(in.bundle.piece.has_more || applied >= BUNDLE_BYTES_MAX / LARGE);
         reply = ask_piece(bench, B, &in);
         assert_int_equal(reply->error, ERR_OK);
     }
@@ -283,18 +283,19 @@ TEST(test_bundles__cancelled_and_abandoned_transfers_give_way)
     put_large(bench, A, 1);
     struct request request = {.kind = REQUEST_EXPORT};
     uint64_t offset = 0;
-    for (request.piece.transfer = 1; request.piece.transfer <= GOSSIP_CARRIED_MAX;
-         request.piece.transfer++)
+    for (request.bundle.piece.transfer = 1; request.bundle.piece.transfer <= GOSSIP_CARRIED_MAX;
+         request.bundle.piece.transfer++)
         offset = ask_piece(bench, A, &request)->value.length;
     assert_int_equal(ask_piece(bench, A, &request)->error, ERR_BUSY);
-    struct request cancel = {.kind = REQUEST_EXPORT, .piece = {.transfer = 1, .cancels = true}};
+    struct request cancel = {.kind = REQUEST_EXPORT,
+                             .bundle.piece = {.transfer = 1, .cancels = true}};
     assert_int_equal(ask_piece(bench, A, &cancel)->error, ERR_OK);
     assert_int_equal(ask_piece(bench, A, &request)->error, ERR_OK);
-    request.piece.transfer++;
+    request.bundle.piece.transfer++;
     assert_int_equal(ask_piece(bench, A, &request)->error, ERR_BUSY);
     gossip_bench_run(bench, 180 * SECOND);
     assert_int_equal(ask_piece(bench, A, &request)->error, ERR_OK);
-    request.piece = (struct bundle_piece){.transfer = 1, .offset = offset};
+    request.bundle.piece = (struct bundle_piece){.transfer = 1, .offset = offset};
     assert_int_equal(ask_piece(bench, A, &request)->error, ERR_TIMEOUT);
     gossip_bench_free(bench);
 }

@@ -36,8 +36,10 @@ static enum err publish_as(struct gossip_bench *bench, unsigned peer,
     buf_init(&value, CONTROL_VALUE_BYTES_MAX);
     control_key_encode(&key, &signer, record->kind, control_record_subject(record));
     control_record_encode(&value, record);
-    struct request request = {
-        .kind = REQUEST_PUT, .key = buf_slice(&key), .value = buf_slice(&value), .author = author};
+    struct request request = {.kind = REQUEST_PUT,
+                              .key = buf_slice(&key),
+                              .value = buf_slice(&value),
+                              .item.author = author};
     size_t reply = gossip_bench_ask(bench, peer, &request);
     gossip_bench_run(bench, SECOND);
     buf_release(&key);

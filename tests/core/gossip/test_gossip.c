@@ -55,11 +55,12 @@ TEST(test_gossip__refuses_at_once)
 {
     struct gossip_bench *bench = bench_that_holds();
     struct request request = {
-        .kind = REQUEST_PUT, .key = slice_of_text("k"), .condition = CONDITION_PRESENT};
+        .kind = REQUEST_PUT, .key = slice_of_text("k"), .item.condition = CONDITION_PRESENT};
     size_t mismatch = gossip_bench_ask(bench, A, &request);
     assert_int_equal(gossip_bench_error(bench, mismatch), ERR_MISMATCH);
     assert_int_equal(gossip_bench_error(bench, gossip_bench_delete(bench, A, "k")), ERR_NOT_FOUND);
-    request = (struct request){.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_FAIL}};
+    request =
+        (struct request){.kind = REQUEST_CHANGE, .change = &(struct change){.kind = CHANGE_FAIL}};
     assert_int_equal(gossip_bench_error(bench, gossip_bench_ask(bench, A, &request)), ERR_INVALID);
     request = (struct request){.kind = REQUEST_SUBSCRIBE};
     assert_int_equal(gossip_bench_error(bench, gossip_bench_ask(bench, A, &request)), ERR_INVALID);

@@ -35,7 +35,7 @@ static void put_until(struct gossip_bench *bench, unsigned peer, const char *key
     const struct request request = {.kind = REQUEST_PUT,
                                     .key = slice_of_text(key),
                                     .value = slice_of_text(value),
-                                    .expiry_ms = expiry_ms};
+                                    .item.expiry_ms = expiry_ms};
     size_t reply = gossip_bench_ask(bench, peer, &request);
     gossip_bench_run(bench, 100 * MS_US);
     assert_int_equal(gossip_bench_error(bench, reply), ERR_OK);
@@ -77,7 +77,7 @@ TEST(test_gossip_expiry__counts_on_from_what_it_was_told)
 
 static size_t scan_bytes(struct gossip_bench *bench, unsigned peer, enum request_kind kind)
 {
-    const struct request request = {.kind = kind, .limit = 10};
+    const struct request request = {.kind = kind, .list.limit = 10};
     size_t reply = gossip_bench_ask(bench, peer, &request);
     assert_int_equal(gossip_bench_error(bench, reply), ERR_OK);
     assert_int_equal(bench->replies[reply].slot, SLOTS);

@@ -109,7 +109,7 @@ static void meet_stranger(struct gossip_bench *bench, unsigned peer, uint64_t st
 
 static enum err exchange_with(struct gossip_bench *bench, unsigned peer, uint64_t store_id)
 {
-    const struct request request = {.kind = REQUEST_EXCHANGE, .since = store_id};
+    const struct request request = {.kind = REQUEST_EXCHANGE, .bundle.since = store_id};
     return gossip_bench_error(bench, gossip_bench_ask(bench, peer, &request));
 }
 

@@ -15,12 +15,15 @@ void fixture_map(struct cluster_map *map, unsigned nodes, unsigned voters)
     map->cluster = (struct cluster_id){.high = 1, .low = 2};
     map->epoch = FIXTURE_EPOCH;
     map->lease_ms = 1000;
+    map->level = LEVEL_OLDEST;
     map->voters = fixture_nodes(voters);
     map->node_count = (uint8_t)nodes;
     for (unsigned i = 0; i < nodes; i++) {
         struct map_node *node = &map->nodes[i];
-        *node = (struct map_node){
-            .id = (node_id)(i + 1), .store_id = FIXTURE_STORE_ID(i + 1), .incarnation = 1};
+        *node = (struct map_node){.id = (node_id)(i + 1),
+                                  .store_id = FIXTURE_STORE_ID(i + 1),
+                                  .incarnation = 1,
+                                  .level = LEVEL_OLDEST};
         snprintf(node->peer_address, sizeof node->peer_address, "127.0.0.1:%u", 5101 + i);
         snprintf(node->http_address, sizeof node->http_address, "127.0.0.1:%u", 5001 + i);
     }

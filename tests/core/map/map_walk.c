@@ -43,7 +43,8 @@ static node_set any_nodes(struct map_walk *walk)
 
 struct want_admit map_walk_admit(uint64_t store_id, uint64_t incarnation)
 {
-    struct want_admit admit = {.store_id = store_id, .incarnation = incarnation, .fresh = true};
+    struct want_admit admit = {
+        .store_id = store_id, .incarnation = incarnation, .level = LEVEL_OLDEST, .fresh = true};
     snprintf(admit.peer_address, sizeof admit.peer_address, "127.0.0.1:%u",
              5000 + (unsigned)store_id);
     snprintf(admit.http_address, sizeof admit.http_address, "127.0.0.1:%u",

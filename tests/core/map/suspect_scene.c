@@ -45,8 +45,10 @@ int scene_close(void **state)
 
 void scene_start_again(struct scene *scene, node_id id, enum claim claim)
 {
-    struct want_admit admit = {
-        .store_id = FIXTURE_STORE_ID(id), .incarnation = SCENE_AGAIN, .claim = claim};
+    struct want_admit admit = {.store_id = FIXTURE_STORE_ID(id),
+                               .incarnation = SCENE_AGAIN,
+                               .claim = claim,
+                               .level = LEVEL_OLDEST};
     assert_true(address_copy(admit.peer_address, slice_of_text("peer:1")));
     assert_true(address_copy(admit.http_address, slice_of_text("http:1")));
     wants_add_admit(&scene->wants, &admit);

@@ -81,9 +81,9 @@ TEST_WITH(test_acceptor__takes_nothing_illegal, lone_voter_open, lone_voter_clos
     struct lone_voter *voter = *state;
     assert_false(lone_voter_accepts(voter, 2, 1, slice_of_text("no map")));
     assert_false(lone_voter_accepts(voter, 2, 1, slice_of(NULL, 0)));
-    voter->agreement.map.epoch++;
+    voter->agreement.map.epoch += RAISED_EPOCH_MAX;
     struct slice skipping = lone_voter_bytes(voter, 7, NODE_NONE);
-    voter->agreement.map.epoch--;
+    voter->agreement.map.epoch -= RAISED_EPOCH_MAX;
     assert_false(lone_voter_accepts(voter, 2, 1, skipping));
     assert_int_equal(voter->agreement.accepted.counter, 0);
 }

@@ -96,7 +96,9 @@ TEST_WITH(test_coordinator__proposes_what_is_wished, open_bench, close_bench)
     struct bench *bench = *state;
     static struct wants wants;
     wants_clear(&wants);
-    wants_add_admit(&wants, &(struct want_admit){.store_id = 999, .incarnation = 1, .fresh = true});
+    wants_add_admit(&wants,
+                    &(struct want_admit){
+                        .store_id = 999, .incarnation = 1, .fresh = true, .level = LEVEL_OLDEST});
     wish(bench, &wants);
     tick(bench, LONE_START_US);
     assert_true(proposes(bench));
@@ -233,7 +235,8 @@ TEST_WITH(test_coordinator__nobody_counts_beside_a_suspect_by_an_old_word, open_
     wants_clear(&wants);
     wants_add_admit(&wants, &(struct want_admit){.store_id = FIXTURE_STORE_ID(3),
                                                  .incarnation = 2,
-                                                 .claim = CLAIM_SUSPECT});
+                                                 .claim = CLAIM_SUSPECT,
+                                                 .level = LEVEL_OLDEST});
     wish(bench, &wants);
     tick(bench, now_us);
     assert_int_equal(bench->coordinator.spared, node_bit(2) | node_bit(3));

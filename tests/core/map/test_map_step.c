@@ -31,15 +31,6 @@ static void copy_base(struct pair *pair)
     pair->next.epoch++;
 }
 
-// From the level on at which keyspaces may go.
-static void let_keyspaces_go(struct pair *pair)
-{
-    for (unsigned i = 0; i < pair->base.node_count; i++)
-        pair->base.nodes[i].level = LEVEL_DELETIONS;
-    pair->base.level = LEVEL_DELETIONS;
-    copy_base(pair);
-}
-
 static int open_pair(void **state)
 {
     static struct pair pair;
@@ -105,7 +96,8 @@ static void assert_relies_on(const struct pair *pair, node_set nodes)
 static void add_node(struct cluster_map *map, uint64_t store_id)
 {
     struct map_node *node = &map->nodes[map->node_count++];
-    *node = (struct map_node){.id = (node_id)map->node_count, .store_id = store_id};
+    *node = (struct map_node){
+        .id = (node_id)map->node_count, .store_id = store_id, .level = LEVEL_OLDEST};
 }
 
 TEST_WITH(test_map_step__nothing_changed_is_legal, open_pair, close_pair)
@@ -167,7 +159,7 @@ TEST_WITH(test_map_step__refuses_another_epoch, open_pair, close_pair)
     struct pair *pair = *state;
     pair->next.epoch = pair->base.epoch;
     assert_refused(pair);
-    pair->next.epoch = pair->base.epoch + 2;
+    pair->next.epoch = RAISED_EPOCH_MAX + 1;
     assert_refused(pair);
 }
 
@@ -341,7 +333,7 @@ TEST_WITH(test_map_step__refuses_a_reused_keyspace_id, open_pair, close_pair)
     pair->base.keyspaces[0].keyspace.id = 5;
     pair->base.keyspaces[1].keyspace.id = 6;
     pair->base.next_keyspace_id = 7;
-    let_keyspaces_go(pair);
+    copy_base(pair);
     pair->next.next_keyspace_id = 8;
     set_slot(pair, fixture_settled(fixture_nodes(2)));
     pair->next.keyspaces[1].keyspace.id = 2;
@@ -392,7 +384,7 @@ TEST_WITH(test_map_step__restricts_who_loses_liveness, open_pair, close_pair)
 TEST_WITH(test_map_step__restricts_who_serves_a_removed_keyspace, open_pair, close_pair)
 {
     struct pair *pair = *state;
-    let_keyspaces_go(pair);
+    copy_base(pair);
     struct map_keyspace *last = &pair->next.keyspaces[--pair->next.keyspace_count];
     free(last->sets);
     free(last->set_of_slot);

@@ -11,17 +11,11 @@ static struct change raising(uint64_t epoch, uint32_t next_keyspace_id)
         .kind = CHANGE_COUNTERS, .epoch = epoch, .next_keyspace_id = next_keyspace_id};
 }
 
-static void begin(struct map_walk *walk, enum level level)
-{
-    map_walk_first(walk, STRATEGY_FULL, 1);
-    walk->map.level = walk->map.nodes[0].level = level;
-}
-
 TEST_WITH(test_next_counters__are_raised_and_never_lowered, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     struct change change = raising(70000, 5);
-    begin(walk, LEVEL_RESTORES);
+    map_walk_first(walk, STRATEGY_FULL, 1);
     assert_false(next_map_satisfies(&walk->map, &change));
     assert_true(map_walk_change(walk, &change));
     assert_int_equal(walk->map.epoch, 70000);
@@ -43,9 +37,8 @@ TEST_WITH(test_next_counters__apply_to_the_rest_of_the_step, map_walk_open, map_
     struct change create = {.kind = CHANGE_OPTIMISTIC_CREATE,
                             .optimistic = optimistic_keyspace_default()};
     struct want_admit admit = map_walk_admit(FIXTURE_STORE_ID(2), 1);
-    admit.level = LEVEL_RESTORES;
     memcpy(create.optimistic.name, "notes", sizeof "notes");
-    begin(walk, LEVEL_RESTORES);
+    map_walk_first(walk, STRATEGY_FULL, 1);
     wants_clear(&walk->wants);
     wants_add_change(&walk->wants, &create);
     wants_add_admit(&walk->wants, &admit);
@@ -54,15 +47,6 @@ TEST_WITH(test_next_counters__apply_to_the_rest_of_the_step, map_walk_open, map_
     assert_int_equal(walk->map.optimistic[0].id, 5);
     assert_int_equal(walk->map.optimistic[0].primary_epoch, 70000);
     assert_int_equal(walk->map.keyspaces[0].sets[0].join_epoch, 70000);
-}
-
-TEST_WITH(test_next_counters__wait_for_the_last_member, map_walk_open, map_walk_close)
-{
-    struct map_walk *walk = *state;
-    struct change change = raising(70000, 5);
-    begin(walk, LEVEL_RESTORES - 1);
-    assert_int_equal(next_map_check_change(&walk->map, &change), ERR_NOT_YET);
-    assert_false(map_walk_change(walk, &change));
 }
 
 static enum err check_step_to(const struct cluster_map *base, uint64_t epoch)
@@ -78,9 +62,7 @@ static enum err check_step_to(const struct cluster_map *base, uint64_t epoch)
 TEST_WITH(test_next_counters__voters_check_a_skip, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
-    begin(walk, LEVEL_RESTORES - 1);
-    assert_int_equal(check_step_to(&walk->map, 3), ERR_ILLEGAL);
-    walk->map.level = walk->map.nodes[0].level = LEVEL_RESTORES;
+    map_walk_first(walk, STRATEGY_FULL, 1);
     assert_int_equal(check_step_to(&walk->map, 3), ERR_OK);
     assert_int_equal(check_step_to(&walk->map, RAISED_EPOCH_MAX), ERR_OK);
     assert_int_equal(check_step_to(&walk->map, RAISED_EPOCH_MAX + 1), ERR_ILLEGAL);
@@ -89,16 +71,15 @@ TEST_WITH(test_next_counters__voters_check_a_skip, map_walk_open, map_walk_close
 
 TEST(test_next_counters__travel_to_the_coordinator)
 {
-    struct request sent = {.kind = REQUEST_CHANGE, .change = raising(RAISED_EPOCH_MAX, 5)};
-    struct request received;
+    struct change sent = raising(RAISED_EPOCH_MAX, 5);
+    struct change received;
     struct buf bytes;
     buf_init(&bytes, 100);
-    request_encode(&bytes, &sent);
-    assert_int_equal(request_decode(buf_slice(&bytes), &received), ERR_OK);
-    assert_int_equal(received.change.epoch, RAISED_EPOCH_MAX);
-    assert_int_equal(received.change.next_keyspace_id, 5);
-    assert_int_equal(request_level(&received), LEVEL_RESTORES);
-    sent.change.epoch++;
-    assert_int_equal(request_check(&sent), ERR_INVALID);
+    change_encode(&bytes, &sent);
+    assert_int_equal(change_decode(buf_slice(&bytes), &received), ERR_OK);
+    assert_int_equal(received.epoch, RAISED_EPOCH_MAX);
+    assert_int_equal(received.next_keyspace_id, 5);
+    sent.epoch++;
+    assert_int_equal(change_check(&sent), ERR_INVALID);
     buf_release(&bytes);
 }

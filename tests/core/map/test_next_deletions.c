@@ -25,12 +25,11 @@ static struct change deletion(uint32_t id)
     return (struct change){.kind = CHANGE_KEYSPACE_DELETE, .keyspace = id};
 }
 
-// Builds one node at LEVEL_DELETIONS with the strong keyspaces `default` (0), "a" (1) and "b" (2),
+// Builds one node with the strong keyspaces `default` (0), "a" (1) and "b" (2),
 // and the optimistic keyspace "c" (3).
 static void begin(struct map_walk *walk)
 {
     map_walk_first(walk, STRATEGY_FULL, 1);
-    walk->map.level = walk->map.nodes[0].level = LEVEL_DELETIONS;
     struct change a = making("a");
     struct change b = making("b");
     struct change c = making_optimistic("c");
@@ -79,16 +78,6 @@ TEST_WITH(test_next_deletions__spare_the_default_keyspace, map_walk_open, map_wa
     assert_false(map_walk_change(walk, &going));
 }
 
-TEST_WITH(test_next_deletions__wait_for_the_upgrade, map_walk_open, map_walk_close)
-{
-    struct map_walk *walk = *state;
-    begin(walk);
-    struct change going = deletion(1);
-    walk->map.level = walk->map.nodes[0].level = LEVEL_DELETIONS - 1;
-    assert_int_equal(next_map_check_change(&walk->map, &going), ERR_NOT_YET);
-    assert_false(map_walk_change(walk, &going));
-}
-
 // Every replica must stop serving the keyspace first.
 TEST_WITH(test_next_deletions__wait_for_unreachable_members, map_walk_open, map_walk_close)
 {
@@ -114,9 +103,6 @@ TEST_WITH(test_next_deletions__are_checked_by_acceptors, map_walk_open, map_walk
     next.epoch++;
     next.optimistic_count = 0;
     assert_int_equal(map_step_check(&walk->map, &next), ERR_OK);
-    walk->map.level = next.level = LEVEL_DELETIONS - 1;
-    assert_int_equal(map_step_check(&walk->map, &next), ERR_ILLEGAL);
-    walk->map.level = next.level = LEVEL_DELETIONS;
     struct map_keyspace first = next.keyspaces[0];
     next.keyspaces[0] = next.keyspaces[2];
     next.keyspace_count = 2;

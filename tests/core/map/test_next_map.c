@@ -348,6 +348,9 @@ TEST_WITH(test_next_map__one_primary_moves_with_all_slots, map_walk_open, map_wa
     assert_int_equal(only_primary(walk), first);
     wished.primaries = PRIMARIES_SPREAD;
     change(walk, wished);
+    wants_clear(&walk->wants);
+    wants_add_part(&walk->wants, 0);
+    assert_true(map_walk_step(walk));
     map_walk_to_rest(walk);
     assert_int_equal(only_primary(walk), NODE_NONE);
 }
@@ -411,8 +414,6 @@ TEST_WITH(test_next_map__competing_strategies_wait_until_the_slots_have_parted, 
         .kind = CHANGE_STRATEGY, .strategy = STRATEGY_CONSISTENT, .replication_factor = 2};
     map_walk_first(walk, STRATEGY_FULL, 1);
     map_walk_grow(walk, 3);
-    for (unsigned i = 0; i < walk->map.node_count; i++)
-        walk->map.nodes[i].level = LEVEL_TRANSACTIONS;
     change(walk, one);
     map_walk_to_rest(walk);
     change(walk, first);
@@ -439,8 +440,6 @@ TEST_WITH(test_next_map__slots_that_are_together_part_when_they_may, map_walk_op
                             .primaries = PRIMARIES_ONE};
     map_walk_first(walk, STRATEGY_FULL, 1);
     map_walk_grow(walk, 3);
-    for (unsigned i = 0; i < walk->map.node_count; i++)
-        walk->map.nodes[i].level = LEVEL_TRANSACTIONS;
     change(walk, wished);
     map_walk_to_rest(walk);
     assert_true(keyspace->together);

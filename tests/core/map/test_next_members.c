@@ -413,14 +413,14 @@ TEST_WITH(test_next_members__speak_what_all_know, map_walk_open, map_walk_close)
 {
     struct map_walk *walk = *state;
     begin(walk, 3, STRATEGY_FULL, 0);
-    assert_int_equal(walk->map.level, LEVEL_FIRST);
+    assert_int_equal(walk->map.level, LEVEL_OLDEST);
     for (node_id id = 1; id <= 3; id++) {
         struct want_admit admit = map_walk_admit(FIXTURE_STORE_ID(id), 2);
         admit.level = LEVEL_MADE_UP;
         befall(walk, (struct wants_fate){.down = node_bit(id)});
-        assert_int_equal(walk->map.level, LEVEL_FIRST);
+        assert_int_equal(walk->map.level, LEVEL_OLDEST);
         assert_true(map_walk_join(walk, &admit));
-        assert_int_equal(walk->map.level, id == 3 ? LEVEL_MADE_UP : LEVEL_FIRST);
+        assert_int_equal(walk->map.level, id == 3 ? LEVEL_MADE_UP : LEVEL_OLDEST);
         map_walk_to_rest(walk);
     }
     for (uint64_t store = 3; store <= 4; store++) {

@@ -15,7 +15,6 @@ static struct change making(const char *name, const char *token)
 static void begin(struct map_walk *walk)
 {
     map_walk_first(walk, STRATEGY_FULL, 1);
-    walk->map.level = walk->map.nodes[0].level = LEVEL_PERMITS;
 }
 
 static void make(struct map_walk *walk, const char *name, const char *token)
@@ -68,14 +67,4 @@ TEST_WITH(test_next_permits__hashes_are_unique, map_walk_open, map_walk_close)
     struct change again = making("bob", "1");
     assert_int_equal(next_map_check_change(&walk->map, &again), ERR_EXISTS);
     assert_false(map_walk_change(walk, &again));
-}
-
-// An older member could not read such a map.
-TEST_WITH(test_next_permits__wait_for_the_last_member, map_walk_open, map_walk_close)
-{
-    struct map_walk *walk = *state;
-    struct change change = making("ann", "1");
-    map_walk_first(walk, STRATEGY_FULL, 1);
-    assert_int_equal(next_map_check_change(&walk->map, &change), ERR_NOT_YET);
-    assert_false(map_walk_change(walk, &change));
 }

@@ -37,7 +37,8 @@ static int close_bench(void **state)
 
 static void start_again(struct bench *bench, node_id id, enum claim claim)
 {
-    struct want_admit admit = {.store_id = FIXTURE_STORE_ID(id), .incarnation = 2, .claim = claim};
+    struct want_admit admit = {
+        .store_id = FIXTURE_STORE_ID(id), .incarnation = 2, .claim = claim, .level = LEVEL_OLDEST};
     assert_true(address_copy(admit.peer_address, slice_of_text("peer:1")));
     assert_true(address_copy(admit.http_address, slice_of_text("http:1")));
     wants_add_admit(&bench->wants, &admit);

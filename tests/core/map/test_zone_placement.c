@@ -175,14 +175,10 @@ TEST_WITH(test_zone_placement__a_new_node_gets_slots_once_its_zone_is_known, map
 {
     struct map_walk *walk = *state;
     struct want_admit admit = map_walk_admit(FIXTURE_STORE_ID(2), 1);
-    admit.level = LEVEL_ZONES;
     admit.fresh = true;
     snprintf(admit.peer_address, sizeof admit.peer_address, "second:1");
     map_walk_first(walk, STRATEGY_CONSISTENT, 3);
-    walk->map.level = walk->map.nodes[0].level = LEVEL_ZONES - 1;
     announce(walk, 1, "a");
-    assert_false(next_map_compute(&walk->map, &walk->wants, &walk->next));
-    walk->map.level = walk->map.nodes[0].level = LEVEL_ZONES;
     step(walk);
     assert_string_equal(walk->map.nodes[0].zone, "a");
     wants_add_admit(&walk->wants, &admit);

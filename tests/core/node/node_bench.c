@@ -417,7 +417,8 @@ uint64_t node_bench_read(struct node_bench *bench, unsigned number, const char *
 uint64_t node_bench_change(struct node_bench *bench, unsigned number, enum change_kind kind,
                            node_id node)
 {
-    const struct request request = {.kind = REQUEST_CHANGE, .change = {.kind = kind, .node = node}};
+    const struct request request = {.kind = REQUEST_CHANGE,
+                                    .change = &(struct change){.kind = kind, .node = node}};
     return node_bench_ask(bench, number, &request);
 }
 

@@ -24,7 +24,7 @@ static enum err await(struct node_bench *bench, unsigned number, const struct re
 
 static enum err change(struct node_bench *bench, const struct change *change)
 {
-    const struct request request = {.kind = REQUEST_CHANGE, .change = *change};
+    const struct request request = {.kind = REQUEST_CHANGE, .change = change};
     return await(bench, 1, &request);
 }
 
@@ -70,7 +70,7 @@ static void fill(struct node_bench *bench, uint32_t keyspace, const char *channe
                               .channel = slice_of_text(channel)};
         snprintf(key, sizeof key, "key-%u", i);
         if (i % 2 == 0 && channel[0] == '\0')
-            put.ttl_ms = 3600 * 1000;
+            put.item.ttl_ms = 3600 * 1000;
         assert_int_equal(ask(bench, 1 + i % 2, put, keyspace, key), ERR_OK);
     }
 }
@@ -151,7 +151,8 @@ TEST(test_deletions__keyspaces_come_and_go)
     size_t before = notes(bench, 1);
     for (unsigned i = 0; i < KEYSPACES_MAX + 10; i++) {
         uint32_t id = make_strong(bench, "passing");
-        struct request put = {.kind = REQUEST_PUT, .value = slice_of_text("v"), .ttl_ms = 3600000};
+        struct request put = {
+            .kind = REQUEST_PUT, .value = slice_of_text("v"), .item.ttl_ms = 3600000};
         assert_int_equal(ask(bench, 1, put, id, "key"), ERR_OK);
         assert_int_equal(delete_keyspace(bench, id), ERR_OK);
     }

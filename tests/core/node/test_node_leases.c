@@ -232,8 +232,9 @@ TEST_WITH(test_node_leases__a_node_whose_disk_hangs_is_taken_down, NULL, broken_
 
 static void set_lease(struct node_bench *bench, uint32_t lease_ms)
 {
-    const struct request request = {.kind = REQUEST_CHANGE,
-                                    .change = {.kind = CHANGE_LEASE, .lease_ms = lease_ms}};
+    const struct request request = {
+        .kind = REQUEST_CHANGE,
+        .change = &(struct change){.kind = CHANGE_LEASE, .lease_ms = lease_ms}};
     assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 1, &request)), ERR_OK);
 }
 

@@ -111,10 +111,10 @@ TEST(test_node_leaving__a_removed_node_gives_others_what_was_written_there)
 {
     static const char name[] = "notes";
     struct node_bench *bench = node_bench_new(3);
-    struct request create = {
-        .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_OPTIMISTIC_CREATE, .optimistic = optimistic_keyspace_default()}};
-    memcpy(create.change.optimistic.name, name, sizeof name);
+    struct change wish = {.kind = CHANGE_OPTIMISTIC_CREATE,
+                          .optimistic = optimistic_keyspace_default()};
+    struct request create = {.kind = REQUEST_CHANGE, .change = &wish};
+    memcpy(wish.optimistic.name, name, sizeof name);
     assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 1, &create)), ERR_OK);
     node_bench_run(bench, 10 * BENCH_SECOND);
     bench->lost_kind = MESSAGE_RUMOR;

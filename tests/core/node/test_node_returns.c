@@ -171,11 +171,11 @@ TEST(test_node_returns__a_suspect_serves_a_keyspace_that_was_created_while_it_wa
 {
     struct node_bench *bench = node_bench_new(3);
     const struct request create = {.kind = REQUEST_CHANGE,
-                                   .change = {.kind = CHANGE_KEYSPACE_CREATE,
-                                              .name = "new",
-                                              .strategy = STRATEGY_CONSISTENT,
-                                              .replication_factor = 1,
-                                              .min_in_sync = 1}};
+                                   .change = &(struct change){.kind = CHANGE_KEYSPACE_CREATE,
+                                                              .name = "new",
+                                                              .strategy = STRATEGY_CONSISTENT,
+                                                              .replication_factor = 1,
+                                                              .min_in_sync = 1}};
     node_bench_kill(bench, 3);
     node_bench_run(bench, 3 * BENCH_SECOND);
     assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 1, &create)), ERR_OK);

@@ -11,13 +11,14 @@ enum { MEMBER = 1, NOBODY = 5, FLOOD = 1000 };
 #define MEETS_US (40 * BENCH_SECOND)
 #define SILENT_US (60 * BENCH_SECOND)
 
+// The request is valid until the next call.
 static struct request creation(const char *name)
 {
-    struct request request = {
-        .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_OPTIMISTIC_CREATE, .optimistic = optimistic_keyspace_default()}};
-    memcpy(request.change.optimistic.name, name, strlen(name) + 1);
-    return request;
+    static struct change wish;
+    wish = (struct change){.kind = CHANGE_OPTIMISTIC_CREATE,
+                           .optimistic = optimistic_keyspace_default()};
+    memcpy(wish.optimistic.name, name, strlen(name) + 1);
+    return (struct request){.kind = REQUEST_CHANGE, .change = &wish};
 }
 
 // A member, and an optimistic keyspace.
@@ -104,8 +105,8 @@ TEST(test_node_roaming__a_peer_may_ask_for_a_keyspace)
     node_bench_run(bench, MEETS_US);
     assert_true(shows(bench, MEMBER, "k", "first"));
     // Nothing else of the map is its business.
-    const struct request lease = {.kind = REQUEST_CHANGE,
-                                  .change = {.kind = CHANGE_LEASE, .lease_ms = 2000}};
+    const struct request lease = {
+        .kind = REQUEST_CHANGE, .change = &(struct change){.kind = CHANGE_LEASE, .lease_ms = 2000}};
     assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 2, &lease)), ERR_ROAMING);
     node_bench_free(bench);
 }

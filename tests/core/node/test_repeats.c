@@ -10,7 +10,7 @@ static enum err ask(struct node_bench *bench, unsigned number, enum request_kind
     struct request request = {.kind = kind,
                               .key = slice_of_text(key),
                               .value = slice_of_text(value),
-                              .operation = {.high = id, .low = id * 7}};
+                              .item.operation = {.high = id, .low = id * 7}};
     uint64_t handle = node_bench_ask(bench, number, &request);
     enum err error = node_bench_await(bench, handle);
     if (existed != NULL)
@@ -127,7 +127,7 @@ TEST(test_repeats__of_a_crowd_undo_nothing)
         struct request request = {.kind = REQUEST_PUT,
                                   .key = slice_of_text("a"),
                                   .value = slice_of_text("crowd"),
-                                  .operation = {.high = i + 1, .low = 9}};
+                                  .item.operation = {.high = i + 1, .low = 9}};
         handles[i] = node_bench_ask(bench, 1, &request);
     }
     for (unsigned i = 0; i < 5; i++)
@@ -137,7 +137,7 @@ TEST(test_repeats__of_a_crowd_undo_nothing)
         struct request request = {.kind = REQUEST_PUT,
                                   .key = slice_of_text("a"),
                                   .value = slice_of_text("crowd"),
-                                  .operation = {.high = i + 1, .low = 9}};
+                                  .item.operation = {.high = i + 1, .low = 9}};
         assert_int_equal(node_bench_await(bench, node_bench_ask(bench, 3, &request)), ERR_OK);
     }
     await_state(bench, "a", "last");

@@ -8,7 +8,7 @@ static const struct map_node second = {.id = 2, .store_id = 200, .incarnation = 
 static struct message durable_of(const struct map_node *from, uint64_t token)
 {
     return (struct message){
-        .kind = MESSAGE_ACK, .from_incarnation = from->incarnation, .durable = token};
+        .kind = MESSAGE_BATCH_ACK, .from_incarnation = from->incarnation, .durable = token};
 }
 
 // Carries out what was written.

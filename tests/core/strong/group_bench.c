@@ -18,39 +18,11 @@ struct strong_bench *group_bench_new(void)
     return bench;
 }
 
-void group_add_part(struct buf *parts, enum group_part_kind kind, const struct request *request)
-{
-    struct group_part part = {.kind = kind, .request = *request};
-    part.request.keyspace = BENCH_KEYSPACE;
-    group_part_append(parts, &part);
-}
-
-void group_add_put(struct buf *parts, const char *key, enum edit edit, const char *value)
-{
-    group_add_part(parts, GROUP_REQUEST,
-                   &(struct request){.kind = REQUEST_PUT,
-                                     .key = slice_of_text(key),
-                                     .edit = edit,
-                                     .value = slice_of_text(value)});
-}
-
-uint64_t group_send(struct strong_bench *bench, node_id id, struct buf *parts,
-                    const struct request *like)
-{
-    struct request request = *like;
-    request.kind = REQUEST_GROUP;
-    request.key = slice_of_text(ONE);
-    request.value = buf_slice(parts);
-    uint64_t handle = bench_request(bench, id, &request);
-    buf_release(parts);
-    return handle;
-}
-
 uint64_t group_put_both(struct strong_bench *bench, const char *value)
 {
-    struct buf parts;
-    buf_init(&parts, PARTS_BYTES_MAX);
-    group_add_put(&parts, ONE, EDIT_NONE, value);
-    group_add_put(&parts, TWO, EDIT_NONE, value);
-    return group_send(bench, P, &parts, &(struct request){.operation = {1, 1}});
+    const struct request request = {.kind = REQUEST_CONDITIONAL,
+                                    .slot = slot_of_key(slice_of_text(ONE)),
+                                    .value = slice_of_text(value),
+                                    .run.for_primary = true};
+    return bench_request(bench, P, &request);
 }

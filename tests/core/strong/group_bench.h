@@ -2,14 +2,9 @@
 #ifndef BRUSIO_TESTS_CORE_STRONG_GROUP_BENCH_H
 #define BRUSIO_TESTS_CORE_STRONG_GROUP_BENCH_H
 
-#include "model/group.h"
 #include "strong_bench.h"
 
-// Two keys in different slots.
-#define ONE "one"
-#define TWO "two"
-
-enum { P = 1, B = 2, Q = 3, PARTS_BYTES_MAX = VALUE_BYTES_MAX };
+enum { P = 1, B = 2, Q = 3 };
 
 #define ALL (node_bit(P) | node_bit(B) | node_bit(Q))
 
@@ -18,12 +13,6 @@ struct strong_bench *group_bench_new(void);
 // Creates the next map and delivers it to the live nodes.
 void group_next_map(struct strong_bench *bench, node_set live, node_set in_sync, node_id primary);
 
-void group_add_part(struct buf *parts, enum group_part_kind kind, const struct request *request);
-void group_add_put(struct buf *parts, const char *key, enum edit edit, const char *value);
-// Sends the transaction to node `id` with the other fields of `like`, and releases `parts`. Returns
-// the request's handle.
-uint64_t group_send(struct strong_bench *bench, node_id id, struct buf *parts,
-                    const struct request *like);
 // Sends P a transaction that sets ONE and TWO to `value`.
 uint64_t group_put_both(struct strong_bench *bench, const char *value);
 

@@ -33,7 +33,6 @@ struct strong_bench *scenario_new_spread(void)
 {
     struct strong_bench *bench = bench_new(J);
     struct replica_set set = bench_set(ALL, 0, 0, P);
-    bench->is_sharded = true;
     bench_map(bench, EVERYONE, &set);
     bench_run(bench);
     return bench;
@@ -137,7 +136,7 @@ uint64_t scenario_put_ttl(struct strong_bench *bench, node_id id, const char *ke
                           const char *value, uint64_t ttl_ms)
 {
     struct request request = put_of(key, value);
-    request.ttl_ms = ttl_ms;
+    request.item.ttl_ms = ttl_ms;
     return bench_request(bench, id, &request);
 }
 
@@ -145,7 +144,7 @@ uint64_t scenario_put_if_absent(struct strong_bench *bench, node_id id, const ch
                                 const char *value)
 {
     struct request request = put_of(key, value);
-    request.condition = CONDITION_ABSENT;
+    request.item.condition = CONDITION_ABSENT;
     return bench_request(bench, id, &request);
 }
 
@@ -155,8 +154,7 @@ uint64_t scenario_write_once(struct strong_bench *bench, node_id id, const char 
     struct request request = {.kind = REQUEST_DELETE, .key = slice_of_text(key)};
     if (value != NULL)
         request = put_of(key, value);
-    request.operation = (struct operation_id){.high = 1, .low = idempotency_key};
-    request.repeatable = true;
+    request.item.operation = (struct operation_id){.high = 1, .low = idempotency_key};
     return bench_request(bench, id, &request);
 }
 
@@ -185,30 +183,30 @@ enum err scenario_read_now(const struct strong_bench *bench, node_id id, const c
 uint64_t scenario_watch(struct strong_bench *bench, node_id id, const char *key)
 {
     struct request request = read_of(key);
-    request.condition = CONDITION_ABSENT;
+    request.item.condition = CONDITION_ABSENT;
     return bench_request(bench, id, &request);
 }
 
 uint64_t scenario_put_if_unchanged(struct strong_bench *bench, node_id id, const char *key,
                                    uint64_t watch)
 {
-    struct buf parts;
-    struct request guard = read_of(key);
-    struct request put = put_of(TWO, "value");
+    const struct request request = {
+        .kind = REQUEST_CONDITIONAL,
+        .slot = slot_of_key(slice_of_text(ONE)),
+        .key = slice_of_text(key),
+        .value = slice_of_text("value"),
+        .run = {.for_primary = true, .tag = bench_answer(bench, watch)->stamp.counter}};
     assert_int_equal(bench_error(bench, watch), ERR_NOT_FOUND);
-    guard.condition = CONDITION_ABSENT;
-    guard.expected = bench_answer(bench, watch)->stamp;
-    buf_init(&parts, PARTS_BYTES_MAX);
-    group_add_part(&parts, GROUP_GUARD, &guard);
-    group_add_part(&parts, GROUP_REQUEST, &put);
-    return group_send(bench, id, &parts, &(struct request){0});
+    return bench_request(bench, id, &request);
 }
 
 uint64_t scenario_list(struct strong_bench *bench, node_id id, const char *prefix, uint32_t limit,
                        struct list_cursor cursor)
 {
-    struct request request = {
-        .kind = REQUEST_LIST, .prefix = slice_of_text(prefix), .limit = limit, .cursor = cursor};
+    struct request request = {.kind = REQUEST_LIST,
+                              .list.prefix = slice_of_text(prefix),
+                              .list.limit = limit,
+                              .list.cursor = cursor};
     return bench_request(bench, id, &request);
 }
 
@@ -258,7 +256,7 @@ uint64_t scenario_poll_feed(struct strong_bench *bench, node_id id, uint64_t pos
 void scenario_set_clocks(struct strong_bench *bench, node_set nodes, uint64_t utc_ms)
 {
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
-        strong_of(bench, id)->utc_ms = utc_ms;
+        strong_of(bench, id)->execution.utc_ms = utc_ms;
 }
 
 void scenario_set_full(struct strong_bench *bench, node_id id, bool is_full)
@@ -277,7 +275,7 @@ void scenario_fail_store(struct strong_bench *bench, node_id id)
 
 void scenario_drain(struct strong_bench *bench, node_id id)
 {
-    strong_of(bench, id)->draining = true;
+    strong_of(bench, id)->replication.draining = true;
 }
 
 void scenario_settle(struct strong_bench *bench, node_id id)
@@ -300,7 +298,7 @@ void scenario_resume(struct strong_bench *bench, node_id id)
 
 void scenario_limit_catch_up(struct strong_bench *bench, node_id id, uint64_t bytes_per_s)
 {
-    strong_of(bench, id)->sync_bytes_per_s = bytes_per_s;
+    strong_of(bench, id)->catch_up.sync_bytes_per_s = bytes_per_s;
 }
 
 void scenario_limit_ranges(struct strong_bench *bench, node_id id, size_t records)
@@ -373,7 +371,7 @@ struct stamp scenario_store_many(struct strong_bench *bench, node_id id, unsigne
 bool scenario_commit_after(const struct strong_bench *bench, node_id id, uint64_t position,
                            struct commit *out)
 {
-    return commits_after(&strong_of(bench, id)->commits, position, out) == ERR_OK;
+    return commits_after(&strong_of(bench, id)->replication.commits, position, out) == ERR_OK;
 }
 
 // The caller frees the result.

@@ -5,7 +5,7 @@
 #ifndef BRUSIO_TESTS_CORE_STRONG_SCENARIO_H
 #define BRUSIO_TESTS_CORE_STRONG_SCENARIO_H
 
-#include "core/strong/feed_page.h"
+#include "core/strong/listing/feed_page.h"
 #include "shard_bench.h"
 
 // Two keys in the same slot.

@@ -4,7 +4,6 @@ struct strong_bench *shard_bench_new(void)
 {
     struct strong_bench *bench = bench_new(4);
     bench->together = true;
-    bench->is_sharded = true;
     group_next_map(bench, EVERYONE, ALL, P);
     bench_run(bench);
     return bench;
@@ -21,8 +20,8 @@ void shard_join_map(struct strong_bench *bench, node_set live, node_set in_sync,
 
 struct request shard_numbered(struct strong_bench *bench, struct request request)
 {
-    request.number = ++bench->last_number;
-    request.gateway = (struct gateway){BENCH_STORE_ID(J), bench->nodes[J]->incarnation};
+    request.identity.number = ++bench->last_number;
+    request.identity.gateway = (struct gateway){BENCH_STORE_ID(J), bench->nodes[J]->incarnation};
     return request;
 }
 
@@ -31,8 +30,8 @@ struct request shard_pop(struct strong_bench *bench, const char *key, uint32_t w
     return shard_numbered(bench, (struct request){.kind = REQUEST_RUN,
                                                   .value = slice_of_text(key),
                                                   .slot = slot_of_key(slice_of_text(key)),
-                                                  .for_primary = true,
-                                                  .wait_ms = wait_ms});
+                                                  .run.for_primary = true,
+                                                  .run.wait_ms = wait_ms});
 }
 
 bool shard_reads(struct strong_bench *bench, node_id id, const char *key, const char *value)

@@ -30,6 +30,28 @@ static void keep_answer(void *context, struct effects *effects, uint64_t handle,
     buf_append_slice(&answer->cursor_key, reply->cursor.key);
 }
 
+static void put_string(struct txn *txn, const char *text, struct slice value)
+{
+    struct key key;
+    (void)key_stat(txn, slice_of_text(text), &key);
+    if (txn->setting.is_full)
+        txn_fail(txn, ERR_FULL);
+    key_put(txn, &key, 0, value, 0);
+}
+
+// A REQUEST_CONDITIONAL on the bench writes its value to ONE and TWO. If it has a key, it writes
+// only TWO, on the condition that the key has stayed absent since the watermark in `run.tag`.
+static void run_transaction(struct txn *txn, const struct request *request)
+{
+    struct key key;
+    if (request->key.length == 0)
+        put_string(txn, ONE, request->value);
+    else if (key_stat(txn, request->key, &key) ||
+             !key_stayed_absent(txn, &key, (struct stamp){.counter = request->run.tag}))
+        txn_fail(txn, ERR_MISMATCH);
+    put_string(txn, TWO, request->value);
+}
+
 // A REQUEST_RUN on the bench flushes the keyspace if its value is empty. Otherwise it is a blocking
 // pop: it removes and returns the key that its value names.
 static void run_request(void *context, struct txn *txn, const struct request *request,
@@ -37,11 +59,13 @@ static void run_request(void *context, struct txn *txn, const struct request *re
 {
     struct key key;
     (void)context;
-    if (request->kind != REQUEST_RUN) {
+    if (request_kinds[request->kind].member == MEMBER_ITEM) {
         requests_run(txn, request, reply);
         return;
     }
-    if (request->value.length == 0) {
+    if (request->kind == REQUEST_CONDITIONAL) {
+        run_transaction(txn, request);
+    } else if (request->value.length == 0) {
         flush_keyspace(txn);
     } else if (key_open(txn, request->value, &key)) {
         buf_append_slice(&txn->output, key.value);
@@ -70,11 +94,11 @@ static void start(struct strong_bench *bench, node_id id)
     agreement_init(&node->agreement, &identity, &none, NULL, id, bench->now_us);
     effects_init(&node->effects);
     node->effects.incarnation = identity.incarnation;
-    enum err error = strong_init(&node->strong, &node->agreement, &node->reader, id, bench->now_us);
+    enum err error = strong_init(&node->strong, &node->agreement, &node->reader, id);
     assert_int_equal(error, ERR_OK);
-    node->strong.executor = (struct executor){.run = run_request, .run_task = run_task};
-    node->strong.answer = keep_answer;
-    node->strong.answer_context = bench;
+    node->strong.execution.executor = (struct executor){.run = run_request, .run_task = run_task};
+    node->strong.replication.answer = keep_answer;
+    node->strong.replication.answer_context = bench;
 }
 
 static void stop(struct strong_bench *bench, node_id id)
@@ -154,11 +178,6 @@ struct replica_set bench_set(node_set in_sync, node_set joining, uint64_t join_e
                                 .target_primary = primary};
 }
 
-static enum level level_of(const struct strong_bench *bench)
-{
-    return bench->is_sharded ? LEVEL_SHARDS : bench->together ? LEVEL_TRANSACTIONS : LEVEL_FIRST;
-}
-
 static void make_map(struct strong_bench *bench, node_set live, const struct replica_set *set,
                      bool whole)
 {
@@ -170,7 +189,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
     map->epoch = epoch;
     map->lease_ms = LEASE_MS;
     map->voters = 1;
-    map->level = level_of(bench);
+    map->level = LEVEL_KNOWN;
     map->next_keyspace_id = BENCH_KEYSPACE + 1;
     map->node_count = (uint8_t)bench->node_count;
     for (unsigned i = 0; i < bench->node_count; i++) {
@@ -180,7 +199,7 @@ static void make_map(struct strong_bench *bench, node_set live, const struct rep
                               .state = node_set_has(live, (node_id)(i + 1)) ? NODE_UP : NODE_DOWN,
                               .store_id = BENCH_STORE_ID(i + 1),
                               .incarnation = bench->nodes[i + 1]->incarnation,
-                              .level = level_of(bench)};
+                              .level = LEVEL_KNOWN};
         snprintf(node->peer_address, sizeof node->peer_address, "127.0.0.1:%u", 5101 + i);
         snprintf(node->http_address, sizeof node->http_address, "127.0.0.1:%u", 5001 + i);
     }
@@ -317,11 +336,6 @@ bool bench_gave(const struct strong_bench *bench, uint64_t handle, const char *v
 }
 
 // --- looking
-
-const struct flight *bench_flight(const struct strong_bench *bench, node_id id, const char *key)
-{
-    return flights_find(&bench->nodes[id]->strong.flights, BENCH_KEYSPACE, slice_of_text(key));
-}
 
 enum err bench_stored(const struct strong_bench *bench, node_id id, const char *key,
                       struct record *out)

@@ -11,8 +11,8 @@
 #ifndef BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 #define BRUSIO_TESTS_CORE_STRONG_STRONG_BENCH_H
 
-#include "core/strong/legacy/joiner.h"
-#include "core/strong/legacy/legacy_parts.h"
+#include "core/strong/storage/record_store.h"
+#include "core/strong/strong_state.h"
 #include "memory_disk.h"
 
 #define BENCH_NODES_MAX 4
@@ -21,6 +21,10 @@
 // The tests' keys carry this hash tag, so that they share one slot.
 #define BENCH_TAG "{t}"
 #define BENCH_STORE_ID(id) (100u + (id))
+
+// Two keys in different slots.
+#define ONE "one"
+#define TWO "two"
 
 struct bench_answer {
     bool given;
@@ -59,8 +63,7 @@ struct strong_bench {
     struct cluster_map map;            // the newest one
     uint64_t now_us;
     uint8_t min_in_sync;  // of maps that are made from now on
-    bool together;        // these are of a keyspace with one primary, and know groups
-    bool is_sharded;      // these have LEVEL_SHARDS
+    bool together;        // these are of a keyspace with one primary
     bool is_parting;      // their keyspace is still together, but configured with spread primaries
     bool defers_turn;     // the nodes' event loop turns do not end, so batches stay open
     uint64_t last_number; // of the requests of shard_bench.h
@@ -138,8 +141,6 @@ void bench_pass(struct strong_bench *bench, uint64_t pass_us);
 // bench_pass and bench_run, `count` times.
 void bench_live(struct strong_bench *bench, unsigned count, uint64_t pass_us);
 
-// The key's flight at a node, NULL without one; kept ones are found too.
-const struct flight *bench_flight(const struct strong_bench *bench, node_id id, const char *key);
 // What the store shows: ERR_NOT_FOUND without a record. `out` borrows until the next sync.
 enum err bench_stored(const struct strong_bench *bench, node_id id, const char *key,
                       struct record *out);

@@ -35,8 +35,8 @@ TEST(test_batches__writes_to_a_hot_key_share_a_batch_but_not_a_version)
     bench_run(bench);
     struct request swap = {.kind = REQUEST_PUT,
                            .key = slice_of_text(ONE),
-                           .condition = CONDITION_STAMP,
-                           .expected = bench_answer(bench, first)->stamp};
+                           .item.condition = CONDITION_STAMP,
+                           .item.expected = bench_answer(bench, first)->stamp};
     assert_int_equal(bench_error(bench, second), ERR_OK);
     assert_int_equal(bench_error(bench, bench_request(bench, P, &swap)), ERR_MISMATCH);
     assert_true(shard_reads(bench, Q, ONE, "2"));
@@ -108,7 +108,8 @@ TEST(test_batches__reads_and_listings_finish_while_a_key_is_written_without_paus
     bench_deliver(bench, P, B);
     bench_deliver(bench, P, Q);
     uint64_t read = bench_read(bench, Q, ONE);
-    uint64_t list = bench_request(bench, Q, &(struct request){.kind = REQUEST_LIST, .limit = 9});
+    uint64_t list =
+        bench_request(bench, Q, &(struct request){.kind = REQUEST_LIST, .list.limit = 9});
     assert_int_equal(bench_error(bench, list), ERR_COUNT);
     (void)bench_put(bench, P, ONE, "2");
     bench->cut[P] = node_bit(B);
@@ -177,10 +178,10 @@ TEST(test_batches__blocked_requests_are_served_in_order_in_the_writers_batch)
 {
     struct strong_bench *bench = shard_bench_new();
     struct request pop = shard_pop(bench, ONE, RUN_WAIT_MS_MAX);
-    pop.wait_since_ms = 2;
+    pop.run.wait_since_ms = 2;
     uint64_t later = bench_request(bench, P, &pop);
     pop = shard_pop(bench, ONE, RUN_WAIT_MS_MAX);
-    pop.wait_since_ms = 1;
+    pop.run.wait_since_ms = 1;
     uint64_t earlier = bench_request(bench, P, &pop);
     (void)bench_put(bench, P, ONE, "job");
     assert_int_equal(bench_count(bench, P, B, MESSAGE_BATCH), 1);

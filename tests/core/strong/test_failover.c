@@ -10,7 +10,7 @@
 
 static bool wants_shrink(const struct strong_bench *bench, node_id id)
 {
-    return bench->nodes[id]->strong.wants.shrink_count > 0;
+    return bench->nodes[id]->strong.replication.wants.shrink_count > 0;
 }
 
 // P dies, and B takes over with a map that has already dropped P.
@@ -63,7 +63,7 @@ static void pass_seconds(struct strong_bench *bench, unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
         for (unsigned id = 1; id <= bench->node_count; id++)
-            bench->nodes[id]->strong.utc_ms += 1000;
+            bench->nodes[id]->strong.execution.utc_ms += 1000;
         bench_live(bench, 1, UINT64_C(1000) * 1000);
     }
 }
@@ -163,8 +163,8 @@ TEST(test_failover__a_finished_request_leaves_nothing_and_never_runs_again)
     bench_run(bench);
     assert_int_equal(bench_kept(bench, P), 1);
     struct bench_node *node = bench->nodes[P];
-    strong_on_open_requests(&node->strong, &node->effects, put.gateway,
-                            &(struct message_requests_open){.highest = put.number});
+    strong_on_open_requests(&node->strong, &node->effects, put.identity.gateway,
+                            &(struct message_requests_open){.highest = put.identity.number});
     assert_int_equal(bench_error(bench, bench_request(bench, P, &put)), ERR_UNKNOWN);
     bench_run(bench);
     assert_int_equal(bench_kept(bench, P), 0);
@@ -184,7 +184,7 @@ TEST(test_failover__a_replica_that_is_dropped_forgets_its_tail_and_receipts_dura
     bench_run(bench);
     assert_int_equal(bench_error(bench, lost), ERR_UNDECIDED);
     assert_int_equal(memory_disk_count(&bench->nodes[P]->memory, STORE_MARKS), 0);
-    assert_int_equal(bench->nodes[P]->strong.receipts.table.count, 0);
+    assert_int_equal(bench->nodes[P]->strong.replication.receipts.table.count, 0);
     bench_free(bench);
 }
 
@@ -209,24 +209,39 @@ TEST_WITH(test_failover__a_write_intent_keeps_a_tombstone_across_a_restart, NULL
     broken_rule_goes_wrong(RULE_KEEP_MARKS, restart_exposes_an_uncommitted_delete);
 }
 
-// --- the upgrade
+// --- data of older releases
 
-static struct strong_bench *legacy_bench_in_mid_transaction(uint64_t *transaction)
+// Stores an uncommitted record as the per-key protocol did: a delete leaves a tombstone, and each
+// record has its own write intent. A NULL value stands for a delete.
+static void store_old_write(struct strong_bench *bench, const char *key, const char *value)
+{
+    const struct record record = {.stamp = stamp_make(bench->map.epoch, 1000, P),
+                                  .dead = value == NULL,
+                                  .value = slice_of_text(value != NULL ? value : "")};
+    struct store_key name;
+    struct buf bytes;
+    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
+    buf_init(&bytes, VALUE_BYTES_MAX);
+    record_encode(&bytes, &record);
+    memory_disk_queue(&bench->nodes[Q]->memory, STORE_RECORDS, false, store_key_slice(&name),
+                      buf_slice(&bytes));
+    memory_disk_queue(&bench->nodes[Q]->memory, STORE_MARKS, false, store_key_slice(&name),
+                      slice_of(NULL, 0));
+    buf_release(&bytes);
+}
+
+TEST(test_failover__completes_the_writes_that_an_older_release_left_in_flight)
 {
     struct strong_bench *bench = group_bench_new();
     (void)bench_put(bench, P, "gone", "1");
     bench_run(bench);
-    *transaction = group_put_both(bench, "1");
-    (void)bench_delete(bench, P, "gone");
-    bench_deliver(bench, P, Q);
+    store_old_write(bench, ONE, "1");
+    store_old_write(bench, TWO, "1");
+    store_old_write(bench, "gone", NULL);
     bench_durable(bench, Q);
-    bench_lose_all(bench);
-    bench->is_sharded = true;
-    return bench;
-}
-
-static void expect_upgraded(struct strong_bench *bench)
-{
+    bench_restart(bench, P);
+    bench_restart(bench, Q);
+    group_next_map(bench, ALL, ALL, P);
     bench_run(bench);
     for (node_id id = P; id <= (node_id)Q; id++) {
         assert_true(shard_reads(bench, id, ONE, "1") && shard_reads(bench, id, TWO, "1"));
@@ -234,34 +249,4 @@ static void expect_upgraded(struct strong_bench *bench)
         assert_int_equal(bench_kept(bench, id), 2);
     }
     bench_free(bench);
-}
-
-TEST(test_failover__an_upgrade_completes_and_answers_the_writes_in_flight)
-{
-    uint64_t transaction;
-    struct strong_bench *bench = legacy_bench_in_mid_transaction(&transaction);
-    group_next_map(bench, ALL, ALL, B);
-    bench_run(bench);
-    assert_int_equal(bench_error(bench, transaction), ERR_OK);
-    expect_upgraded(bench);
-}
-
-// Q restarts with a map at LEVEL_SHARDS and with the write intents of the per-key protocol.
-TEST(test_failover__old_write_intents_open_without_the_old_protocol)
-{
-    uint64_t transaction;
-    struct strong_bench *bench = legacy_bench_in_mid_transaction(&transaction);
-    struct bench_node *node = bench->nodes[Q];
-    bench_restart(bench, P);
-    bench_restart(bench, Q);
-    struct strong before = node->strong;
-    strong_release(&node->strong);
-    node->agreement.map.level = LEVEL_SHARDS;
-    assert_int_equal(strong_init(&node->strong, &node->agreement, &node->reader, 1, 1), ERR_OK);
-    assert_true(node->strong.is_sharded);
-    node->strong.executor = before.executor;
-    node->strong.answer = before.answer;
-    node->strong.answer_context = before.answer_context;
-    group_next_map(bench, ALL, ALL, P);
-    expect_upgraded(bench);
 }

@@ -38,13 +38,13 @@ static void write_keys(struct strong_bench *bench, unsigned first, unsigned step
 TEST(test_learner__a_slot_larger_than_a_range_fetches_only_what_differs)
 {
     struct strong_bench *bench = shard_bench_new();
-    bench->nodes[P]->strong.sync_range_items = 16;
-    bench->nodes[J]->strong.sync_range_items = 24;
+    bench->nodes[P]->strong.catch_up.sync_range_items = 16;
+    bench->nodes[J]->strong.catch_up.sync_range_items = 24;
     write_keys(bench, 0, 1, "old");
     join(bench);
     bench_run(bench);
     assert_true(bench_wants_promotion(bench, J) && has_equal_records(bench));
-    assert_int_equal(bench->nodes[J]->strong.sync_records, 200);
+    assert_int_equal(bench->nodes[J]->strong.catch_up.sync_records, 200);
     group_next_map(bench, ALL, ALL, P);
     bench_run(bench);
     write_keys(bench, 0, 20, "new");
@@ -52,7 +52,7 @@ TEST(test_learner__a_slot_larger_than_a_range_fetches_only_what_differs)
     join(bench);
     bench_run(bench);
     assert_true(bench_wants_promotion(bench, J) && has_equal_records(bench));
-    assert_int_equal(bench->nodes[J]->strong.sync_records, 210);
+    assert_int_equal(bench->nodes[J]->strong.catch_up.sync_records, 210);
     bench_free(bench);
 }
 
@@ -95,7 +95,8 @@ TEST(test_learner__catch_up_waits_for_a_lost_batch_1_with_its_receipts)
     assert_false(bench_wants_promotion(bench, J));
     bench_live(bench, 2, PROBE_US);
     assert_true(bench_wants_promotion(bench, J));
-    assert_non_null(receipts_find(&bench->nodes[J]->strong.receipts, pop.gateway, pop.number));
+    assert_non_null(receipts_find(&bench->nodes[J]->strong.replication.receipts,
+                                  pop.identity.gateway, pop.identity.number));
     bench_free(bench);
 }
 

@@ -1,8 +1,8 @@
 // Sorted listings, compared with a naive model: a sorted array of all possible keys.
 
 #include "base/check.h"
-#include "core/strong/key_index.h"
-#include "core/strong/range_merge.h"
+#include "core/strong/storage/key_index.h"
+#include "core/strong/listing/range_merge.h"
 #include "core/txn/flush.h"
 #include "core/txn/keys.h"
 #include "shard_bench.h"
@@ -47,11 +47,12 @@ static void send_command(struct strong_bench *bench, uint8_t command, struct sli
     buf_init(&value, 1 + LONG_KEY_BYTES_MAX);
     buf_append_u8(&value, command);
     buf_append_slice(&value, key);
-    bench->nodes[primary]->strong.executor.run = run_command;
-    (void)bench_request(
-        bench, primary,
-        &(struct request){
-            .kind = REQUEST_RUN, .slot = slot, .for_primary = true, .value = buf_slice(&value)});
+    bench->nodes[primary]->strong.execution.executor.run = run_command;
+    (void)bench_request(bench, primary,
+                        &(struct request){.kind = REQUEST_RUN,
+                                          .slot = slot,
+                                          .run.for_primary = true,
+                                          .value = buf_slice(&value)});
     for (unsigned id = 1; id <= bench->node_count; id++)
         (void)bench_deliver(bench, primary, (node_id)id);
     buf_release(&value);
@@ -94,7 +95,7 @@ static uint64_t ask(struct strong_bench *bench, const struct range_merge *merge,
     struct request request = range_merge_request(merge, &value);
     node_set replicas = set_of(bench, request.slot)->in_sync;
     unsigned choice = (unsigned)(bench->answer_count % node_set_count(replicas));
-    request.prefix = prefix;
+    request.list.prefix = prefix;
     uint64_t handle = bench_request(bench, node_set_nth(replicas, choice), &request);
     buf_release(&value);
     return handle;
@@ -280,7 +281,6 @@ static void run_seed(uint64_t seed, bool has_one_primary)
     struct strong_bench *bench = bench_new(4);
     struct model model;
     model_init(&model, seed);
-    bench->is_sharded = true;
     bench->together = has_one_primary;
     next_map(bench, 0);
     bench_live(bench, 3, TICK_US);
@@ -396,7 +396,7 @@ TEST(test_range_listing__old_keys_are_indexed_across_a_crash_and_hidden_by_a_flu
     struct strong_bench *bench = bench_new(3);
     struct memory_disk *disk = &bench->nodes[P]->memory;
     struct slice none = slice_of(NULL, 0);
-    bench->together = bench->is_sharded = true;
+    bench->together = true;
     store_old_keys(disk, KEYS);
     group_next_map(bench, node_bit(P), node_bit(P), P);
     bench_run(bench);

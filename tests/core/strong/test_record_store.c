@@ -1,4 +1,4 @@
-#include "core/strong/record_store.h"
+#include "core/strong/storage/record_store.h"
 
 #include "memory_disk.h"
 #include "testing.h"

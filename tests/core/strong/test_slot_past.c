@@ -1,4 +1,4 @@
-#include "core/strong/slot_past.h"
+#include "core/strong/storage/slot_past.h"
 #include "testing.h"
 
 enum { SELF = 1, OTHER = 2, KEYSPACE = 7, SLOT = 5 };

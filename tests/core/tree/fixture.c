@@ -1,6 +1,6 @@
 #include "fixture.h"
 
-#include "core/command/executor.h"
+#include "core/executor/executor.h"
 #include "core/tree/verify.h"
 #include "testing.h"
 

@@ -178,8 +178,7 @@ static struct reply write_once(enum request_kind kind, const char *value, uint64
     struct request request = {.kind = kind,
                               .key = slice_of_text("a"),
                               .value = slice_of_text(value),
-                              .operation = {.low = operation},
-                              .repeatable = operation != 0};
+                              .item.operation = {.low = operation}};
     requests_run(memory_source_begin(&source), &request, &reply);
     return reply;
 }

@@ -1,6 +1,5 @@
 #include "base/check.h"
 #include "front/entry/access.h"
-#include "model/group.h"
 #include "testing.h"
 
 #include <stdlib.h>
@@ -100,39 +99,11 @@ TEST(test_access__is_bound_to_keyspaces_and_keys)
     for (size_t i = 0; i < sizeof of_all / sizeof *of_all; i++)
         assert_int_equal(ask(&access, (struct request){.kind = of_all[i], .keyspace = 1}),
                          ERR_FORBIDDEN);
-    struct request change = {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_STRATEGY}};
+    struct change wish = {.kind = CHANGE_STRATEGY};
+    struct request change = {.kind = REQUEST_CHANGE, .change = &wish};
     assert_int_equal(ask(&access, change), ERR_FORBIDDEN);
-    change.change.kind = CHANGE_FAIL;
+    wish.kind = CHANGE_FAIL;
     assert_int_equal(ask(&access, change), ERR_OK);
-    free(map);
-}
-
-// `source` is moved to `key`.
-static enum err ask_for_move(const struct access *access, const char *key, const char *source)
-{
-    const struct group_part part = {
-        .kind = GROUP_MOVE,
-        .source = slice_of_text(source),
-        .request = {.kind = REQUEST_PUT, .keyspace = 1, .key = slice_of_text(key)}};
-    struct buf parts;
-    buf_init(&parts, 1000);
-    group_part_append(&parts, &part);
-    enum err error = ask(access, (struct request){.kind = REQUEST_GROUP,
-                                                  .keyspace = 1,
-                                                  .key = slice_of_text("app:first"),
-                                                  .value = buf_slice(&parts)});
-    buf_release(&parts);
-    return error;
-}
-
-TEST(test_access__looks_at_all_keys_of_a_group)
-{
-    struct cluster_map *map = memory_new(sizeof *map);
-    begin(map);
-    struct access access = access_of_permit(map, &map->permits[0]);
-    assert_int_equal(ask_for_move(&access, "app:1", "app:2"), ERR_OK);
-    assert_int_equal(ask_for_move(&access, "app:1", "other"), ERR_FORBIDDEN);
-    assert_int_equal(ask_for_move(&access, "other", "app:2"), ERR_FORBIDDEN);
     free(map);
 }
 
@@ -147,12 +118,12 @@ TEST(test_access__narrows_listings)
     struct access access = access_of_permit(map, &map->permits[0]);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct request request = {
-            .kind = REQUEST_LIST, .keyspace = 1, .prefix = slice_of_text(cases[i].wanted)};
+            .kind = REQUEST_LIST, .keyspace = 1, .list.prefix = slice_of_text(cases[i].wanted)};
         struct request room;
         const struct request *allowed = access_narrow(&access, &request, &room);
         assert_int_equal(allowed != NULL, cases[i].shown != NULL);
         if (allowed != NULL)
-            assert_true(slice_equal(allowed->prefix, slice_of_text(cases[i].shown)));
+            assert_true(slice_equal(allowed->list.prefix, slice_of_text(cases[i].shown)));
     }
     free(map);
 }

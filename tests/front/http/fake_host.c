@@ -165,7 +165,7 @@ void fake_host_clear(struct host *host)
     snapshots_end_all(&host->snapshots);
     cluster_map_release(&host->map);
     gossip_release(&host->gossip);
-    recent_release(&host->strong.commits);
+    recent_release(&host->strong.replication.commits);
     buf_release(&host->conflicts);
 }
 
@@ -194,13 +194,13 @@ static struct fake_record *find(struct host *host, const struct request *request
 
 static bool holds_condition(const struct request *request, const struct fake_record *record)
 {
-    switch (request->condition) {
+    switch (request->item.condition) {
     case CONDITION_ABSENT:
         return record == NULL;
     case CONDITION_PRESENT:
         return record != NULL;
     case CONDITION_STAMP:
-        return record != NULL && stamp_compare(record->stamp, request->expected) == 0;
+        return record != NULL && stamp_compare(record->stamp, request->item.expected) == 0;
     default:
         return true;
     }
@@ -214,7 +214,7 @@ static void put(struct host *host, const struct request *request, struct reply *
     record->value = memory_copy(request->value.bytes, request->value.length);
     record->value_bytes = request->value.length;
     record->stamp = stamp_make(9, ++host->sequence, 1);
-    record->expiry_ms = request->expiry_ms;
+    record->expiry_ms = request->item.expiry_ms;
     record->present = true;
     reply->stamp = record->stamp;
 }
@@ -245,10 +245,10 @@ static void scan(struct host *host, const struct request *request, struct buf *e
     struct buf versions;
     unsigned found = 0;
     cursor->slot = SLOTS;
-    for (unsigned i = request->cursor.slot; i < FAKE_RECORDS_MAX; i++) {
+    for (unsigned i = request->list.cursor.slot; i < FAKE_RECORDS_MAX; i++) {
         const struct fake_record *record = &host->records[i];
         if (!record->present || record->keyspace != request->keyspace ||
-            !begins_with(record, request->prefix) ||
+            !begins_with(record, request->list.prefix) ||
             !slice_equal(slice_of_text(record->channel), request->channel))
             continue;
         if (++found > 2 && request->kind == REQUEST_SCAN) {
@@ -324,9 +324,15 @@ static void answer(struct host *host, const struct request *request, struct repl
         answer_own(host, request, reply, entries);
         return;
     }
-    if (request->kind < REQUEST_LIST)
+    // The key index is never ready here, so listings are unsorted.
+    if (request->kind == REQUEST_RANGE) {
+        reply->error = ERR_NOT_YET;
+        return;
+    }
+    bool is_item = request_kinds[request->kind].member == MEMBER_ITEM;
+    if (is_item)
         record = find(host, request, false);
-    if (!holds_condition(request, record)) {
+    if (is_item && !holds_condition(request, record)) {
         reply->error = ERR_MISMATCH;
         reply->stamp = record == NULL ? (struct stamp){0} : record->stamp;
     } else if (request->kind == REQUEST_PUT) {
@@ -335,17 +341,17 @@ static void answer(struct host *host, const struct request *request, struct repl
         list(host, request, entries);
         reply->entries = buf_slice(entries);
         // Keys that begin with "m": more follow.
-        bool more = request->prefix.length > 0 && request->prefix.bytes[0] == 'm';
+        bool more = request->list.prefix.length > 0 && request->list.prefix.bytes[0] == 'm';
         reply->cursor.slot = more ? 258 : SLOTS;
         reply->cursor.key = slice_of_text(more ? "m1" : "");
     } else if (request->kind == REQUEST_SCAN) {
         scan(host, request, entries, &reply->cursor);
         reply->entries = buf_slice(entries);
     } else if (request->kind == REQUEST_CHANGE) {
-        make_family(host, &request->change);
-        if (request->change.kind == CHANGE_PERMIT_MAKE)
-            host->map.permits[host->map.permit_count++] = request->change.permit;
-        else if (request->change.kind == CHANGE_PERMIT_REVOKE)
+        make_family(host, request->change);
+        if (request->change->kind == CHANGE_PERMIT_MAKE)
+            host->map.permits[host->map.permit_count++] = request->change->permit;
+        else if (request->change->kind == CHANGE_PERMIT_REVOKE)
             host->map.permit_count--;
     } else if (request->kind == REQUEST_EXPORT) {
         reply->value = slice_of_text(host->bundle);
@@ -377,12 +383,15 @@ void host_request(struct host *host, const struct request *request, host_reply *
     host->last_value_bytes = request->value.length;
     snprintf(host->last_channel, sizeof host->last_channel, "%.*s", (int)request->channel.length,
              request->channel.length == 0 ? "" : (const char *)request->channel.bytes);
-    host->last_cursor_bytes = request->cursor.key.length;
+    if (request->kind == REQUEST_CHANGE)
+        host->last_change = *request->change;
+    bool is_list = request_kinds[request->kind].member == MEMBER_LIST;
+    host->last_cursor_bytes = is_list ? request->list.cursor.key.length : 0;
     if (host->last_cursor_bytes > 0)
-        memcpy(host->last_cursor, request->cursor.key.bytes, host->last_cursor_bytes);
-    host->last_prefix_bytes = request->prefix.length;
+        memcpy(host->last_cursor, request->list.cursor.key.bytes, host->last_cursor_bytes);
+    host->last_prefix_bytes = is_list ? request->list.prefix.length : 0;
     if (host->last_prefix_bytes > 0)
-        memcpy(host->last_prefix, request->prefix.bytes, host->last_prefix_bytes);
+        memcpy(host->last_prefix, request->list.prefix.bytes, host->last_prefix_bytes);
     if (host->holds) {
         CHECK(host->held_count < FAKE_HELD_MAX);
         host->held[host->held_count].reply = reply;
@@ -493,7 +502,7 @@ const struct strong *host_strong(const struct host *host)
 
 void host_follow_strong(struct host *host)
 {
-    commits_follow(&host->strong.commits);
+    commits_follow(&host->strong.replication.commits);
 }
 
 const struct health *host_health(const struct host *host)

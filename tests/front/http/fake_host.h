@@ -3,6 +3,8 @@
 #ifndef BRUSIO_TESTS_FRONT_HTTP_FAKE_HOST_H
 #define BRUSIO_TESTS_FRONT_HTTP_FAKE_HOST_H
 
+#include "core/strong/replication/commits.h"
+#include "core/strong/strong_state.h"
 #include "host/host.h"
 
 enum { FAKE_RECORDS_MAX = 32, FAKE_HELD_MAX = 16 };
@@ -59,6 +61,7 @@ struct host {
 
     unsigned request_count;
     struct request last; // without slices
+    struct change last_change;
     char last_channel[KEYSPACE_NAME_BYTES_MAX + 1];
     size_t last_value_bytes;
     uint8_t last_cursor[KEY_BYTES_MAX];

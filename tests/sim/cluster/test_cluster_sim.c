@@ -80,9 +80,9 @@ static void form(struct cluster_sim *cluster, unsigned nodes, enum strategy stra
         cluster_sim_add_node(cluster);
     rest(cluster);
     struct answer answer;
-    struct request request = {
-        .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_STRATEGY, .strategy = strategy, .replication_factor = factor}};
+    struct change wish = {
+        .kind = CHANGE_STRATEGY, .strategy = strategy, .replication_factor = factor};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &wish};
     assert_int_equal(ask(cluster, 0, &request, &answer)->error, ERR_OK);
     rest(cluster);
 }
@@ -150,18 +150,19 @@ TEST(test_cluster__contrary_wishes_end)
     struct cluster_sim cluster;
     struct answer answers[4] = {0};
     form(&cluster, 3, STRATEGY_FULL, 2);
-    struct request request = {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_FAIL, .node = 2}};
+    struct change wish = {.kind = CHANGE_FAIL, .node = 2};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &wish};
     cluster_sim_request(&cluster.nodes[0], &request, on_reply, &answers[0]);
     run_for(&cluster, 100);
-    request.change = (struct change){
+    wish = (struct change){
         .kind = CHANGE_STRATEGY, .strategy = STRATEGY_CONSISTENT, .replication_factor = 1};
     cluster_sim_request(&cluster.nodes[1], &request, on_reply, &answers[1]);
-    request.change.replication_factor = 2;
+    wish.replication_factor = 2;
     cluster_sim_request(&cluster.nodes[2], &request, on_reply, &answers[2]);
     uint64_t before = cluster_sim_map(&cluster)->epoch;
     while (!answers[0].came)
         run_for(&cluster, 100);
-    request.change = (struct change){.kind = CHANGE_RECOVER, .node = 2};
+    wish = (struct change){.kind = CHANGE_RECOVER, .node = 2};
     cluster_sim_request(&cluster.nodes[1], &request, on_reply, &answers[3]);
     for (uint64_t us = 0; us < WAIT_US_MAX; us += STEP_US)
         run_for(&cluster, STEP_US);
@@ -183,11 +184,10 @@ TEST(test_cluster__keeps_data_when_slots_move_away_and_back)
         store_sim_set_sync(cluster.nodes[i].data, &slow);
     for (unsigned round = 0; round < 6; round++) {
         struct answer answer;
-        struct request request = {
-            .kind = REQUEST_CHANGE,
-            .change = {.kind = CHANGE_STRATEGY,
-                       .strategy = (enum strategy)((round + 1) % STRATEGY_COUNT),
-                       .replication_factor = (uint8_t)(1 + round % 3)}};
+        struct change wish = {.kind = CHANGE_STRATEGY,
+                              .strategy = (enum strategy)((round + 1) % STRATEGY_COUNT),
+                              .replication_factor = (uint8_t)(1 + round % 3)};
+        struct request request = {.kind = REQUEST_CHANGE, .change = &wish};
         assert_int_equal(ask(&cluster, round % 4, &request, &answer)->error, ERR_OK);
         if (round % 2 == 1)
             rest(&cluster);
@@ -206,8 +206,8 @@ TEST(test_cluster__says_whom_it_waits_for)
     struct slice key = key_named(3, name);
     const struct cluster_map *map = cluster_sim_map(&cluster);
     node_id holder = map_keyspace_slot(&map->keyspaces[0], slot_of_key(key))->primary;
-    struct request change = {.kind = REQUEST_CHANGE,
-                             .change = {.kind = CHANGE_FAIL, .node = holder}};
+    struct change wish = {.kind = CHANGE_FAIL, .node = holder};
+    struct request change = {.kind = REQUEST_CHANGE, .change = &wish};
     assert_int_equal(ask(&cluster, 0, &change, &answer)->error, ERR_OK);
     for (unsigned node = 0; node < 3; node++) {
         struct request request = {.kind = REQUEST_READ, .key = key};
@@ -215,7 +215,7 @@ TEST(test_cluster__says_whom_it_waits_for)
         assert_int_equal(reply->error, ERR_UNAVAILABLE);
         assert_int_equal(reply->awaited, node_bit(holder));
     }
-    change.change.kind = CHANGE_RECOVER;
+    wish.kind = CHANGE_RECOVER;
     assert_int_equal(ask(&cluster, 1, &change, &answer)->error, ERR_OK);
     read_keys(&cluster);
     end(&cluster);
@@ -230,12 +230,13 @@ TEST(test_cluster__a_gateway_that_is_a_map_behind_waits)
     form(&cluster, 3, STRATEGY_FULL, 3);
     put_keys(&cluster);
     for (unsigned round = 0; round < 20; round++) {
-        struct request change = {.kind = REQUEST_CHANGE, .change = {.kind = CHANGE_FAIL}};
+        struct change wish = {.kind = CHANGE_FAIL};
+        struct request change = {.kind = REQUEST_CHANGE, .change = &wish};
         for (node_id node = 1; node <= 3; node++) {
-            change.change.node = node;
+            wish.node = node;
             assert_int_equal(ask(&cluster, 0, &change, &answer)->error, ERR_OK);
         }
-        change.change = (struct change){.kind = CHANGE_RECOVER, .node = (node_id)(1 + round % 3)};
+        wish = (struct change){.kind = CHANGE_RECOVER, .node = (node_id)(1 + round % 3)};
         assert_int_equal(ask(&cluster, round % 3, &change, &answer)->error, ERR_OK);
         struct request request = {.kind = REQUEST_READ, .key = key_named(1, name)};
         assert_int_equal(ask(&cluster, (round + 1) % 3, &request, &answer)->error, ERR_OK);
@@ -245,7 +246,8 @@ TEST(test_cluster__a_gateway_that_is_a_map_behind_waits)
 
 static unsigned list_through(struct cluster_sim *cluster, unsigned node, bool seen[KEYS])
 {
-    struct request request = {.kind = REQUEST_LIST, .prefix = slice_of_text("key-"), .limit = 7};
+    struct request request = {
+        .kind = REQUEST_LIST, .list.prefix = slice_of_text("key-"), .list.limit = 7};
     unsigned count = 0;
     uint8_t last[KEY_BYTES_MAX];
     for (;;) {
@@ -267,7 +269,7 @@ static unsigned list_through(struct cluster_sim *cluster, unsigned node, bool se
         if (reply->cursor.slot >= SLOTS)
             return count;
         memcpy(last, reply->cursor.key.bytes, reply->cursor.key.length);
-        request.cursor =
+        request.list.cursor =
             (struct list_cursor){reply->cursor.slot, slice_of(last, reply->cursor.key.length)};
     }
 }
@@ -292,13 +294,13 @@ TEST(test_cluster__a_repeated_operation_is_done_once)
     struct request request = {.kind = REQUEST_PUT,
                               .key = slice_of_text("key"),
                               .value = slice_of_text("value"),
-                              .condition = CONDITION_ABSENT,
-                              .operation = {1, 2}};
+                              .item.condition = CONDITION_ABSENT,
+                              .item.operation = {1, 2}};
     struct stamp first = ask(&cluster, 0, &request, &answer)->stamp;
     const struct reply *reply = ask(&cluster, 1, &request, &answer);
     assert_int_equal(reply->error, ERR_OK);
     assert_int_equal(stamp_compare(reply->stamp, first), 0);
-    request.operation.low = 3;
+    request.item.operation.low = 3;
     assert_int_equal(ask(&cluster, 2, &request, &answer)->error, ERR_MISMATCH);
     end(&cluster);
 }

@@ -56,8 +56,9 @@ static bool is_at_rest(const struct cluster_sim *cluster)
 static void set_lease(struct cluster_sim *cluster, uint32_t lease_ms)
 {
     struct answer answer = {0};
-    const struct request request = {.kind = REQUEST_CHANGE,
-                                    .change = {.kind = CHANGE_LEASE, .lease_ms = lease_ms}};
+    const struct request request = {
+        .kind = REQUEST_CHANGE,
+        .change = &(struct change){.kind = CHANGE_LEASE, .lease_ms = lease_ms}};
     cluster_sim_request(&cluster->nodes[0], &request, on_reply, &answer);
     while (!answer.came)
         run_for(cluster, STEP_US);

@@ -43,7 +43,7 @@ static int set_up(void **state)
     run_for(5 * SECOND_US);
     const struct request request = {
         .kind = REQUEST_CHANGE,
-        .change = {.kind = CHANGE_OPTIMISTIC_CREATE, .optimistic = load.keyspace}};
+        .change = &(struct change){.kind = CHANGE_OPTIMISTIC_CREATE, .optimistic = load.keyspace}};
     cluster_sim_request(member, &request, on_change, &error);
     cluster_sim_add_peer(&cluster, true);
     for (int looks = 0; looks < LOOKS_MAX && !optimistic_load_is_kept(&load); looks++)

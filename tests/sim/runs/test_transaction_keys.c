@@ -30,7 +30,7 @@ static void commit_write(enum transaction_write_kind kind, uint64_t ttl_ms)
         .kind = kind, .element = key.write_count + 1, .padding_bytes = 300, .ttl_ms = ttl_ms};
     uint32_t transaction = serial_begin(history, 0);
     buf_clear(&value);
-    (void)transaction_key_write(&key, &write, &value);
+    transaction_key_write(&key, &write, &value);
     transaction_key_record_write(&key, &write, history, transaction);
     serial_end(history, transaction, SERIAL_COMMITTED, 0);
 }

@@ -84,7 +84,7 @@ static void ask(struct exchange *exchange, const struct annotation_id *id, struc
                               .keyspace = find->target.family,
                               .channel = channel,
                               .key = buf_slice(&key),
-                              .expected = find->below};
+                              .item.expected = find->below};
     exchange_ask(exchange, &request, respond_look);
     buf_release(&key);
 }
@@ -166,14 +166,14 @@ void annotation_find_write(struct exchange *exchange, const struct annotation *a
     find->target.id = annotation->id;
     buf_init(&key, ANNOTATION_KEY_BYTES);
     annotation_key_encode(&key, &annotation->id);
-    struct request request = {.kind = REQUEST_PUT,
-                              .keyspace = find->target.family,
-                              .channel = annotation->channel,
-                              .key = buf_slice(&key),
-                              .value =
-                                  slice_of(find->value.bytes + head, find->value.length - head),
-                              .condition = stamp_is_zero(base) ? CONDITION_ABSENT : CONDITION_STAMP,
-                              .expected = base};
+    struct request request = {
+        .kind = REQUEST_PUT,
+        .keyspace = find->target.family,
+        .channel = annotation->channel,
+        .key = buf_slice(&key),
+        .value = slice_of(find->value.bytes + head, find->value.length - head),
+        .item.condition = stamp_is_zero(base) ? CONDITION_ABSENT : CONDITION_STAMP,
+        .item.expected = base};
     exchange_ask(exchange, &request, respond_write);
     buf_release(&key);
 }

@@ -170,10 +170,10 @@ static void write_one(struct exchange *exchange, const struct item *item)
     buf_init(&value, ANNOTATION_VALUE_BYTES_MAX);
     annotation_encode(&value, &work->annotation);
     request.value = buf_slice(&value);
-    request.condition = item->fate == FATE_NEW ? CONDITION_ABSENT : CONDITION_STAMP;
-    request.expected = item->stored;
+    request.item.condition = item->fate == FATE_NEW ? CONDITION_ABSENT : CONDITION_STAMP;
+    request.item.expected = item->stored;
     const struct signer *signer = find_signer(work, work->annotation.id.author);
-    request.author = signer != NULL && signer->is_person ? &signer->secret : NULL;
+    request.item.author = signer != NULL && signer->is_person ? &signer->secret : NULL;
     exchange_ask(exchange, &request, respond_write);
     buf_release(&key);
     buf_release(&value);
@@ -330,8 +330,6 @@ static bool take_arguments(struct exchange *exchange, struct work *work)
     }
     struct slice as = exchange_argument(exchange, "as");
     work->import.as_own = as.bytes != NULL;
-    const struct cluster_map *map = host_map(exchange->front->host);
-    work->import.has_older_members = map == NULL || !cluster_map_speaks(map, LEVEL_RESTORES);
     work->import.space_of = space_of;
     work->import.signs_for = exchange->access.permit.role == ROLE_ADMIN ? signs_for : NULL;
     work->import.context = exchange;

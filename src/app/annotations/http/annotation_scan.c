@@ -69,11 +69,11 @@ static void step(struct exchange *exchange)
     struct request request = {.kind = REQUEST_SCAN,
                               .keyspace = scan->family,
                               .channel = channel_of(scan),
-                              .label = scan->label,
-                              .with_operations = scan->with_operations,
-                              .prefix = slice_of(scan->prefix, scan->prefix_length),
-                              .cursor = scan->cursor,
-                              .limit = KEYS_PER_TURN};
+                              .list.label = scan->label,
+                              .list.with_operations = scan->with_operations,
+                              .list.prefix = slice_of(scan->prefix, scan->prefix_length),
+                              .list.cursor = scan->cursor,
+                              .list.limit = KEYS_PER_TURN};
     exchange_ask(exchange, &request, respond);
 }
 

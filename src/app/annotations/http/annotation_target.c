@@ -70,7 +70,7 @@ void annotation_family_make(struct exchange *exchange, exchange_step *then)
         return;
     }
     exchange->step = then;
-    exchange_ask(exchange, &(struct request){.kind = REQUEST_CHANGE, .change = change},
+    exchange_ask(exchange, &(struct request){.kind = REQUEST_CHANGE, .change = &change},
                  respond_make);
 }
 

@@ -234,8 +234,8 @@ static void delete_found(struct exchange *exchange, const struct annotation_entr
                               .keyspace = work->find.target.family,
                               .channel = entry->annotation.channel,
                               .key = buf_slice(&key),
-                              .condition = CONDITION_STAMP,
-                              .expected = base};
+                              .item.condition = CONDITION_STAMP,
+                              .item.expected = base};
     exchange_ask(exchange, &request, respond_delete);
     buf_release(&key);
 }

@@ -88,7 +88,7 @@ static bool read_pending(struct host *host, const uint8_t author[ANNOTATION_AUTH
                          struct control_record *out)
 {
     const struct request request = {
-        .kind = REQUEST_KEPT, .prefix = slice_of_text(SETTING_PENDING_NAME), .limit = 1};
+        .kind = REQUEST_KEPT, .list.prefix = slice_of_text(SETTING_PENDING_NAME), .list.limit = 1};
     uint8_t own[ANNOTATION_AUTHOR_BYTES];
     *out = (struct control_record){.sequence = 0};
     local_read(host, &request, on_pending_name, out);

@@ -14,8 +14,9 @@ enum { PREFIX_BYTES = sizeof MUTE_PREFIX - 1, DIGITS = 2 * ANNOTATION_AUTHOR_BYT
 
 struct request annotation_mutes_request(void)
 {
-    return (struct request){
-        .kind = REQUEST_KEPT, .prefix = slice_of_text(MUTE_PREFIX), .limit = ANNOTATION_MUTES_MAX};
+    return (struct request){.kind = REQUEST_KEPT,
+                            .list.prefix = slice_of_text(MUTE_PREFIX),
+                            .list.limit = ANNOTATION_MUTES_MAX};
 }
 
 // Initializes `out` with the prefix of the caller's keys. Each person has a separate list.
@@ -31,7 +32,7 @@ void annotation_mutes_ask(struct exchange *exchange, exchange_respond *respond)
     struct request request = annotation_mutes_request();
     struct buf prefix;
     prefix_of(exchange, &prefix);
-    request.prefix = buf_slice(&prefix);
+    request.list.prefix = buf_slice(&prefix);
     exchange_ask(exchange, &request, respond);
     buf_release(&prefix);
 }
@@ -49,7 +50,8 @@ bool annotation_mutes_has(const struct exchange *exchange,
     struct buf key;
     prefix_of(exchange, &key);
     text_append_hex(&key, slice_of(author, ANNOTATION_AUTHOR_BYTES));
-    struct request request = {.kind = REQUEST_KEPT, .prefix = buf_slice(&key), .limit = 1};
+    struct request request = {
+        .kind = REQUEST_KEPT, .list.prefix = buf_slice(&key), .list.limit = 1};
     local_read(exchange->front->host, &request, on_lookup, &is_muted);
     buf_release(&key);
     return is_muted;

@@ -153,9 +153,9 @@ static void ask_chosen(struct exchange *exchange)
         buf_append_slice(&after, slice_of_text(chosen->items[chosen->count - 1].name));
     }
     struct request request = {.kind = REQUEST_KEPT,
-                              .prefix = slice_of_text(CHOSEN_PREFIX),
-                              .cursor = {.key = buf_slice(&after)},
-                              .limit = LIST_LIMIT_MAX};
+                              .list.prefix = slice_of_text(CHOSEN_PREFIX),
+                              .list.cursor = {.key = buf_slice(&after)},
+                              .list.limit = LIST_LIMIT_MAX};
     exchange_ask(exchange, &request, respond_chosen);
     buf_release(&after);
 }

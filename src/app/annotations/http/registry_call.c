@@ -118,13 +118,10 @@ json_t *registry_call_cursor(const struct registry_page *page)
 
 bool registry_call_is_possible(struct exchange *exchange)
 {
-    const struct cluster_map *map = target_map(exchange);
-    if (map == NULL)
+    if (target_map(exchange) == NULL)
         return false;
-    enum err error = host_status(exchange->front->host).roams ? ERR_ROAMING
-                     : !cluster_map_speaks(map, LEVEL_PEOPLE) ? ERR_NOT_YET
-                                                              : ERR_OK;
-    if (error != ERR_OK)
-        exchange_fail_reply(exchange, &(struct reply){.error = error});
-    return error == ERR_OK;
+    bool roams = host_status(exchange->front->host).roams;
+    if (roams)
+        exchange_fail_reply(exchange, &(struct reply){.error = ERR_ROAMING});
+    return !roams;
 }

@@ -60,7 +60,7 @@ void handle_counters_raise(struct exchange *exchange)
         take_counters(fields, &exchange->change, &problem) != ERR_OK) {
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
     } else {
-        struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+        struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
         exchange_ask(exchange, &request, respond_raise);
     }
     json_decref(fields);

@@ -29,7 +29,7 @@ static void ask(struct exchange *exchange, enum change_kind kind)
     if (node == NULL)
         return;
     exchange->change = (struct change){.kind = kind, .node = node->id};
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_drill);
 }
 

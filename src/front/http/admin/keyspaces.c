@@ -249,7 +249,7 @@ void handle_keyspace_create(struct exchange *exchange)
                      : take_strong(exchange, fields, map, change)) ||
         !is_free(exchange, map, change->name))
         goto done;
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_create);
 done:
     json_decref(fields);
@@ -281,7 +281,7 @@ static void respond_change(struct exchange *exchange, const struct reply *reply)
 
 static void ask_change(struct exchange *exchange)
 {
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_change);
 }
 
@@ -408,6 +408,6 @@ void handle_keyspace_delete(struct exchange *exchange)
         (struct change){.kind = CHANGE_KEYSPACE_DELETE,
                         .keyspace = strong != NULL ? strong->id : named.optimistic->id};
     snprintf(exchange->change.name, sizeof exchange->change.name, "%s", name);
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_delete);
 }

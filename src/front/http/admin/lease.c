@@ -40,7 +40,7 @@ void handle_lease_change(struct exchange *exchange)
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
     } else {
         exchange->change = (struct change){.kind = CHANGE_LEASE, .lease_ms = (uint32_t)lease_ms};
-        struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+        struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
         exchange_ask(exchange, &request, respond_change);
     }
     json_decref(fields);

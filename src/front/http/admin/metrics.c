@@ -3,7 +3,6 @@
 #include "core/gossip/gossip.h"
 #include "core/map/shares.h"
 #include "core/map/tolerance.h"
-#include "core/strong/key_counts.h"
 #include "front/http/server/handlers.h"
 
 enum { METRICS_BYTES_MAX = 4 << 20 };
@@ -14,8 +13,10 @@ static void add_requests(struct buf *out, const struct request_stats *stats)
     exposition_begin(&family, out, "brusio_requests_total", EXPOSITION_COUNTER,
                      "Completed requests, by kind and outcome.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
+        if (request_kinds[kind].label == NULL)
+            continue;
         for (unsigned outcome = 0; outcome < ERR_COUNT; outcome++) {
-            const struct exposition_label labels[] = {{"kind", request_stats_kind_name(kind)},
+            const struct exposition_label labels[] = {{"kind", request_kinds[kind].label},
                                                       {"outcome", err_name(outcome)}};
             if (outcome == ERR_OK || stats->outcomes[kind][outcome] > 0)
                 exposition_value(&family, labels, 2, (double)stats->outcomes[kind][outcome]);
@@ -24,7 +25,9 @@ static void add_requests(struct buf *out, const struct request_stats *stats)
     exposition_begin(&family, out, "brusio_request_duration_seconds", EXPOSITION_HISTOGRAM,
                      "Request latency on this node, excluding the client's network.");
     for (unsigned kind = 0; kind < REQUEST_KIND_COUNT; kind++) {
-        const struct exposition_label label = {"kind", request_stats_kind_name(kind)};
+        if (request_kinds[kind].label == NULL)
+            continue;
+        const struct exposition_label label = {"kind", request_kinds[kind].label};
         const struct exposition_histogram histogram = {.bounds = request_stats_bounds_s,
                                                        .bound_count = REQUEST_STATS_BOUNDS,
                                                        .counts = stats->within[kind],
@@ -108,13 +111,13 @@ static void add_key_counts(struct buf *out, const struct strong *strong,
                            const struct cluster_map *map)
 {
     struct exposition family;
-    struct key_count count;
+    uint64_t count;
     exposition_begin(&family, out, "brusio_keys", EXPOSITION_GAUGE,
                      "Keys of the strong keyspace that this node stores.");
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
-        if (key_counts_sum(strong, map->keyspaces[i].keyspace.id, NULL, &count))
-            exposition_value(&family, &label, 1, (double)count.keys);
+        if (strong_count_keys(strong, map->keyspaces[i].keyspace.id, &count))
+            exposition_value(&family, &label, 1, (double)count);
     }
 }
 

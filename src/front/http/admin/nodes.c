@@ -164,6 +164,6 @@ void handle_v1_node_remove(struct exchange *exchange)
     if (node == NULL)
         return;
     exchange->change = (struct change){.kind = CHANGE_REMOVE, .node = node->id};
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_removal);
 }

@@ -234,7 +234,7 @@ static enum err take_permit(const struct cluster_map *map, const json_t *fields,
 
 static void ask(struct exchange *exchange, exchange_respond *respond)
 {
-    struct request request = {.kind = REQUEST_CHANGE, .change = exchange->change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond);
 }
 
@@ -256,10 +256,6 @@ void handle_token_make(struct exchange *exchange)
     if (error != ERR_OK)
         exchange_fail(exchange, error == ERR_NOT_FOUND ? 404 : 400, err_name(error), "%s",
                       problem.text);
-    else if (imports && !cluster_map_speaks(map, LEVEL_RESTORES))
-        // Importing a token is refused until all members run a release that supports it (cluster
-        // version LEVEL_RESTORES, rule 48).
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
     else if (imports || generate_token(exchange, permit))
         ask(exchange, respond_make);
     json_decref(fields);

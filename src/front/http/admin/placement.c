@@ -51,7 +51,7 @@ void handle_set_strategy(struct exchange *exchange)
     if (change->strategy == STRATEGY_CONSISTENT && change->replication_factor == 0)
         change->replication_factor =
             replica_counts_factor_default(host_map(exchange->front->host), &keyspace->keyspace);
-    struct request request = {.kind = REQUEST_CHANGE, .change = *change};
+    struct request request = {.kind = REQUEST_CHANGE, .change = change};
     // What the answer shows: the factor that the keyspace goes on with.
     if (change->replication_factor == 0)
         change->replication_factor = keyspace->keyspace.replication_factor;

@@ -96,8 +96,10 @@ static void succeed(struct exchange *exchange, unsigned status, const char *mess
 static void ask(struct exchange *exchange, enum request_kind kind, const struct named *named,
                 uint64_t since, exchange_respond *respond)
 {
-    struct request request = {
-        .kind = kind, .keyspace = named->optimistic->id, .channel = named->channel, .since = since};
+    struct request request = {.kind = kind,
+                              .keyspace = named->optimistic->id,
+                              .channel = named->channel,
+                              .bundle.since = since};
     exchange_ask(exchange, &request, respond);
 }
 

@@ -27,9 +27,9 @@ static void end_transfer(void *work)
     struct transfer *transfer = work;
     struct front *front = transfer->exchange->front;
     struct request *request = &transfer->request;
-    if (front != NULL && !transfer->is_complete && request->piece.offset > 0) {
+    if (front != NULL && !transfer->is_complete && request->bundle.piece.offset > 0) {
         request->kind = REQUEST_EXPORT;
-        request->piece.cancels = true;
+        request->bundle.piece.cancels = true;
         host_request(front->host, request, ignore_reply, NULL);
     }
     free(transfer);
@@ -48,7 +48,7 @@ static struct transfer *begin_transfer(struct exchange *exchange, enum request_k
     transfer->request = (struct request){.kind = kind,
                                          .keyspace = named.optimistic->id,
                                          .channel = slice_copy_to(&channel, named.channel),
-                                         .piece = {.transfer = (uintptr_t)transfer}};
+                                         .bundle.piece = {.transfer = (uintptr_t)transfer}};
     exchange->work = transfer;
     exchange->end_work = end_transfer;
     return transfer;
@@ -69,7 +69,7 @@ static bool has_more(const struct exchange *exchange)
 
 static void count_piece(struct transfer *transfer, const struct reply *reply)
 {
-    transfer->request.piece.offset += reply->value.length;
+    transfer->request.bundle.piece.offset += reply->value.length;
     transfer->is_complete = reply->bundle.closed;
 }
 
@@ -129,7 +129,7 @@ void handle_bundle_export(struct exchange *exchange)
 {
     struct clock clock = exchange->front->clock;
     struct transfer *transfer = begin_transfer(exchange, REQUEST_EXPORT);
-    if (transfer == NULL || !take_since(exchange, &transfer->request.since))
+    if (transfer == NULL || !take_since(exchange, &transfer->request.bundle.since))
         return;
     transfer->request.now_ms = clock.ops->wall_ms(clock.self);
     exchange_ask(exchange, &transfer->request, respond_first_piece);
@@ -194,8 +194,8 @@ void handle_bundle_import(struct exchange *exchange)
     }
     struct request request = transfer->request;
     request.value = buf_slice(&exchange->body);
-    request.piece.has_more = exchange->body_continues;
-    request.is_untrusted = exchange->access.permit.role != ROLE_ADMIN;
-    transfer->request.piece.offset += request.value.length;
+    request.bundle.piece.has_more = exchange->body_continues;
+    request.bundle.is_untrusted = exchange->access.permit.role != ROLE_ADMIN;
+    transfer->request.bundle.piece.offset += request.value.length;
     exchange_ask(exchange, &request, respond_import);
 }

@@ -1,5 +1,5 @@
 // GET /v1/collections/<keyspace>/<key> returns one page of a list, set, sorted set, hash or stream.
-#include "core/command/collection_page.h"
+#include "core/executor/collection_page.h"
 #include "front/http/keys/key_path.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"

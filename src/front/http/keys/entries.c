@@ -1,7 +1,7 @@
 // POST /v1/values/<keyspace> reads one key of any type and length, page by page, for exports.
 //
 // The request changes nothing. It is a POST because a key of 64 KiB does not fit in a URL.
-#include "core/command/entry_page.h"
+#include "core/executor/entry_page.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 

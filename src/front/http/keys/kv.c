@@ -94,8 +94,8 @@ static void ask_write(struct exchange *exchange, struct request *request, exchan
         conditions_take(exchange)) {
         if (path.named.optimistic != NULL)
             ask_optimistic_write(exchange, request);
-        else if (lifetime_take(exchange, request, &request->ttl_ms) &&
-                 target_operation(exchange, &request->operation))
+        else if (lifetime_take(exchange, request, &request->item.ttl_ms) &&
+                 target_operation(exchange, &request->item.operation))
             conditions_ask(exchange, request, respond);
     }
     buf_release(&path.room);

@@ -34,7 +34,8 @@ static bool take_cursor(struct exchange *exchange, struct listing *listing)
         uint16_t slot = (uint16_t)(bytes[0] << 8 | bytes[1]);
         listing->has_slot_cursor = slot < SLOTS;
         if (listing->has_slot_cursor)
-            listing->request.cursor = (struct list_cursor){slot, slice_of(bytes + 2, length - 2)};
+            listing->request.list.cursor =
+                (struct list_cursor){slot, slice_of(bytes + 2, length - 2)};
         else if (bytes[0] == SORTED_CURSOR_TAG && length <= 1 + LONG_NAME_BYTES)
             listing->position = slice_of(bytes + 1, length - 1);
     }
@@ -126,8 +127,8 @@ static bool refuse_arguments(struct exchange *exchange)
 static bool take_listing(struct exchange *exchange, struct listing *out)
 {
     *out = (struct listing){.request.kind = REQUEST_LIST};
-    if (!target_limit(exchange, &out->request.limit) ||
-        !take_prefix(exchange, &out->request.prefix) || !take_cursor(exchange, out) ||
+    if (!target_limit(exchange, &out->request.list.limit) ||
+        !take_prefix(exchange, &out->request.list.prefix) || !take_cursor(exchange, out) ||
         !target_holder(exchange, exchange->rest, &out->named))
         return false;
     if (out->named.strong != NULL) {
@@ -152,8 +153,7 @@ void handle_kv_list(struct exchange *exchange)
     if (!take_listing(exchange, &listing))
         return;
     bool must_sort = sorted_listing_is_required(exchange) || listing.position.length > 0;
-    if (listing.named.strong != NULL && !listing.has_slot_cursor &&
-        cluster_map_speaks(target_map(exchange), LEVEL_SHARDS))
+    if (listing.named.strong != NULL && !listing.has_slot_cursor)
         sorted_listing_start(exchange, &listing.request, listing.position,
                              must_sort ? NULL : fall_back_to_slots);
     else if (!must_sort)
@@ -162,9 +162,7 @@ void handle_kv_list(struct exchange *exchange)
         exchange_fail(exchange, 400, "invalid",
                       "an optimistic keyspace cannot be listed in sorted order; omit the "
                       "parameters start, end, delimiter and values");
-    else if (listing.has_slot_cursor)
+    else
         exchange_fail(exchange, 400, "invalid",
                       "the cursor belongs to a listing that is not sorted; start again without it");
-    else
-        exchange_fail_reply(exchange, &(struct reply){.error = ERR_NOT_YET});
 }

@@ -5,7 +5,7 @@
 //
 // The chunks of a large collection must be sent in order, each after the reply to the previous one.
 #include "base/check.h"
-#include "core/command/load.h"
+#include "core/executor/load.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "json/members.h"
@@ -73,7 +73,7 @@ static void write_more(struct exchange *exchange)
                                   .channel = work->channel,
                                   .key = entry.key,
                                   .value = entry.value,
-                                  .expiry_ms = entry.expiry_ms,
+                                  .item.expiry_ms = entry.expiry_ms,
                                   .now_ms = work->now_ms};
         exchange_ask(exchange, &request, respond_write);
     }

@@ -174,7 +174,7 @@ void ask_optimistic_get(struct exchange *exchange, struct request *request)
 {
     bool json = false;
     if (!refuse_consistency(exchange) || !take_view(exchange, &request->only_stable) ||
-        !take_format(exchange, &json) || !target_after(exchange, &request->expected))
+        !take_format(exchange, &json) || !target_after(exchange, &request->item.expected))
         return;
     exchange->only_stable = request->only_stable;
     exchange->answer.vary = "Accept";
@@ -233,6 +233,6 @@ void ask_optimistic_write(struct exchange *exchange, struct request *request)
     uint64_t ttl_ms;
     if (!lifetime_take(exchange, request, &ttl_ms))
         return;
-    request->expiry_ms = ttl_ms != 0 ? request->now_ms + ttl_ms : 0;
+    request->item.expiry_ms = ttl_ms != 0 ? request->now_ms + ttl_ms : 0;
     conditions_ask(exchange, request, request->kind == REQUEST_PUT ? respond_put : respond_delete);
 }

@@ -44,7 +44,7 @@ static bool take_record(struct exchange *exchange, const json_t *fields, struct 
         exchange_fail(exchange, 400, "invalid", "%s", problem.text);
         return false;
     }
-    request->ttl_ms = (uint64_t)ttl_s * 1000;
+    request->item.ttl_ms = (uint64_t)ttl_s * 1000;
     if (!target_key_set(exchange, key))
         return false;
     if (value->length > exchange->front->value_bytes_max) {
@@ -65,7 +65,7 @@ void handle_write(struct exchange *exchange)
         goto done;
     }
     if (!take_record(exchange, fields, &request) ||
-        !target_operation(exchange, &request.operation) || !conditions_take(exchange))
+        !target_operation(exchange, &request.item.operation) || !conditions_take(exchange))
         goto done;
     const struct map_keyspace *keyspace = default_keyspace(exchange);
     if (keyspace == NULL)
@@ -133,7 +133,7 @@ void handle_delete(struct exchange *exchange)
 {
     struct request request = {.kind = REQUEST_DELETE};
     if (!target_key(exchange, exchange->rest, true) ||
-        !target_operation(exchange, &request.operation) || !conditions_take(exchange))
+        !target_operation(exchange, &request.item.operation) || !conditions_take(exchange))
         return;
     const struct map_keyspace *keyspace = default_keyspace(exchange);
     if (keyspace == NULL)

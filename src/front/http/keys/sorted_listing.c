@@ -3,7 +3,7 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/percent.h"
-#include "core/strong/range_merge.h"
+#include "core/strong/listing/range_merge.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/json_text.h"
 #include "front/http/server/lifetime.h"
@@ -126,7 +126,7 @@ static void ask_replica(struct exchange *exchange)
     buf_init(&value, RANGE_QUERY_BYTES_MAX);
     struct request request = range_merge_request(&work->merge, &value);
     request.keyspace = work->keyspace;
-    request.prefix = work->prefix;
+    request.list.prefix = work->prefix;
     exchange_ask(exchange, &request, take_reply);
     buf_release(&value);
 }
@@ -178,8 +178,9 @@ void sorted_listing_start(struct exchange *exchange, const struct request *listi
 {
     struct work *work = memory_new(sizeof *work);
     // A token's scope can lengthen the prefix later, which must not change where keys are cut.
-    struct range_query query = {
-        .delimiter_offset = listing->prefix.length, .from = from, .limit = listing->limit};
+    struct range_query query = {.delimiter_offset = listing->list.prefix.length,
+                                .from = from,
+                                .limit = listing->list.limit};
     if (!take_bytes(exchange, "start", work->start, &query.start) ||
         !take_bytes(exchange, "end", work->end, &query.end) ||
         !take_bytes(exchange, "delimiter", work->delimiter, &query.delimiter) ||
@@ -188,7 +189,7 @@ void sorted_listing_start(struct exchange *exchange, const struct request *listi
         return;
     }
     work->keyspace = listing->keyspace;
-    work->prefix = listing->prefix;
+    work->prefix = listing->list.prefix;
     work->fallback = fallback;
     range_merge_init(&work->merge, &query);
     exchange->work = work;

@@ -1,5 +1,5 @@
 // POST /v1/txn checks conditions and then reads and writes keys, as one transaction.
-#include "core/command/conditional.h"
+#include "core/executor/conditional.h"
 #include "front/http/keys/txn_body.h"
 #include "front/http/server/entity_tag.h"
 #include "front/http/server/handlers.h"
@@ -118,7 +118,7 @@ static bool find_keyspace(struct exchange *exchange, const json_t *body, uint32_
 static void submit(struct exchange *exchange, const struct request *request)
 {
     const struct access *access = &exchange->access;
-    if (!request->for_primary) {
+    if (!request->run.for_primary) {
         exchange_ask(exchange, request, respond_read);
     } else if (role_includes(access->permit.role, ROLE_WRITE)) {
         exchange_ask(exchange, request, respond_write);

@@ -1,7 +1,7 @@
 #include "front/http/keys/txn_body.h"
 
 #include "base/base64.h"
-#include "core/command/conditional.h"
+#include "core/executor/conditional.h"
 #include "front/http/server/entity_tag.h"
 #include "json/members.h"
 

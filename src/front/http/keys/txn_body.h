@@ -1,5 +1,5 @@
 // Translates the JSON body of POST /v1/txn into an encoded if-then-else transaction
-// (core/command/conditional.h).
+// (core/executor/conditional.h).
 #ifndef BRUSIO_FRONT_HTTP_KEYS_TXN_BODY_H
 #define BRUSIO_FRONT_HTTP_KEYS_TXN_BODY_H
 

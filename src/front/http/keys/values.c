@@ -6,7 +6,7 @@
 // that fits into one page of POST /v1/values is returned whole instead.
 #include "base/check.h"
 #include "base/percent.h"
-#include "core/command/entry_page.h"
+#include "core/executor/entry_page.h"
 #include "front/http/server/handlers.h"
 #include "front/http/server/target.h"
 #include "model/snapshot_entry.h"

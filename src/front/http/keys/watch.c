@@ -22,7 +22,7 @@
 // always means "no changes".
 #include "base/check.h"
 #include "base/percent.h"
-#include "core/strong/feed_page.h"
+#include "core/strong/listing/feed_page.h"
 #include "front/http/keys/watch_sources.h"
 #include "front/http/server/event_id.h"
 #include "front/http/server/handlers.h"
@@ -72,7 +72,7 @@ struct watch {
 static const struct recent *commits_of(const struct exchange *exchange)
 {
     const struct strong *strong = host_strong(exchange->front->host);
-    return strong != NULL ? &strong->commits : NULL;
+    return strong != NULL ? strong_commits(strong) : NULL;
 }
 
 // --- events
@@ -214,9 +214,9 @@ static void ask_page(struct exchange *exchange)
     struct request request = {
         .kind = REQUEST_LIST,
         .keyspace = watch->keyspace,
-        .prefix = prefix_of(watch),
-        .cursor = {.slot = store_key_slot(cursor), .key = store_key_name(cursor)},
-        .limit = PAGE_KEYS};
+        .list.prefix = prefix_of(watch),
+        .list.cursor = {.slot = store_key_slot(cursor), .key = store_key_name(cursor)},
+        .list.limit = PAGE_KEYS};
     exchange_ask(exchange, &request, respond_page);
 }
 
@@ -421,15 +421,15 @@ static void respond_position(struct exchange *exchange, const struct reply *repl
 static bool narrow(struct exchange *exchange, struct watch *watch)
 {
     struct request request = {
-        .kind = REQUEST_LIST, .keyspace = watch->keyspace, .prefix = prefix_of(watch)};
+        .kind = REQUEST_LIST, .keyspace = watch->keyspace, .list.prefix = prefix_of(watch)};
     struct request room;
     const struct request *allowed = access_narrow(&exchange->access, &request, &room);
     if (allowed == NULL) {
         exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
         return false;
     }
-    watch->prefix_bytes = allowed->prefix.length;
-    memmove(watch->prefix, allowed->prefix.bytes, allowed->prefix.length);
+    watch->prefix_bytes = allowed->list.prefix.length;
+    memmove(watch->prefix, allowed->list.prefix.bytes, allowed->list.prefix.length);
     return true;
 }
 

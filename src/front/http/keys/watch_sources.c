@@ -1,7 +1,7 @@
 #include "front/http/keys/watch_sources.h"
 
 #include "base/text.h"
-#include "core/strong/feed_page.h"
+#include "core/strong/listing/feed_page.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-// The primaries that a watch polls under consistent hashing (core/strong/feed_page.h), and the
-// watch's position in each primary's change feed.
+// The primaries that a watch polls under consistent hashing (core/strong/listing/feed_page.h), and
+// the watch's position in each primary's change feed.
 //
 // The positions are valid only while the keyspace's layout stays the same, that is, while no
 // primary changes or restarts. An event ID has the form

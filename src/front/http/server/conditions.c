@@ -127,13 +127,14 @@ static void on_written(struct exchange *exchange, const struct reply *reply)
 static void refuse(struct exchange *exchange, struct stamp present)
 {
     const struct checked_write *checked_write = exchange->work;
-    if (operation_id_is_zero(checked_write->request.operation)) {
+    if (operation_id_is_zero(checked_write->request.item.operation)) {
         checked_write->respond(exchange, &(struct reply){.error = ERR_MISMATCH, .stamp = present});
         return;
     }
     struct request request = checked_write->request;
-    request.condition = CONDITION_STAMP;
-    request.expected = (struct stamp){.counter = UINT64_MAX, .id = UINT64_MAX}; // never matches
+    request.item.condition = CONDITION_STAMP;
+    // never matches
+    request.item.expected = (struct stamp){.counter = UINT64_MAX, .id = UINT64_MAX};
     exchange_ask(exchange, &request, checked_write->respond);
 }
 
@@ -152,8 +153,8 @@ static void on_read(struct exchange *exchange, const struct reply *reply)
         refuse(exchange, present == NULL ? (struct stamp){0} : version.stamp);
         return;
     }
-    checked_write->request.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
-    checked_write->request.expected = present == NULL ? (struct stamp){0} : version.stamp;
+    checked_write->request.item.condition = present == NULL ? CONDITION_ABSENT : CONDITION_STAMP;
+    checked_write->request.item.expected = present == NULL ? (struct stamp){0} : version.stamp;
     exchange_ask(exchange, &checked_write->request, on_written);
 }
 
@@ -178,12 +179,12 @@ bool conditions_ask(struct exchange *exchange, const struct request *request,
     struct condition_header none = find(exchange, IF_NONE_MATCH, NULL, false);
     bool one_tag = match.count == 1 && match.first.is_ours && !match.first.is_weak;
     if (!match.is_there && none.any) {
-        simple.condition = CONDITION_ABSENT;
+        simple.item.condition = CONDITION_ABSENT;
     } else if (!none.is_there && match.any) {
-        simple.condition = CONDITION_PRESENT;
+        simple.item.condition = CONDITION_PRESENT;
     } else if (!none.is_there && one_tag) {
-        simple.condition = CONDITION_STAMP;
-        simple.expected = match.first.stamp;
+        simple.item.condition = CONDITION_STAMP;
+        simple.item.expected = match.first.stamp;
     } else if (match.is_there || none.is_there) {
         struct checked_write *checked_write =
             memory_zeroed(1, sizeof *checked_write + request->key.length);

@@ -1,7 +1,6 @@
 #include "front/http/server/exchange.h"
 
 #include "base/check.h"
-#include "core/command/long_key.h"
 #include "front/http/server/answer.h"
 #include "front/http/server/forwarded.h"
 #include "front/http/server/intake.h"
@@ -327,20 +326,6 @@ static void refuse(struct exchange *exchange)
     on_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
 }
 
-static void submit(struct exchange *exchange, const struct request *request)
-{
-    bool is_on_key = request->kind == REQUEST_READ || request->kind == REQUEST_PUT ||
-                     request->kind == REQUEST_DELETE;
-    if (!is_on_key || request->key.length <= KEY_BYTES_MAX) {
-        host_request(exchange->front->host, request, on_reply, exchange);
-        return;
-    }
-    struct buf value;
-    struct request run = long_key_wrap(request, &value);
-    host_request(exchange->front->host, &run, on_reply, exchange);
-    buf_release(&value);
-}
-
 void exchange_ask(struct exchange *exchange, const struct request *request,
                   exchange_respond *respond)
 {
@@ -361,7 +346,7 @@ void exchange_ask(struct exchange *exchange, const struct request *request,
     else if (exchange->caller->is_outdated && exchange->stream == NULL)
         on_reply(exchange, &(struct reply){.error = ERR_RETRY});
     else
-        submit(exchange, allowed);
+        host_request(exchange->front->host, allowed, on_reply, exchange);
     exchange->asking = within;
 }
 

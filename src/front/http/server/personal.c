@@ -242,7 +242,7 @@ const struct request *personal_narrow(const struct exchange *exchange,
     case REQUEST_KEEP:
         return is_own_setting(exchange, request->key) ? request : NULL;
     case REQUEST_KEPT:
-        return is_own_setting(exchange, request->prefix) ? request : NULL;
+        return is_own_setting(exchange, request->list.prefix) ? request : NULL;
     case REQUEST_READ:
     case REQUEST_SCAN:
         return has_role(exchange, request, CHANNEL_ROLE_READ) ? request : NULL;
@@ -251,7 +251,7 @@ const struct request *personal_narrow(const struct exchange *exchange,
         if (!has_role(exchange, request, CHANNEL_ROLE_WRITE))
             return NULL;
         *copy = *request;
-        copy->author = &exchange->person->secret;
+        copy->item.author = &exchange->person->secret;
         return copy;
     default:
         return NULL;

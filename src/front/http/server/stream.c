@@ -51,7 +51,7 @@ static uint64_t newest(const struct front *front)
     const struct gossip *gossip = host_gossip(front->host);
     const struct strong *strong = host_strong(front->host);
     return front->event_buffer.last + (gossip != NULL ? gossip->feed.last : 0) +
-           (strong != NULL ? strong->commits.last : 0);
+           (strong != NULL ? strong_commits(strong)->last : 0);
 }
 
 static void resume(struct stream *stream)

@@ -43,7 +43,7 @@ TEST_WITH(test_annotations__are_made, annotation_testbed_setup, testbed_teardown
     assert_non_null(strstr(t->head, "ETag: \""));
     assert_int_equal(t->host.last.kind, REQUEST_PUT);
     assert_int_equal(t->host.last.keyspace, FAKE_ANNOTATIONS);
-    assert_int_equal(t->host.last.condition, CONDITION_ABSENT);
+    assert_int_equal(t->host.last.item.condition, CONDITION_ABSENT);
     assert_string_equal(t->host.last_channel, "films");
     json_decref(json);
 }
@@ -160,7 +160,7 @@ TEST_WITH(test_annotations__are_changed_by_their_author, annotation_testbed_setu
     assert_string_equal(text_of(json, "text"), "changed");
     assert_true(json_is_null(json_object_get(json_object_get(json, "annotation"), "rating")));
     assert_string_equal(text_of(json, "id"), id);
-    assert_int_equal(t->host.last.condition, CONDITION_STAMP);
+    assert_int_equal(t->host.last.item.condition, CONDITION_STAMP);
     json_decref(json);
     uint64_t puts = t->host.sequence;
     annotation_testbed_refuse(t, patch, "{}", 400, "invalid", "nothing to change");
@@ -249,7 +249,7 @@ TEST_WITH(test_annotations__restore_a_version, annotation_testbed_setup, testbed
     json = annotation_testbed_ask(t, path, "{\"version\":\"7-5\"}", 200);
     assert_string_equal(text_of(json, "text"), "lost");
     assert_int_equal(t->host.last.kind, REQUEST_PUT);
-    assert_int_equal(t->host.last.condition, CONDITION_STAMP);
+    assert_int_equal(t->host.last.item.condition, CONDITION_STAMP);
     json_decref(json);
     uint64_t puts = t->host.sequence;
     annotation_testbed_refuse(t, path, "{\"version\":\"7-6\"}", 404, "not_found",
@@ -280,18 +280,18 @@ TEST_WITH(test_annotations__reach_conflicts_that_are_not_shown, annotation_testb
     json_decref(annotation_testbed_ask(t, path_of(path, "GET", id, "?after=9-ffffffffffffffff"),
                                        NULL, 200));
     struct stamp below = {.counter = 9, .id = UINT64_MAX};
-    assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
+    assert_int_equal(stamp_compare(t->host.last.item.expected, below), 0);
     annotation_testbed_refuse(t, path_of(path, "GET", id, "?after=x"), NULL, 400, "invalid",
                               "of the last conflict");
     // It is asked for from just above, where it is the first one.
     annotation_testbed_refuse(t, path_of(path, "POST", id, "/restore"), "{\"version\":\"7-4\"}",
                               404, "not_found", "no longer has this version");
     below = (struct stamp){.counter = 7, .id = 5};
-    assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
+    assert_int_equal(stamp_compare(t->host.last.item.expected, below), 0);
     annotation_testbed_refuse(t, path, "{\"version\":\"7-ffffffffffffffff\"}", 404, "not_found",
                               "no longer has this version");
     below = (struct stamp){.counter = 8};
-    assert_int_equal(stamp_compare(t->host.last.expected, below), 0);
+    assert_int_equal(stamp_compare(t->host.last.item.expected, below), 0);
 }
 
 TEST_WITH(test_annotations__tell_when_a_value_is_none, annotation_testbed_setup, testbed_teardown)

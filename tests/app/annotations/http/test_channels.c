@@ -131,7 +131,7 @@ TEST_WITH(test_channels__make_a_signed_family, annotation_testbed_setup, testbed
     testbed_ask(t, "POST /v1/annotations", "",
                 "{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\"}");
     testbed_expect_error(t, 503, "busy");
-    const struct change *change = &t->host.last.change;
+    const struct change *change = &t->host.last_change;
     assert_int_equal(t->host.last.kind, REQUEST_CHANGE);
     assert_int_equal(change->kind, CHANGE_OPTIMISTIC_CREATE);
     assert_string_equal(change->optimistic.name, "annotations");

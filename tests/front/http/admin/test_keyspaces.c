@@ -88,7 +88,7 @@ TEST_WITH(test_keyspaces__are_made, testbed_setup, testbed_teardown)
     struct testbed *t = *state;
     const char *path = "POST /v1/keyspaces";
     assert_int_equal(testbed_ask(t, path, "", "{\"name\":\"logs\"}"), 201);
-    const struct change *change = &t->host.last.change;
+    const struct change *change = &t->host.last_change;
     assert_int_equal(change->kind, CHANGE_KEYSPACE_CREATE);
     assert_string_equal(change->name, "logs");
     assert_int_equal(change->strategy, STRATEGY_FULL);
@@ -135,19 +135,19 @@ TEST_WITH(test_keyspaces__are_changed, testbed_setup, testbed_teardown)
     const char *path = "PATCH /v1/keyspaces/default";
     assert_int_equal(testbed_ask(t, path, "", "{\"min_in_sync\":2}"), 200);
     assert_int_equal(t->host.request_count, 1);
-    assert_int_equal(t->host.last.change.kind, CHANGE_MIN_IN_SYNC);
-    assert_int_equal(t->host.last.change.keyspace, 1);
-    assert_int_equal(t->host.last.change.min_in_sync, 2);
+    assert_int_equal(t->host.last_change.kind, CHANGE_MIN_IN_SYNC);
+    assert_int_equal(t->host.last_change.keyspace, 1);
+    assert_int_equal(t->host.last_change.min_in_sync, 2);
     assert_int_equal(testbed_ask(t, path, "", "{\"replication_factor\":3}"), 200);
     assert_int_equal(t->host.request_count, 2);
-    assert_int_equal(t->host.last.change.kind, CHANGE_STRATEGY);
-    assert_int_equal(t->host.last.change.strategy, STRATEGY_FULL);
-    assert_int_equal(t->host.last.change.replication_factor, 3);
+    assert_int_equal(t->host.last_change.kind, CHANGE_STRATEGY);
+    assert_int_equal(t->host.last_change.strategy, STRATEGY_FULL);
+    assert_int_equal(t->host.last_change.replication_factor, 3);
     assert_int_equal(testbed_ask(t, path, "", "{\"primaries\":\"one\"}"), 200);
     assert_int_equal(t->host.request_count, 3);
-    assert_int_equal(t->host.last.change.kind, CHANGE_STRATEGY);
-    assert_int_equal(t->host.last.change.strategy, STRATEGY_FULL);
-    assert_int_equal(t->host.last.change.primaries, PRIMARIES_ONE);
+    assert_int_equal(t->host.last_change.kind, CHANGE_STRATEGY);
+    assert_int_equal(t->host.last_change.strategy, STRATEGY_FULL);
+    assert_int_equal(t->host.last_change.primaries, PRIMARIES_ONE);
     // Two changes, one after the other, at once or later.
     const char *both = "{\"strategy\":\"consistent\",\"min_in_sync\":2}";
     assert_int_equal(testbed_ask(t, path, "", both), 200);
@@ -157,7 +157,7 @@ TEST_WITH(test_keyspaces__are_changed, testbed_setup, testbed_teardown)
                         "move is still running: /v1/nodes shows its "
                         "progress\",\"name\":\"default\",\"copies\":3,\"copies_held\":2}");
     assert_int_equal(t->host.request_count, 5);
-    assert_int_equal(t->host.last.change.kind, CHANGE_MIN_IN_SYNC);
+    assert_int_equal(t->host.last_change.kind, CHANGE_MIN_IN_SYNC);
     t->host.error = ERR_UNKNOWN;
     t->host.fail_after = 1;
     testbed_ask(t, path, "", both);
@@ -214,10 +214,10 @@ TEST_WITH(test_keyspaces__are_deleted_but_for_those_that_are_needed, testbed_set
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "DELETE /v1/keyspaces/team%2Fnotes", "", NULL), 204);
-    assert_int_equal(t->host.last.change.kind, CHANGE_KEYSPACE_DELETE);
-    assert_int_equal(t->host.last.change.keyspace, 2);
+    assert_int_equal(t->host.last_change.kind, CHANGE_KEYSPACE_DELETE);
+    assert_int_equal(t->host.last_change.keyspace, 2);
     assert_int_equal(testbed_ask(t, "DELETE /v1/keyspaces/diary", "", NULL), 204);
-    assert_int_equal(t->host.last.change.keyspace, 3);
+    assert_int_equal(t->host.last_change.keyspace, 3);
     testbed_ask(t, "DELETE /v1/keyspaces/default", "", NULL);
     testbed_expect_error(t, 409, "illegal");
     testbed_ask(t, "DELETE /v1/keyspaces/team%2Flinux", "", NULL);

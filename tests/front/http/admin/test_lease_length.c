@@ -9,8 +9,8 @@ TEST_WITH(test_lease_length__is_reported_and_set, testbed_setup, testbed_teardow
     assert_string_equal(t->body, "{\"status\":\"success\",\"lease_ms\":1000}");
     assert_int_equal(testbed_ask(t, "PUT /v1/lease", "", "{\"lease_ms\":5000}"), 200);
     assert_string_equal(t->body, "{\"status\":\"success\",\"lease_ms\":5000}");
-    assert_int_equal(t->host.last.change.kind, CHANGE_LEASE);
-    assert_int_equal(t->host.last.change.lease_ms, 5000);
+    assert_int_equal(t->host.last_change.kind, CHANGE_LEASE);
+    assert_int_equal(t->host.last_change.lease_ms, 5000);
 }
 
 TEST_WITH(test_lease_length__rejects_values_out_of_range, testbed_setup, testbed_teardown)

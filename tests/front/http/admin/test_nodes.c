@@ -122,8 +122,8 @@ TEST_WITH(test_nodes__are_removed, testbed_setup, testbed_teardown)
     t->host.map.nodes[1].leaving = true;
     assert_int_equal(testbed_ask(t, "DELETE /v1/nodes/2", "", NULL), 202);
     assert_int_equal(t->host.last.kind, REQUEST_CHANGE);
-    assert_int_equal(t->host.last.change.kind, CHANGE_REMOVE);
-    assert_int_equal(t->host.last.change.node, 2);
+    assert_int_equal(t->host.last_change.kind, CHANGE_REMOVE);
+    assert_int_equal(t->host.last_change.node, 2);
     json_t *json = body(t);
     assert_int_equal(number(json, "node_id"), 2);
     const json_t *node = json_object_get(json, "node");
@@ -203,13 +203,13 @@ TEST_WITH(test_nodes__fail_and_recover, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "POST /fail/2", "", ""), 200);
-    assert_int_equal(t->host.last.change.kind, CHANGE_FAIL);
-    assert_int_equal(t->host.last.change.node, 2);
+    assert_int_equal(t->host.last_change.kind, CHANGE_FAIL);
+    assert_int_equal(t->host.last_change.node, 2);
     assert_non_null(strstr(t->body,
                            "\"status\":\"success\",\"message\":\"node 2 is in a drill: its "
                            "replicas are offline\",\"node_id\":2"));
     assert_int_equal(testbed_ask(t, "POST /recover/3", "", "{}"), 200);
-    assert_int_equal(t->host.last.change.kind, CHANGE_RECOVER);
+    assert_int_equal(t->host.last_change.kind, CHANGE_RECOVER);
     unsigned before = t->host.request_count;
     static const char *const unknown[] = {"POST /fail/4",
                                           "POST /fail/0",
@@ -254,13 +254,13 @@ TEST_WITH(test_nodes__are_placed_by_a_strategy, testbed_setup, testbed_teardown)
     const char *path = "POST /set_replication_strategy";
     assert_int_equal(
         testbed_ask(t, path, "", "{\"strategy\":\"consistent\",\"replication_factor\":3}"), 200);
-    assert_int_equal(t->host.last.change.kind, CHANGE_STRATEGY);
-    assert_int_equal(t->host.last.change.keyspace, 1);
-    assert_int_equal(t->host.last.change.strategy, STRATEGY_CONSISTENT);
-    assert_int_equal(t->host.last.change.replication_factor, 3);
+    assert_int_equal(t->host.last_change.kind, CHANGE_STRATEGY);
+    assert_int_equal(t->host.last_change.keyspace, 1);
+    assert_int_equal(t->host.last_change.strategy, STRATEGY_CONSISTENT);
+    assert_int_equal(t->host.last_change.replication_factor, 3);
     assert_non_null(strstr(t->body, "\"strategy\":\"consistent\",\"replication_factor\":3"));
     assert_int_equal(testbed_ask(t, path, "", "{\"strategy\":\"consistent\"}"), 200);
-    assert_int_equal(t->host.last.change.replication_factor, 3);
+    assert_int_equal(t->host.last_change.replication_factor, 3);
     assert_non_null(strstr(
         t->body,
         "\"message\":\"the strategy is now consistent: each key will have 3 "

@@ -8,7 +8,7 @@ static const char CREATE[] = "POST /v1/keyspaces";
 TEST_WITH(test_optimistic_fields__have_defaults, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
-    const struct change *change = &t->host.last.change;
+    const struct change *change = &t->host.last_change;
     assert_int_equal(testbed_ask(t, CREATE, "", "{\"name\":\"log/one\",\"mode\":\"optimistic\"}"),
                      201);
     assert_non_null(strstr(t->body, "\"name\":\"log/one\""));
@@ -33,7 +33,7 @@ TEST_WITH(test_optimistic_fields__draw_a_secret, testbed_setup, testbed_teardown
     uint64_t secrets[2];
     for (int i = 0; i < 2; i++) {
         testbed_ask(t, CREATE, "", "{\"name\":\"log\",\"mode\":\"optimistic\"}");
-        secrets[i] = t->host.last.change.optimistic.secret;
+        secrets[i] = t->host.last_change.optimistic.secret;
     }
     assert_int_not_equal(secrets[0], 0);
     assert_int_not_equal(secrets[0], secrets[1]);
@@ -42,7 +42,7 @@ TEST_WITH(test_optimistic_fields__draw_a_secret, testbed_setup, testbed_teardown
 TEST_WITH(test_optimistic_fields__are_taken, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
-    const struct optimistic_keyspace *made = &t->host.last.change.optimistic;
+    const struct optimistic_keyspace *made = &t->host.last_change.optimistic;
     assert_int_equal(
         testbed_ask(t, CREATE, "",
                     "{\"name\":\"a\",\"mode\":\"optimistic\",\"family\":true,\"signed\":true,"

@@ -128,10 +128,10 @@ TEST_WITH(test_spaces__are_exchanged, testbed_setup, testbed_teardown)
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(testbed_ask(t, post, "", any[i]), 202);
         assert_int_equal(t->host.last.kind, REQUEST_EXCHANGE);
-        assert_int_equal(t->host.last.since, 0);
+        assert_int_equal(t->host.last.bundle.since, 0);
     }
     assert_int_equal(testbed_ask(t, post, "", "{\"peer\":\"000000000000BEef\"}"), 202);
-    assert_int_equal(t->host.last.since, 0xbeef);
+    assert_int_equal(t->host.last.bundle.since, 0xbeef);
     unsigned before = t->host.request_count;
     static const char *const bad[] = {"{\"peer\":\"beef\"}",
                                       "{\"peer\":\"\"}",

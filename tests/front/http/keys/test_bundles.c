@@ -12,15 +12,15 @@ TEST_WITH(test_bundles__are_exported, testbed_setup, testbed_teardown)
     assert_true(testbed_has_header(t, "Content-Type: application/octet-stream"));
     assert_int_equal(t->host.last.kind, REQUEST_EXPORT);
     assert_int_equal(t->host.last.keyspace, FAKE_DIARY);
-    assert_int_equal(t->host.last.since, 0);
+    assert_int_equal(t->host.last.bundle.since, 0);
     assert_int_equal(t->host.last.now_ms, FAKE_WALL_MS);
     assert_int_equal(testbed_ask(t, "GET /v1/keyspaces/team%2Flinux/bundle?since=all", "", NULL),
                      200);
-    assert_int_equal(t->host.last.since, 0);
+    assert_int_equal(t->host.last.bundle.since, 0);
     assert_string_equal(t->host.last_channel, "linux");
     assert_int_equal(
         testbed_ask(t, "GET /v1/keyspaces/diary/bundle?since=00000000deadBEEF", "", NULL), 200);
-    assert_int_equal(t->host.last.since, 0xdeadbeef);
+    assert_int_equal(t->host.last.bundle.since, 0xdeadbeef);
     unsigned before = t->host.request_count;
     static const char *const bad[] = {"since=", "since=ALL", "since=beef",
                                       "since=0000000000000000"};
@@ -58,7 +58,7 @@ TEST_WITH(test_bundles__are_imported, testbed_setup, testbed_teardown)
     assert_int_equal(t->host.last.keyspace, FAKE_TEAM);
     assert_string_equal(t->host.last_channel, "linux");
     assert_int_equal(t->host.last_value_bytes, 5);
-    assert_false(t->host.last.is_untrusted);
+    assert_false(t->host.last.bundle.is_untrusted);
     assert_non_null(
         strstr(t->body, "{\"status\":\"success\",\"name\":\"team/linux\",\"message\":"));
     assert_non_null(strstr(t->body, "\"operations\":9,\"news\":4,\"closed\":true}"));
@@ -91,8 +91,8 @@ TEST_WITH(test_bundles__are_uploaded_in_pieces, testbed_setup, testbed_teardown)
     char *bytes = calloc(1, BYTES + 1);
     memset(bytes, 'x', BYTES);
     assert_int_equal(testbed_ask(t, "POST /v1/keyspaces/diary/bundle", "", bytes), 200);
-    assert_true(t->host.last.piece.offset > 0 && !t->host.last.piece.has_more);
-    assert_int_equal(t->host.last.piece.offset + t->host.last_value_bytes, BYTES);
+    assert_true(t->host.last.bundle.piece.offset > 0 && !t->host.last.bundle.piece.has_more);
+    assert_int_equal(t->host.last.bundle.piece.offset + t->host.last_value_bytes, BYTES);
     // After a piece has failed, the rest of the body is discarded and the transfer is cancelled.
     t->host.error = ERR_FOREIGN;
     unsigned before = t->host.request_count;

@@ -123,7 +123,7 @@ TEST_WITH(test_kv__takes_a_lifetime_with_a_put, testbed_setup, testbed_teardown)
     }
     assert_int_equal(t->host.request_count, 0);
     assert_int_equal(testbed_ask(t, "PUT /v1/kv/default/a?ttl=60", "", "1"), 201);
-    assert_int_equal(t->host.last.ttl_ms, 60000);
+    assert_int_equal(t->host.last.item.ttl_ms, 60000);
 }
 
 TEST_WITH(test_kv__refuses_bad_names, testbed_setup, testbed_teardown)

@@ -7,7 +7,7 @@ TEST_WITH(test_listing__shows_keys, testbed_setup, testbed_teardown)
     assert_int_equal(testbed_ask(t, "GET /v1/kv/default", "", NULL), 200);
     assert_string_equal(t->body,
                         "{\"status\":\"success\",\"sorted\":false,\"keys\":[],\"cursor\":null}");
-    assert_int_equal(t->host.last.limit, 100);
+    assert_int_equal(t->host.last.list.limit, 100);
     testbed_ask(t, "PUT /v1/kv/default/a%22", "", "123");
     testbed_ask(t, "PUT /v1/kv/default/%ff", "", "");
     assert_int_equal(testbed_ask(t, "GET /v1/kv/default", "", NULL), 200);
@@ -23,14 +23,14 @@ TEST_WITH(test_listing__goes_on_at_the_cursor, testbed_setup, testbed_teardown)
 {
     struct testbed *t = *state;
     assert_int_equal(testbed_ask(t, "GET /v1/kv/default?limit=7&prefix=m%2f%00", "", NULL), 200);
-    assert_int_equal(t->host.last.limit, 7);
+    assert_int_equal(t->host.last.list.limit, 7);
     assert_int_equal(t->host.last_prefix_bytes, 3);
     assert_memory_equal(t->host.last_prefix, "m/\0", 3);
-    assert_int_equal(t->host.last.cursor.slot, 0);
+    assert_int_equal(t->host.last.list.cursor.slot, 0);
     // Slot 258, then "m1": 01 02 6d 31.
     assert_non_null(strstr(t->body, "\"cursor\":\"AQJtMQ\""));
     assert_int_equal(testbed_ask(t, "GET /v1/kv/default?cursor=AQJtMQ", "", NULL), 200);
-    assert_int_equal(t->host.last.cursor.slot, 258);
+    assert_int_equal(t->host.last.list.cursor.slot, 258);
     assert_int_equal(t->host.last_cursor_bytes, 2);
     assert_memory_equal(t->host.last_cursor, "m1", 2);
 }

@@ -56,8 +56,8 @@ TEST_WITH(test_optimistic_kv__tells_the_conflicts_below_one, testbed_setup, test
     add_conflict(t, true, slice_of_text("x"));
     t->host.more_conflicts = 398;
     assert_int_equal(testbed_ask(t, "GET /v1/kv/diary/a?format=json&after=5-1", "", NULL), 200);
-    assert_int_equal(stamp_compare(t->host.last.expected, (struct stamp){.counter = 5, .id = 1}),
-                     0);
+    assert_int_equal(
+        stamp_compare(t->host.last.item.expected, (struct stamp){.counter = 5, .id = 1}), 0);
     assert_non_null(strstr(t->body, "\"conflicts_total\":399}"));
     assert_true(testbed_has_header(t, "Brusio-Conflicts: 399"));
     static const char *const bad[] = {"", "0-0", "x"};
@@ -144,7 +144,7 @@ TEST_WITH(test_optimistic_kv__takes_a_lifetime_and_tells_when_it_ends, testbed_s
     char wanted[512];
     char target[128];
     assert_int_equal(testbed_ask(t, "PUT /v1/kv/diary/a?ttl=60", "", "one"), 201);
-    assert_int_equal(t->host.last.expiry_ms, FAKE_WALL_MS + 60000);
+    assert_int_equal(t->host.last.item.expiry_ms, FAKE_WALL_MS + 60000);
     char stamp[STAMP_TEXT_BYTES];
     stamp_format(t->host.records[0].stamp, stamp);
     add_expiring(t, UINT64_MAX); // some peer says so
@@ -162,9 +162,10 @@ TEST_WITH(test_optimistic_kv__takes_a_lifetime_and_tells_when_it_ends, testbed_s
     assert_int_equal(t->host.last.now_ms, FAKE_WALL_MS);
     snprintf(target, sizeof target, "PUT /v1/kv/diary/a?ttl=%u", REQUEST_TTL_S_MAX);
     assert_int_equal(testbed_ask(t, target, "", "one"), 204);
-    assert_int_equal(t->host.last.expiry_ms, FAKE_WALL_MS + UINT64_C(1000) * REQUEST_TTL_S_MAX);
+    assert_int_equal(t->host.last.item.expiry_ms,
+                     FAKE_WALL_MS + UINT64_C(1000) * REQUEST_TTL_S_MAX);
     assert_int_equal(testbed_ask(t, "PUT /v1/kv/diary/a", "", "one"), 204);
-    assert_int_equal(t->host.last.expiry_ms, 0);
+    assert_int_equal(t->host.last.item.expiry_ms, 0);
 }
 
 TEST_WITH(test_optimistic_kv__refuses_what_is_no_lifetime, testbed_setup, testbed_teardown)

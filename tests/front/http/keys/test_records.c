@@ -208,10 +208,10 @@ TEST_WITH(test_records__takes_operation_ids, testbed_setup, testbed_teardown)
     const char *body = "{\"key\":\"a\",\"value\":\"b\"}";
     testbed_ask(t, "POST /write", "Idempotency-Key: 000000000000000100000000000000ff\r\n", body);
     assert_int_equal(t->status, 200);
-    assert_int_equal(t->host.last.operation.high, 1);
-    assert_int_equal(t->host.last.operation.low, 255);
+    assert_int_equal(t->host.last.item.operation.high, 1);
+    assert_int_equal(t->host.last.item.operation.low, 255);
     testbed_ask(t, "POST /write", "", body);
-    assert_int_equal(t->host.last.operation.high, 0);
+    assert_int_equal(t->host.last.item.operation.high, 0);
     testbed_ask(t, "POST /write", "Idempotency-Key: 1\r\n", body);
     testbed_expect_error(t, 400, "invalid");
 }

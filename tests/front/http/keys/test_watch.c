@@ -14,7 +14,7 @@ static void commit(struct testbed *t, enum commit_kind kind, const char *key, ui
                             .stamp = {.counter = number, .id = 1}};
     if (number > 1)
         commit.former = (struct stamp){.counter = number - 1, .id = 1};
-    commits_add(&t->host.strong.commits, &commit);
+    commits_add(&t->host.strong.replication.commits, &commit);
 }
 
 static void put(struct testbed *t, const char *key)

@@ -1,0 +1,80 @@
+#include "core/executor/executor.h"
+
+#include "base/check.h"
+#include "core/executor/collection_page.h"
+#include "core/executor/conditional.h"
+#include "core/executor/entry_page.h"
+#include "core/command/families.h"
+#include "core/executor/load.h"
+#include "core/executor/runner.h"
+#include "core/tree/garbage.h"
+#include "core/tree/relocation.h"
+#include "core/tree/staging.h"
+#include "core/txn/flush.h"
+#include "core/txn/requests.h"
+
+#include <stdlib.h>
+
+// Runs a request whose value is a payload, and writes the reply's value to `txn->output`.
+static enum err run_payload(void *context, struct txn *txn, const struct request *request)
+{
+    switch (request->kind) {
+    case REQUEST_LOAD:
+        return load_run(txn, request);
+    case REQUEST_CONDITIONAL:
+        return conditional_run(txn, request);
+    case REQUEST_COLLECTION_PAGE:
+        return collection_page_run(txn, request);
+    case REQUEST_ENTRY_PAGE:
+        return entry_page_run(txn, request);
+    default:
+        return runner_run(context, txn, request->value, request->run.resolved);
+    }
+}
+
+static void run(void *context, struct txn *txn, const struct request *request, struct reply *reply)
+{
+    if (request_kinds[request->kind].member == MEMBER_ITEM) {
+        requests_run(txn, request, reply);
+        return;
+    }
+    *reply = (struct reply){.error = run_payload(context, txn, request)};
+    if (reply->error == ERR_OK)
+        reply->value = buf_slice(&txn->output);
+}
+
+static void run_task(void *context, struct txn *txn, struct slice name)
+{
+    (void)context;
+    if (flush_is_name(name))
+        flush_collect(txn);
+    else if (store_key_name(name).bytes[0] == SYSTEM_GARBAGE)
+        (void)garbage_collect(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_RELOCATION)
+        relocation_step(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_STAGING)
+        staging_discard(txn, name);
+    else if (store_key_name(name).bytes[0] == SYSTEM_DONE)
+        txn_remove(txn, name, slice_of(NULL, 0));
+    else
+        txn_fail(txn, ERR_INVALID);
+}
+
+struct executor executor_open(void)
+{
+    struct command_context *context = memory_zeroed(1, sizeof *context);
+    families_add_to(&context->table, command_families);
+    return (struct executor){.run = run, .run_task = run_task, .context = context};
+}
+
+void executor_close(struct executor *executor)
+{
+    free(executor->context);
+    executor->context = NULL;
+}
+
+struct scripts *executor_scripts(const struct executor *executor)
+{
+    struct command_context *context = executor->context;
+    return &context->scripts;
+}

@@ -1,0 +1,179 @@
+#include "core/executor/runner.h"
+
+#include "core/command/program.h"
+
+#include <stdlib.h>
+
+struct runner {
+    struct cursor in;
+    struct cursor resolved;
+    const uint8_t *prefetched; // the end of the commands whose keys have been prefetched
+    struct argument_list list;
+    // The reply writer, which takes over the buffer of txn->output while a transaction runs.
+    struct writer out;
+    struct call_effects effects;
+    struct call call;
+};
+
+static bool are_unchanged(struct txn *txn, struct slice watches)
+{
+    struct cursor in = cursor_of(watches);
+    struct watch watch;
+    struct key key;
+    while (watch_next(&in, &watch)) {
+        if (key_stat(txn, watch.key, &key) != watch.exists)
+            return false;
+        if (watch.exists ? stamp_compare(key.stamp, watch.stamp) != 0
+                         : !key_stayed_absent(txn, &key, watch.stamp))
+            return false;
+    }
+    return true;
+}
+
+// Prefetches the records of the next few commands into the CPU cache, so that their cache misses
+// overlap. It assumes that each command's first argument is a key.
+static void prefetch(struct runner *runner)
+{
+    const struct txn_setting *setting = &runner->call.txn->setting;
+    struct cursor in = runner->in;
+    struct slice keys[TXN_EXPECTED_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < TXN_EXPECTED_MAX && cursor_left(&in) > 0; i++) {
+        struct arguments arguments = program_read_command(&in, &runner->list);
+        if (arguments.count > 1 && key_is_valid(arguments.items[1]))
+            keys[count++] = arguments.items[1];
+    }
+    runner->prefetched = in.next;
+    if (count > 1 && setting->ops->expect != NULL)
+        setting->ops->expect(setting->source, keys, count);
+}
+
+// Reads the next command, and runs it unless it is skipped or the transaction has failed.
+static void run_command(struct runner *runner, bool is_skipped)
+{
+    struct call *call = &runner->call;
+    if (runner->in.next >= runner->prefetched)
+        prefetch(runner);
+    call->arguments = program_read_command(&runner->in, &runner->list);
+    const struct command *command = program_read_resolved(&runner->resolved);
+    if (runner->in.failed || is_skipped || call->txn->error != ERR_OK)
+        return;
+    if (command == NULL)
+        command = command_resolve(&call->context->table, call->arguments, call->out);
+    if (command != NULL)
+        command_call(call, command);
+    if (call->out->bytes.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
+}
+
+static enum result_kind run_commands(struct runner *runner)
+{
+    struct slice watches;
+    size_t count = 0;
+    if (!program_read_multi(&runner->in, &watches, &count)) {
+        runner->call.origin = ORIGIN_CLIENT;
+        run_command(runner, false);
+        return runner->effects.is_blocked ? RESULT_BLOCKED : RESULT_REPLY;
+    }
+    bool has_conflict = !are_unchanged(runner->call.txn, watches);
+    runner->call.origin = ORIGIN_MULTI;
+    for (size_t i = 0; i < count && !runner->in.failed; i++) {
+        size_t start = result_begin_reply(&runner->out.bytes);
+        run_command(runner, has_conflict);
+        result_end_reply(&runner->out.bytes, start);
+    }
+    return has_conflict ? RESULT_CONFLICT : RESULT_REPLIES;
+}
+
+// Runs one transaction and appends its result. After an error, appends nothing.
+static enum err run_transaction(struct runner *runner)
+{
+    struct txn *txn = runner->call.txn;
+    struct buf *out = &runner->out.bytes;
+    size_t start = result_begin(out);
+    buf_clear(&runner->effects.messages);
+    runner->effects.script_us = 0;
+    runner->effects.lookups = (struct lookups){0};
+    struct result result = {.kind = run_commands(runner)};
+    result.messages = buf_slice(&runner->effects.messages);
+    result.lookups = runner->effects.lookups;
+    result.timeout_ms = runner->effects.timeout_ms;
+    result.retry = buf_slice(&runner->effects.retry);
+    result_end(out, start, &result);
+    if (runner->in.failed)
+        txn_fail(txn, ERR_INVALID);
+    if (out->overflown || (txn->has_written && out->length > TXN_WRITE_REPLY_BYTES_MAX))
+        txn_fail(txn, ERR_TOO_LARGE);
+    txn->output = *out;
+    enum err error = txn_commit(txn);
+    if (error != ERR_OK) {
+        writer_rewind(&runner->out, start);
+        buf_clear(&txn->waits);
+    }
+    return error;
+}
+
+static void append_failure(struct runner *runner, enum err error)
+{
+    struct buf *out = &runner->out.bytes;
+    struct slice missing = runner->effects.missing;
+    size_t start = result_begin(out);
+    struct result result = {.kind = RESULT_FAILED};
+    if (missing.length > 0) {
+        result.kind = RESULT_MISSING;
+        buf_append_slice(out, missing);
+    } else if (runner->effects.is_stopped) {
+        result.kind = RESULT_STOPPED;
+        scripts_write_stopped(&runner->call.context->scripts, &runner->out);
+    } else {
+        buf_append_u8(out, (uint8_t)error);
+    }
+    result_end(out, start, &result);
+}
+
+static enum err run_transactions(struct runner *runner)
+{
+    const struct txn *txn = runner->call.txn;
+    for (bool is_first = true; cursor_left(&runner->in) > 0; is_first = false) {
+        enum err error = run_transaction(runner);
+        // If a transaction other than the request's first fails, stop without reporting the error.
+        // It is resent as the first transaction of a new request, where it may succeed.
+        if (error != ERR_OK && !is_first)
+            break;
+        if (error == ERR_RETRY || error == ERR_BUSY || runner->in.failed)
+            return error;
+        if (error != ERR_OK)
+            append_failure(runner, error);
+        if (error != ERR_OK || runner->effects.is_blocked ||
+            txn->request_bytes + runner->out.bytes.length >= RUNNER_REQUEST_BYTES)
+            break;
+    }
+    return ERR_OK;
+}
+
+enum err runner_run(struct command_context *context, struct txn *txn, struct slice program,
+                    struct slice resolved)
+{
+    struct runner runner = {.in = cursor_of(program), .resolved = cursor_of(resolved)};
+    struct program_header header = program_read_header(&runner.in);
+    if (cursor_left(&runner.in) == 0)
+        return ERR_INVALID;
+    runner.prefetched = runner.in.next;
+    runner.out = (struct writer){.bytes = txn->output, .version = header.version};
+    runner.call = (struct call){.txn = txn,
+                                .out = &runner.out,
+                                .caller = &header.caller,
+                                .context = context,
+                                .effects = &runner.effects,
+                                .attachments = header.attachments};
+    buf_init(&runner.effects.messages, TXN_WRITTEN_BYTES_MAX);
+    buf_init(&runner.effects.retry, RUN_BYTES_MAX);
+    txn->scope = header.caller.prefix;
+    enum err error = run_transactions(&runner);
+    txn->scope = slice_of(NULL, 0);
+    txn->output = runner.out.bytes;
+    buf_release(&runner.effects.messages);
+    buf_release(&runner.effects.retry);
+    free(runner.list.items);
+    return error;
+}

@@ -1,0 +1,29 @@
+// The transfer of existing data to a new or returning replica: the learner's side (learner.h) and
+// the primary's side (sync_source.h).
+#ifndef BRUSIO_CORE_STRONG_CATCH_UP_CATCH_UP_H
+#define BRUSIO_CORE_STRONG_CATCH_UP_CATCH_UP_H
+
+#include "base/random.h"
+#include "core/strong/catch_up/promotion.h"
+#include "core/strong/replication/replication.h"
+
+struct catch_up {
+    const struct local_node *local;
+    struct storage *storage;
+    struct replication *replication;
+    struct rng rng;
+    struct learner *learner;
+    struct promotions promotions;
+    struct sync_session *sync_sessions[NODES_MAX + 1]; // by learner
+
+    size_t sync_range_items;   // SYNC_RANGE_ITEMS, or fewer in tests
+    uint64_t sync_bytes_per_s; // the rate limit of fetches; 0 if there is none
+    uint64_t sync_records;     // records and bytes that were fetched since the start
+    uint64_t sync_bytes;
+};
+
+// `replication` is borrowed until catch_up_release.
+void catch_up_init(struct catch_up *catch_up, struct replication *replication, uint64_t seed);
+void catch_up_release(struct catch_up *catch_up);
+
+#endif

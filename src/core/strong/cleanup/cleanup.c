@@ -1,0 +1,21 @@
+#include "core/strong/cleanup/cleanup.h"
+
+#include "core/strong/cleanup/housekeeping.h"
+#include "core/strong/cleanup/sweep.h"
+
+enum err cleanup_init(struct cleanup *cleanup, struct execution *execution)
+{
+    memset(cleanup, 0, sizeof *cleanup);
+    cleanup->local = execution->local;
+    cleanup->storage = execution->storage;
+    cleanup->replication = execution->replication;
+    cleanup->execution = execution;
+    cleanup->housekeeping = housekeeping_new();
+    cleanup->clears = true;
+    return sweep_load(cleanup);
+}
+
+void cleanup_release(struct cleanup *cleanup)
+{
+    housekeeping_free(cleanup->housekeeping);
+}

@@ -1,0 +1,36 @@
+// The background work that removes data: expired keys (housekeeping.h), slots that have moved away
+// (sweep.h) and deleted keyspaces (clear.h). All of it runs in bounded steps.
+#ifndef BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
+#define BRUSIO_CORE_STRONG_CLEANUP_CLEANUP_H
+
+#include "core/strong/execution/execution.h"
+
+// Slots whose leftovers must be looked at: certificates, or data of slots that moved away.
+struct sweep {
+    uint32_t keyspace;
+    struct slot_set slots;
+};
+
+struct cleanup {
+    const struct local_node *local;
+    struct storage *storage;
+    struct replication *replication;
+    struct execution *execution;
+    struct housekeeping *housekeeping;
+
+    struct holding holdings[KEYSPACES_MAX]; // the slots of which this node may have data
+    unsigned holding_count;
+    struct sweep sweeps[KEYSPACES_MAX];
+    unsigned sweep_count;
+    uint64_t sweep_token;        // all writes before the newest map are durable from this token on
+    struct store_key sweep_next; // where the removal of a slot's records continues
+
+    bool clears;          // there may be data of deleted keyspaces
+    uint64_t clear_token; // the last removal of such data is durable from this token on
+};
+
+// `execution` is borrowed until cleanup_release, which must be called after an error too.
+WARN_UNUSED enum err cleanup_init(struct cleanup *cleanup, struct execution *execution);
+void cleanup_release(struct cleanup *cleanup);
+
+#endif

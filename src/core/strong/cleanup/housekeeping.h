@@ -1,0 +1,24 @@
+// The writes that a primary makes on its own: it deletes expired keys (rule 40) and runs background
+// tasks (model/store_key.h). Both are found through the expiry index (expiry.h).
+//
+// Client requests take priority: housekeeping runs in bounded steps, and only while few writes are
+// uncommitted. A background task also waits while a replica is down, so that it never causes the
+// replica to be removed from the in-sync set.
+#ifndef BRUSIO_CORE_STRONG_CLEANUP_HOUSEKEEPING_H
+#define BRUSIO_CORE_STRONG_CLEANUP_HOUSEKEEPING_H
+
+#include "core/strong/cleanup/cleanup.h"
+
+struct housekeeping *housekeeping_new(void);
+void housekeeping_free(struct housekeeping *housekeeping);
+
+void housekeeping_on_map(struct cleanup *cleanup);
+void housekeeping_tick(struct cleanup *cleanup, struct effects *effects);
+// Sets the timer for the next scan for expired keys and background tasks.
+void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effects);
+
+// Adds this node's requests for cluster map changes to `out`. For a keyspace that is switching from
+// one primary to one per slot, it requests the switch once that is safe (rule 43).
+void housekeeping_wants(const struct cleanup *cleanup, struct wants *out);
+
+#endif

@@ -1,0 +1,308 @@
+#include "core/strong/execution/execute.h"
+
+#include "base/rule.h"
+#include "core/strong/listing/key_listing.h"
+#include "core/strong/execution/shard_view.h"
+#include "core/strong/replication/held.h"
+
+// Limits on the size of uncommitted records (the tail), for one replication group (shard) and for
+// the whole node. New writes wait while either limit is reached.
+#define SHARD_BYTES_MAX (16u << 20)
+#define TAIL_BYTES_MAX (128u << 20)
+// A node refuses requests while its waiting requests and held replies take this much memory.
+#define WAITING_BYTES_MAX (1u << 30)
+
+enum outcome { ANSWERED, PARKED, BLOCKED };
+
+struct call {
+    struct execution *execution;
+    struct effects *effects;
+    uint64_t handle;
+    const struct request *request;
+    uint64_t deadline_us;
+    struct shard *shard;
+    uint16_t slot;
+};
+
+static enum outcome answer(const struct call *call, const struct reply *reply)
+{
+    replication_answer(call->execution->replication, call->effects, call->handle, reply);
+    return ANSWERED;
+}
+
+static enum outcome refuse(const struct call *call, enum err error)
+{
+    return error == ERR_BUSY ? PARKED : answer(call, &(struct reply){.error = error});
+}
+
+static enum outcome hold(const struct call *call, const struct reply *reply, uint64_t batch)
+{
+    const struct dependency dependency = {call->shard, batch};
+    held_add(call->execution->replication, call->effects, call->handle, reply, &dependency, 1);
+    return ANSWERED;
+}
+
+static void add_receipt(const struct call *call, const struct reply *reply, uint64_t batch)
+{
+    struct buf *bytes = replication_scratch(call->execution->replication);
+    reply_encode(bytes, reply);
+    const struct receipt_data data = {.gateway = call->request->identity.gateway,
+                                      .number = call->request->identity.number,
+                                      .keyspace = call->shard->keyspace,
+                                      .slot = call->slot,
+                                      .reply = buf_slice(bytes)};
+    shard_add_receipt(call->execution->replication, call->shard, &data, batch);
+}
+
+// Runs the request. Returns the number of the newest uncommitted replication batch that the request
+// has read or written, or 0 if there is none. The reply must wait until that batch is committed.
+static uint64_t run(const struct call *call, bool may_write, struct reply *reply)
+{
+    struct execution *execution = call->execution;
+    struct shard_view view;
+    bool may_wait = may_write && call->effects->now_us < call->deadline_us;
+    struct txn *txn =
+        shard_view_begin(&view, execution, call->shard, call->slot, may_write, may_wait);
+    execution->executor.run(execution->executor.context, txn, call->request, reply);
+    shard_view_end(&view);
+    return view.batch;
+}
+
+static enum outcome run_on_primary(const struct call *call)
+{
+    const struct txn *txn = &call->execution->txn;
+    struct reply reply;
+    uint64_t batch = run(call, true, &reply);
+    if (reply.error == ERR_BUSY)
+        return PARKED;
+    if (txn->waits.length > 0 && reply.error == ERR_OK)
+        return BLOCKED;
+    if (txn->has_written && call->request->identity.number != 0)
+        add_receipt(call, &reply, batch);
+    return hold(call, &reply, batch);
+}
+
+// Returns ERR_OK if the shard can take another transaction now, and ERR_BUSY otherwise.
+static enum err check_capacity(const struct call *call)
+{
+    if (call->shard->has_down_member) {
+        shard_want_shrink(call->execution->replication, call->shard, call->slot);
+        return ERR_BUSY;
+    }
+    return call->shard->queue.bytes >= SHARD_BYTES_MAX ||
+                   call->execution->storage->tail.bytes >= TAIL_BYTES_MAX
+               ? ERR_BUSY
+               : ERR_OK;
+}
+
+// Returns whether the node that received the write from the client (the gateway) still waits for
+// the reply. If it does not, the write must not run: an earlier attempt may have been applied, and
+// the stored reply that would show this may already have been removed.
+static bool is_awaited(const struct execution *execution, const struct request *request)
+{
+    const struct map_node *gateway = cluster_map_node_of_store(&execution->local->agreement->map,
+                                                               request->identity.gateway.store_id);
+    return gateway != NULL && gateway->incarnation == request->identity.gateway.incarnation &&
+           !receipts_is_finished(&execution->replication->receipts, request->identity.gateway,
+                                 request->identity.number);
+}
+
+static enum outcome repeat_reply(const struct call *call, const struct receipt *receipt)
+{
+    struct reply reply;
+    // A successful reply promises `min_in_sync` copies of the write. With fewer live replicas,
+    // report the outcome as unknown (rule 27).
+    if (!call->shard->has_min_in_sync || reply_decode(receipt->data.reply, &reply) != ERR_OK)
+        reply = (struct reply){.error = ERR_UNKNOWN};
+    return hold(call, &reply, receipt->batch);
+}
+
+static enum outcome try_write(const struct call *call)
+{
+    const struct execution *execution = call->execution;
+    const struct request *request = call->request;
+    const struct replica_set *set = call->shard->set;
+    enum err error = shard_view_check_primary(execution, call->shard);
+    if (error != ERR_OK)
+        return refuse(call, error);
+    if (request->identity.number != 0 && RULE(DONE_ONCE)) {
+        const struct receipt *receipt = receipts_find(
+            &execution->replication->receipts, request->identity.gateway, request->identity.number);
+        if (receipt != NULL)
+            return repeat_reply(call, receipt);
+        if (!is_awaited(execution, request))
+            return refuse(call, ERR_UNKNOWN);
+    }
+    if (!call->shard->has_min_in_sync) {
+        node_set live = cluster_map_live(&execution->local->agreement->map);
+        return answer(call, &(struct reply){.error = ERR_UNAVAILABLE,
+                                            .awaited = (set->in_sync | set->target) & ~live});
+    }
+    error = check_capacity(call);
+    return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
+}
+
+static enum outcome try_read(const struct call *call)
+{
+    struct reply reply;
+    bool is_local = call->request->consistency == CONSISTENCY_LOCAL;
+    if (!is_local && !local_serves(call->execution->local, call->shard->keyspace, call->slot))
+        return refuse(call, ERR_RETRY);
+    uint64_t batch = run(call, false, &reply);
+    if (is_local)
+        return reply.error == ERR_RETRY ? refuse(call, ERR_NOT_FOUND) : answer(call, &reply);
+    if (reply.error == ERR_RETRY) {
+        // The read has found an expired key and must delete it. Only the primary may do that, so
+        // the request runs again as a write (rule 40).
+        enum err error = shard_view_check_primary(call->execution, call->shard);
+        if (error == ERR_OK)
+            error = check_capacity(call);
+        return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
+    }
+    // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
+    // that, this node may have only part of the writes that an older release was replicating,
+    // because that release replicated each key independently.
+    if (reply.error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
+        return PARKED;
+    return hold(call, &reply, batch);
+}
+
+static enum outcome try_call(struct call *call)
+{
+    const struct request *request = call->request;
+    if (request_kinds[request->kind].is_listing)
+        return key_listing_run(call->execution->listings, call->effects, call->handle, request)
+                   ? ANSWERED
+                   : PARKED;
+    call->slot = request_slot(request);
+    call->shard = shard_of(call->execution->replication, request->keyspace, call->slot);
+    if (call->shard == NULL)
+        return refuse(call, ERR_RETRY);
+    return request_is_write(request) ? try_write(call) : try_read(call);
+}
+
+static void try_waiter(struct execution *execution, struct effects *effects,
+                       struct queued_request *waiter)
+{
+    struct call call = {.execution = execution,
+                        .effects = effects,
+                        .handle = waiter->handle,
+                        .request = &waiter->request,
+                        .deadline_us = waiter->deadline_us};
+    enum outcome outcome = try_call(&call);
+    if (outcome == ANSWERED)
+        waiting_remove(&execution->waiting, waiter);
+    else if (outcome == PARKED)
+        waiting_park(&execution->waiting, waiter);
+    else if (waiter->place_count == 0)
+        waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
+}
+
+static bool was_deleted(const struct execution *execution, const struct wait_queue *queue)
+{
+    const struct tail_entry *entry =
+        tail_find(&execution->storage->tail, store_key_slice(&queue->name));
+    return entry != NULL && entry->write.record.dead;
+}
+
+// For each key that was written, runs the blocking commands that wait for it, in arrival order.
+// Stops for a key as soon as a command has deleted it.
+static void serve_blocked(struct execution *execution, struct effects *effects)
+{
+    struct wait_queue *queue;
+    while ((queue = waiting_open_queue(&execution->waiting)) != NULL) {
+        struct list *link = queue->places.next;
+        while (link != &queue->places && !was_deleted(execution, queue)) {
+            struct queued_request *waiter = LIST_ITEM(link, struct wait_place, link)->waiter;
+            link = link->next;
+            try_waiter(execution, effects, waiter);
+        }
+        waiting_close_queue(&execution->waiting, queue);
+    }
+}
+
+void execute_request(struct execution *execution, struct effects *effects, uint64_t handle,
+                     const struct request *request)
+{
+    struct call call = {
+        .execution = execution, .effects = effects, .handle = handle, .request = request};
+    if (request_wait_ms(request) > 0)
+        call.deadline_us = effects->now_us + request_wait_ms(request) * UINT64_C(1000);
+    if (execution->waiting.bytes + execution->replication->held_bytes >= WAITING_BYTES_MAX) {
+        (void)answer(&call, &(struct reply){.error = ERR_BUSY});
+        return;
+    }
+    // Read now, because sending the reply frees `request`.
+    bool is_listing = request->kind == REQUEST_LIST;
+    enum outcome outcome = try_call(&call);
+    if (outcome != ANSWERED) {
+        struct queued_request *waiter =
+            waiting_add(&execution->waiting, handle, request, call.deadline_us);
+        if (outcome == BLOCKED)
+            waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
+    }
+    // Do not run the waiting requests after a key listing. The listing may have been requested from
+    // inside execute_waiting, and it writes nothing that could unblock another request.
+    if (!is_listing)
+        execute_waiting(execution, effects);
+}
+
+void execute_waiting(struct execution *execution, struct effects *effects)
+{
+    struct waiting *waiting = &execution->waiting;
+    struct list parked;
+    struct list *link;
+    list_init(&parked);
+    if (waiting->may_proceed || execution->replication->has_advanced)
+        list_move_all(&parked, &waiting->parked);
+    waiting->may_proceed = execution->replication->has_advanced = false;
+    serve_blocked(execution, effects);
+    while (!effects_over_budget(effects) && (link = list_take_first(&parked)) != NULL) {
+        try_waiter(execution, effects, LIST_ITEM(link, struct queued_request, link));
+        serve_blocked(execution, effects);
+    }
+    if (!list_empty(&parked)) {
+        list_move_all(&waiting->parked, &parked);
+        waiting->may_proceed = true;
+        effects_wake(effects, effects->now_us);
+    }
+    effects_wake(effects, waiting->deadline_us);
+}
+
+void execute_tick(struct execution *execution, struct effects *effects)
+{
+    struct waiting *waiting = &execution->waiting;
+    struct list *next;
+    waiting->may_proceed = true;
+    if (effects->now_us < waiting->deadline_us)
+        return;
+    waiting->deadline_us = UINT64_MAX;
+    for (struct list *link = waiting->blocked.next; link != &waiting->blocked; link = next) {
+        struct queued_request *waiter = LIST_ITEM(link, struct queued_request, link);
+        next = link->next;
+        if (effects->now_us >= waiter->deadline_us)
+            waiting_park(waiting, waiter);
+        else if (waiter->deadline_us < waiting->deadline_us)
+            waiting->deadline_us = waiter->deadline_us;
+    }
+}
+
+void execute_unblock_all(struct execution *execution)
+{
+    struct waiting *waiting = &execution->waiting;
+    while (!list_empty(&waiting->blocked))
+        waiting_park(waiting, LIST_ITEM(waiting->blocked.next, struct queued_request, link));
+    waiting->may_proceed = true;
+}
+
+void execute_give_back(struct execution *execution, struct effects *effects)
+{
+    struct list *link;
+    execute_unblock_all(execution);
+    while ((link = list_take_first(&execution->waiting.parked)) != NULL) {
+        struct queued_request *waiter = LIST_ITEM(link, struct queued_request, link);
+        replication_answer(execution->replication, effects, waiter->handle,
+                           &(struct reply){.error = ERR_RETRY});
+        waiting_remove(&execution->waiting, waiter);
+    }
+}

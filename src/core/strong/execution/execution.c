@@ -1,0 +1,18 @@
+#include "core/strong/execution/execution.h"
+
+void execution_init(struct execution *execution, struct listings *listings, uint64_t seed)
+{
+    *execution = (struct execution){.local = listings->local,
+                                    .storage = listings->storage,
+                                    .replication = listings->replication,
+                                    .listings = listings};
+    txn_init(&execution->txn);
+    rng_init(&execution->rng, seed);
+    waiting_init(&execution->waiting);
+}
+
+void execution_release(struct execution *execution)
+{
+    waiting_release(&execution->waiting);
+    txn_release(&execution->txn);
+}

@@ -1,0 +1,70 @@
+#include "core/strong/execution/fast_read.h"
+
+#include "base/rule.h"
+
+static struct reply reply_of(const struct record *record)
+{
+    bool shows = !record->dead && record->type == 0;
+    return (struct reply){.error = record->dead ? ERR_NOT_FOUND
+                                   : shows      ? ERR_OK
+                                                : ERR_TYPE,
+                          .stamp = record->stamp,
+                          .value = shows ? record->value : slice_of(NULL, 0),
+                          .expiry_ms = record->expiry_ms};
+}
+
+uint64_t fast_read_watermark(const struct execution *execution, uint32_t keyspace,
+                              struct slice key)
+{
+    uint64_t epoch_start =
+        stamp_make(local_epoch(execution->local), 0, execution->local->self).counter;
+    uint64_t deleted = slot_pasts_key_deleted(&execution->storage->pasts, keyspace, key);
+    return deleted > epoch_start ? deleted : epoch_start;
+}
+
+// If `request` watches a key that `reply` reports as absent, sets the reply's stamp to a watermark
+// that every later delete of the key exceeds (rule 47).
+static void add_watermark(const struct execution *execution, const struct request *request,
+                          struct reply *reply)
+{
+    if (request->item.condition != CONDITION_ABSENT || reply->error != ERR_NOT_FOUND)
+        return;
+    uint64_t deleted = fast_read_watermark(execution, request->keyspace, request->key);
+    reply->stamp =
+        (struct stamp){.counter = reply->stamp.counter > deleted ? reply->stamp.counter : deleted};
+}
+
+// Returns whether a strong read of the key would see nothing that is uncommitted.
+static bool is_settled(const struct shard *shard, const struct tail_entry *entry)
+{
+    return (entry == NULL || entry->is_committed || !RULE(HOLD_READS)) &&
+           (shard == NULL || shard->flush_batch <= shard->committed);
+}
+
+bool fast_read(const struct execution *execution, const struct request *request,
+                struct reply *reply)
+{
+    struct store_key name;
+    struct record record;
+    if (request->kind != REQUEST_READ || !key_is_valid(request->key))
+        return false;
+    uint16_t slot = slot_of_key(request->key);
+    store_key_make(&name, request->keyspace, slot, request->key);
+    const struct shard *shard = shard_find(execution->replication, request->keyspace, slot);
+    const struct tail_entry *entry = tail_find(&execution->storage->tail, store_key_slice(&name));
+    if (request->consistency == CONSISTENCY_STRONG &&
+        (!local_serves(execution->local, request->keyspace, slot) || !is_settled(shard, entry)))
+        return false;
+    *reply = (struct reply){
+        .error = tail_read(&execution->storage->tail, entry, store_key_slice(&name), &record)};
+    if (reply->error == ERR_OK && shard != NULL && record.stamp.counter < shard->flushed.counter)
+        return false;
+    if (reply->error == ERR_OK)
+        *reply = reply_of(&record);
+    add_watermark(execution, request, reply);
+    if (!execution_is_due(execution, reply->expiry_ms))
+        return true;
+    // A local read treats a record as absent once it has expired by this node's clock.
+    *reply = (struct reply){.error = ERR_NOT_FOUND};
+    return request->consistency == CONSISTENCY_LOCAL;
+}

@@ -1,0 +1,156 @@
+#include "core/strong/execution/shard_view.h"
+
+#include "base/rule.h"
+#include "core/strong/storage/record_store.h"
+#include "core/strong/storage/repeats.h"
+#include "core/strong/execution/fast_read.h"
+
+// Each epoch has a limited range of version numbers. A primary stops accepting writes when only
+// this many are left, so that a request that is already running cannot exhaust them.
+#define SEQUENCE_RESERVE (UINT64_C(1) << 28)
+
+static void depend_on(struct shard_view *view, uint64_t batch)
+{
+    if (batch > view->batch && batch > view->shard->committed)
+        view->batch = batch;
+}
+
+static enum err get(void *source, struct slice name, struct record *out)
+{
+    struct shard_view *view = source;
+    const struct tail *tail = &view->execution->storage->tail;
+    const struct tail_entry *entry = tail_find(tail, name);
+    if (entry != NULL && !entry->is_committed && RULE(HOLD_READS))
+        depend_on(view, entry->batch);
+    enum err error = tail_read(tail, entry, name, out);
+    if (error == ERR_NOT_FOUND && entry == NULL && store_key_kind(name) == RECORD_SYSTEM)
+        return repeats_read(view->execution->storage->data, name, out);
+    return error;
+}
+
+static enum err scan(void *source, struct slice first, struct slice end, txn_visit *visit,
+                     void *context)
+{
+    struct shard_view *view = source;
+    depend_on(view, shard_newest_batch(view->shard));
+    return tail_scan(&view->execution->storage->tail, first, end, visit, context);
+}
+
+static void expect(void *source, const struct slice *keys, size_t count)
+{
+    _Static_assert(TXN_EXPECTED_MAX <= STORE_EXPECTED_MAX, "the store takes them at once");
+    const struct shard_view *view = source;
+    record_store_expect(view->execution->storage->data, view->shard->keyspace, keys, count);
+}
+
+// Concatenates two lists of keyspace events, each packed as one byte per event with the newest in
+// the lowest byte. The oldest events are dropped if there are more than eight.
+static uint64_t join_events(uint64_t older, uint64_t newer)
+{
+    for (uint64_t rest = newer; rest != 0; rest >>= 8)
+        older <<= 8;
+    return older | newer;
+}
+
+static void write_record(void *source, const struct txn_write *write)
+{
+    struct shard_view *view = source;
+    struct execution *execution = view->execution;
+    uint64_t open = view->shard->applied + 1;
+    struct tail_entry *old = tail_find(&execution->storage->tail, write->name);
+    struct txn_write merged = *write;
+    if (old != NULL && !old->is_committed && old->batch == open) {
+        merged.former = old->write.former;
+        merged.events = join_events(old->write.events, write->events);
+    }
+    IF_MADE_UP(merged.record.made_up =
+                   cluster_map_speaks(&execution->local->agreement->map, LEVEL_MADE_UP);)
+    (void)shard_add(execution->replication, view->shard, old, &merged, open);
+    waiting_on_write(&execution->waiting, write->name);
+    view->batch = open;
+}
+
+static struct stamp flushed(void *source)
+{
+    struct shard_view *view = source;
+    depend_on(view, view->shard->flush_batch);
+    return view->shard->flushed;
+}
+
+static uint64_t watermark(void *source, struct slice key)
+{
+    const struct shard_view *view = source;
+    return fast_read_watermark(view->execution, view->shard->keyspace, key);
+}
+
+static bool is_quiet(void *source, struct slice key, uint64_t since)
+{
+    const struct shard_view *view = source;
+    return slot_pasts_key_is_quiet(&view->execution->storage->pasts, view->shard->keyspace, key,
+                                   (struct stamp){.counter = since});
+}
+
+static enum txn_reach reach_of(const struct keyspace *keyspace)
+{
+    if (keyspace_has_one_primary(keyspace))
+        return keyspace->together ? TXN_ALL_SLOTS : TXN_GATHERING;
+    return keyspace->together ? TXN_PARTING : TXN_ONE_SLOT;
+}
+
+struct txn *shard_view_begin(struct shard_view *view, struct execution *execution,
+                             struct shard *shard, uint16_t slot, bool may_write, bool may_wait)
+{
+    static const struct txn_source_ops ops = {.get = get,
+                                              .scan = scan,
+                                              .write = write_record,
+                                              .expect = expect,
+                                              .flushed = flushed,
+                                              .watermark = watermark,
+                                              .is_quiet = is_quiet};
+    *view = (struct shard_view){.execution = execution, .shard = shard};
+    const struct txn_setting setting = {
+        .ops = &ops,
+        .source = view,
+        .rng = &execution->rng,
+        .keyspace = shard->keyspace,
+        .slot = slot,
+        .reach = reach_of(&shard->placement->keyspace),
+        .may_write = may_write,
+        .may_wait = may_wait,
+        .is_full = may_write && ((shard->followers & execution->full) != 0 ||
+                                 storage_is_full(execution->storage)),
+        .now_ms = execution->utc_ms,
+        .stamp = stamp_make(local_epoch(execution->local), execution->replication->sequence + 1,
+                            execution->local->self)};
+    txn_begin(&execution->txn, &setting);
+    return &execution->txn;
+}
+
+void shard_view_end(struct shard_view *view)
+{
+    struct execution *execution = view->execution;
+    const struct txn *txn = &execution->txn;
+    if (!txn->has_written)
+        return;
+    execution->replication->sequence = (txn->setting.stamp.counter & STAMP_SEQUENCE_MAX) - 1;
+    if (txn->has_spanned)
+        view->shard->spanned = view->batch;
+    shard_activate(execution->replication, view->shard);
+}
+
+bool shard_view_needs_new_epoch(const struct execution *execution)
+{
+    return execution->replication->sequence >= STAMP_SEQUENCE_MAX - SEQUENCE_RESERVE;
+}
+
+enum err shard_view_check_primary(const struct execution *execution, const struct shard *shard)
+{
+    const struct agreement *agreement = execution->local->agreement;
+    if (!shard->is_primary || execution->replication->draining ||
+        (!agreement->releasing && !agreement_serves(agreement)))
+        return ERR_RETRY;
+    return !execution->replication->ready || agreement->releasing ||
+                   execution->replication->settle_us != 0 || shard_view_needs_new_epoch(execution)
+               ? ERR_BUSY
+               : ERR_OK;
+}

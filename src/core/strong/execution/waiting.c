@@ -1,0 +1,156 @@
+#include "core/strong/execution/waiting.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+
+#include <stdlib.h>
+
+void waiting_init(struct waiting *waiting)
+{
+    *waiting = (struct waiting){.deadline_us = UINT64_MAX};
+    list_init(&waiting->parked);
+    list_init(&waiting->blocked);
+    list_init(&waiting->ready);
+    table_init(&waiting->queues);
+}
+
+void waiting_release(struct waiting *waiting)
+{
+    struct list *link;
+    list_move_all(&waiting->parked, &waiting->blocked);
+    while ((link = list_take_first(&waiting->parked)) != NULL)
+        waiting_remove(waiting, LIST_ITEM(link, struct queued_request, link));
+    table_release(&waiting->queues);
+}
+
+struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
+                                   const struct request *request, uint64_t deadline_us)
+{
+    size_t size = sizeof(struct queued_request) + request_copy_bytes(request);
+    struct queued_request *waiter = memory_new(size);
+    *waiter = (struct queued_request){.handle = handle, .deadline_us = deadline_us, .size = size};
+    waiter->request = request_copy(request, waiter->bytes);
+    list_append(&waiting->parked, &waiter->link);
+    waiting->bytes += size;
+    return waiter;
+}
+
+static void free_queue_if_unused(struct waiting *waiting, struct wait_queue *queue)
+{
+    if (queue->is_in_use || !list_empty(&queue->places))
+        return;
+    table_remove(&waiting->queues, &queue->node);
+    list_remove(&queue->ready_link);
+    free(queue);
+}
+
+static void unblock(struct waiting *waiting, struct queued_request *waiter)
+{
+    for (size_t i = 0; i < waiter->place_count; i++) {
+        list_remove(&waiter->places[i].link);
+        free_queue_if_unused(waiting, waiter->places[i].queue);
+    }
+    free(waiter->places);
+    waiter->places = NULL;
+    waiter->place_count = 0;
+    list_remove(&waiter->link);
+}
+
+void waiting_remove(struct waiting *waiting, struct queued_request *waiter)
+{
+    unblock(waiting, waiter);
+    waiting->bytes -= waiter->size;
+    free(waiter);
+}
+
+void waiting_park(struct waiting *waiting, struct queued_request *waiter)
+{
+    unblock(waiting, waiter);
+    list_append(&waiting->parked, &waiter->link);
+}
+
+static bool has_name(const struct table_node *node, const void *name)
+{
+    const struct wait_queue *queue = LIST_ITEM((uintptr_t)node, const struct wait_queue, node);
+    return slice_equal(store_key_slice(&queue->name), *(const struct slice *)name);
+}
+
+static struct wait_queue *find_queue(const struct waiting *waiting, struct slice name)
+{
+    struct table_node *node = table_find(&waiting->queues, hash64(name, 0), has_name, &name);
+    return node != NULL ? LIST_ITEM(node, struct wait_queue, node) : NULL;
+}
+
+static void enqueue(struct waiting *waiting, struct queued_request *waiter, struct slice name)
+{
+    struct wait_queue *queue = find_queue(waiting, name);
+    if (queue == NULL) {
+        queue = memory_zeroed(1, sizeof *queue);
+        store_key_copy(&queue->name, name);
+        list_init(&queue->ready_link);
+        list_init(&queue->places);
+        table_add(&waiting->queues, &queue->node, hash64(name, 0));
+    }
+    struct list *before = queue->places.previous;
+    for (; before != &queue->places; before = before->previous) {
+        const struct queued_request *other = LIST_ITEM(before, struct wait_place, link)->waiter;
+        if (other == waiter)
+            return;
+        if (other->request.run.wait_since_ms <= waiter->request.run.wait_since_ms)
+            break;
+    }
+    struct wait_place *place = &waiter->places[waiter->place_count++];
+    *place = (struct wait_place){.waiter = waiter, .queue = queue};
+    list_append(before->next, &place->link);
+}
+
+void waiting_block(struct waiting *waiting, struct queued_request *waiter, struct slice names)
+{
+    size_t count = 0;
+    for (struct cursor in = cursor_of(names); cursor_left(&in) > 0; count++)
+        (void)cursor_counted(&in);
+    unblock(waiting, waiter);
+    waiter->places = memory_zeroed(count, sizeof *waiter->places);
+    for (struct cursor in = cursor_of(names); cursor_left(&in) > 0;)
+        enqueue(waiting, waiter, cursor_counted(&in));
+    list_append(&waiting->blocked, &waiter->link);
+    if (waiter->deadline_us < waiting->deadline_us)
+        waiting->deadline_us = waiter->deadline_us;
+}
+
+static struct queued_request *find_in(const struct list *waiters, uint64_t handle)
+{
+    for (struct list *link = waiters->next; link != waiters; link = link->next)
+        if (LIST_ITEM(link, struct queued_request, link)->handle == handle)
+            return LIST_ITEM(link, struct queued_request, link);
+    return NULL;
+}
+
+struct queued_request *waiting_find(const struct waiting *waiting, uint64_t handle)
+{
+    struct queued_request *waiter = find_in(&waiting->parked, handle);
+    return waiter != NULL ? waiter : find_in(&waiting->blocked, handle);
+}
+
+void waiting_on_write(struct waiting *waiting, struct slice name)
+{
+    struct wait_queue *queue = waiting->queues.count > 0 ? find_queue(waiting, name) : NULL;
+    if (queue != NULL && list_empty(&queue->ready_link))
+        list_append(&waiting->ready, &queue->ready_link);
+}
+
+struct wait_queue *waiting_open_queue(struct waiting *waiting)
+{
+    struct list *link = list_take_first(&waiting->ready);
+    if (link == NULL)
+        return NULL;
+    struct wait_queue *queue = LIST_ITEM(link, struct wait_queue, ready_link);
+    queue->is_in_use = true;
+    return queue;
+}
+
+void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue)
+{
+    queue->is_in_use = false;
+    free_queue_if_unused(waiting, queue);
+}

@@ -1,0 +1,76 @@
+// The client requests that wait on a replica. A request waits in one of two states:
+//
+//   - Parked: it has not run, because of a failover, a pending change of the cluster map or too
+//     many uncommitted writes.
+//   - Blocked: it is a blocking command that has found nothing, and waits for a write to one of its
+//     keys.
+//
+// A parked or blocked request has had no effect and can be withdrawn. The reply to a request that
+// has run waits in replication/held.h.
+#ifndef BRUSIO_CORE_STRONG_EXECUTION_WAITING_H
+#define BRUSIO_CORE_STRONG_EXECUTION_WAITING_H
+
+#include "base/list.h"
+#include "base/table.h"
+#include "model/request.h"
+
+// A request that was postponed ("parked"), or a blocking command that waits for a write.
+struct queued_request {
+    struct list link; // links the request into the `parked` or `blocked` list of struct waiting
+    uint64_t handle;
+    uint64_t deadline_us; // when a blocking command must stop waiting
+    size_t size;
+    size_t place_count;
+    struct wait_place *places; // the request's position in the queue of each key that it waits for
+    struct request request;    // a copy of the request; its slices point into `bytes`
+    _Alignas(max_align_t) uint8_t bytes[];
+};
+
+struct wait_place {
+    struct list link;
+    struct queued_request *waiter;
+    struct wait_queue *queue;
+};
+
+// The blocking commands that wait for one key, ordered by when they started waiting.
+struct wait_queue {
+    struct table_node node;
+    struct list ready_link; // links the queue into `waiting->ready` after a write to the key
+    struct list places;
+    bool is_in_use; // the queue is being served, so it must not be freed
+    struct store_key name;
+};
+
+struct waiting {
+    struct list parked;
+    struct list blocked;
+    struct table queues;
+    struct list ready;
+    size_t bytes;         // total size of all waiting requests
+    uint64_t deadline_us; // no blocked request has an earlier deadline
+    bool may_proceed;     // the postponed ("parked") requests should be tried again
+};
+
+void waiting_init(struct waiting *waiting);
+// Frees all requests that wait to run, without answering them.
+void waiting_release(struct waiting *waiting);
+
+// Copies the request into the list of postponed ("parked") requests, and returns the copy.
+struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
+                                   const struct request *request, uint64_t deadline_us);
+void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
+void waiting_park(struct waiting *waiting, struct queued_request *waiter);
+// Makes a request wait for a write to any of the keys in `names`, a list of length-prefixed store
+// keys.
+void waiting_block(struct waiting *waiting, struct queued_request *waiter, struct slice names);
+// Returns the request with this handle if it is still waiting to run, and otherwise NULL.
+struct queued_request *waiting_find(const struct waiting *waiting, uint64_t handle);
+
+// Called for each write. If blocking commands wait for the key, marks their queue as ready to run.
+void waiting_on_write(struct waiting *waiting, struct slice name);
+// Returns the queue of blocking commands for the next key that was written, or NULL. The caller
+// must pass the queue to waiting_close_queue afterwards.
+struct wait_queue *waiting_open_queue(struct waiting *waiting);
+void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue);
+
+#endif

@@ -1,0 +1,178 @@
+#include "core/strong/listing/key_listing.h"
+
+#include "base/check.h"
+#include "core/strong/listing/feed_page.h"
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/key_index.h"
+#include "core/strong/replication/primary.h"
+#include "core/strong/listing/range_page.h"
+#include "core/strong/listing/range_reader.h"
+#include "core/strong/replication/held.h"
+#include "core/txn/keys.h"
+#include "model/listed_size.h"
+
+#include <stdlib.h>
+
+enum { VISITS_MAX = 16384, VISITED_BYTES_MAX = 64 << 20, PAGE_BYTES_MAX = 1 << 20 };
+
+struct page {
+    const struct request *request;
+    struct stamp flushed;
+    struct buf entries;
+    unsigned count;
+    unsigned visits;
+    size_t visited_bytes;
+    bool is_full;
+    struct store_key last;
+};
+
+static bool visit(void *context, struct slice name, const struct record *record)
+{
+    struct page *page = context;
+    struct list_entry entry = {.stamp = record->stamp};
+    struct slice value;
+    if (key_is_visible(record, page->flushed, 0) &&
+        (page->request->list.only_type == 0 || page->request->list.only_type == record->type + 1) &&
+        store_key_unpack(name, record, &entry.key, &value) &&
+        slice_begins(entry.key, page->request->list.prefix)) {
+        entry.value_bytes = listed_size_pack(record->type, value.length);
+        list_entry_append(&page->entries, &entry);
+        page->count++;
+    }
+    page->visited_bytes += record->value.length;
+    page->is_full = page->count >= page->request->list.limit || ++page->visits >= VISITS_MAX ||
+                    page->visited_bytes >= VISITED_BYTES_MAX ||
+                    page->entries.length >= PAGE_BYTES_MAX;
+    if (page->is_full)
+        store_key_copy(&page->last, name);
+    return !page->is_full;
+}
+
+static unsigned first_slot_not_served(const struct listings *listings,
+                                      const struct request *request)
+{
+    unsigned slot = request->list.cursor.slot;
+    const struct map_keyspace *keyspace =
+        cluster_map_keyspace(&listings->local->agreement->map, request->keyspace);
+    while (slot < SLOTS && node_set_has(map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync,
+                                        listings->local->self))
+        slot++;
+    return slot;
+}
+
+// Returns the uncommitted batches for which a listing's reply must wait: the newest one of each
+// replication group (shard) that the listing may read. Returns NULL if such a shard has not yet
+// committed its first batch of this epoch.
+static struct dependency *find_dependencies(struct listings *listings, uint32_t keyspace,
+                                            size_t *count)
+{
+    const struct list *active = &listings->replication->shards.active;
+    size_t capacity = 1;
+    for (const struct list *link = active->next; link != active; link = link->next)
+        capacity++;
+    struct dependency *found = memory_new(capacity * sizeof *found);
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (shard->keyspace != keyspace || list_empty(&shard->queue.entries) ||
+            !node_set_has(shard->set->in_sync, listings->local->self))
+            continue;
+        if (shard->committed == 0) {
+            free(found);
+            return NULL;
+        }
+        found[(*count)++] = (struct dependency){shard, shard_newest_batch(shard)};
+    }
+    return found;
+}
+
+// Reads one page of a key listing. The reply's entries are built in `page->entries`.
+static struct reply read_page(const struct listings *listings, struct page *page)
+{
+    const struct request *request = page->request;
+    unsigned end_slot = first_slot_not_served(listings, request);
+    struct store_key first;
+    struct store_key end;
+    store_key_make(&first, request->keyspace, request->list.cursor.slot, request->list.cursor.key);
+    if (request->list.cursor.key.length > 0)
+        store_key_after(&first, store_key_slice(&first));
+    store_key_make(&end, request->keyspace, end_slot, slice_of(NULL, 0));
+    struct reply reply = {.error = tail_scan(&listings->storage->tail, store_key_slice(&first),
+                                             store_key_slice(&end), visit, page),
+                          .cursor.slot = (uint16_t)end_slot};
+    reply.entries = buf_slice(&page->entries);
+    if (page->is_full) {
+        reply.cursor.slot = store_key_slot(store_key_slice(&page->last));
+        reply.cursor.key = store_key_name(store_key_slice(&page->last));
+    }
+    return reply;
+}
+
+// Counts the keys in those requested slots that this node serves. The reply's value, which is built
+// in `out`, also lists the slots that were not counted.
+static struct reply count_keys(struct listings *listings, struct effects *effects,
+                               const struct request *request, struct buf *out)
+{
+    struct cursor in = cursor_of(request->value);
+    struct slot_set rest;
+    struct slot_set served;
+    struct key_count count;
+    slot_set_decode(&in, &rest);
+    if (cursor_finish(&in) != ERR_OK)
+        return (struct reply){.error = ERR_INVALID};
+    slot_set_clear(&served);
+    for (unsigned slot = slot_set_next(&rest, 0); slot < SLOTS;
+         slot = slot_set_next(&rest, slot + 1)) {
+        if (!node_set_has(local_slot(listings->local, request->keyspace, (uint16_t)slot)->in_sync,
+                          listings->local->self))
+            continue;
+        slot_set_add(&served, slot);
+        slot_set_remove(&rest, slot);
+    }
+    primary_send_open_batches(listings->replication, effects, request->keyspace);
+    if (!key_counts_sum(listings->storage, request->keyspace, &served, &count))
+        return (struct reply){.error = ERR_NOT_YET};
+    buf_append_varint(out, count.keys);
+    buf_append_varint(out, count.expiring);
+    slot_set_encode(out, &rest);
+    return (struct reply){.value = buf_slice(out)};
+}
+
+static struct reply read_reply(struct listings *listings, struct effects *effects,
+                               struct page *page)
+{
+    switch (page->request->kind) {
+    case REQUEST_COUNT:
+        return count_keys(listings, effects, page->request, &page->entries);
+    case REQUEST_FEED:
+        return feed_page_read(listings, page->request, &page->entries);
+    case REQUEST_RANGE:
+        return range_read(listings, page->request, &page->entries);
+    default:
+        return read_page(listings, page);
+    }
+}
+
+bool key_listing_run(struct listings *listings, struct effects *effects, uint64_t handle,
+                     const struct request *request)
+{
+    size_t count = 0;
+    if (!local_serves(listings->local, request->keyspace, request_slot(request))) {
+        replication_answer(listings->replication, effects, handle,
+                           &(struct reply){.error = ERR_RETRY});
+        return true;
+    }
+    if (request->kind == REQUEST_RANGE &&
+        key_index_state(listings->storage, request->keyspace) == KEY_INDEX_STARTING)
+        return false;
+    struct dependency *dependencies = find_dependencies(listings, request->keyspace, &count);
+    if (dependencies == NULL)
+        return false;
+    struct page page = {.request = request,
+                        .flushed = shards_last_flush(listings->replication, request->keyspace)};
+    buf_init(&page.entries, RANGE_PAGE_BYTES_MAX);
+    struct reply reply = read_reply(listings, effects, &page);
+    held_add(listings->replication, effects, handle, &reply, dependencies, count);
+    buf_release(&page.entries);
+    free(dependencies);
+    return true;
+}

@@ -1,0 +1,26 @@
+#include "core/strong/replication/commits.h"
+
+void commits_follow(struct recent *commits)
+{
+    recent_follow(commits, COMMITS_MAX, COMMITS_BYTES_MAX);
+}
+
+void commits_add(struct recent *commits, const struct commit *commit)
+{
+    uint8_t *at = recent_add(commits, sizeof *commit + commit->key.length);
+    if (at == NULL)
+        return;
+    slice_copy_to(&at, slice_of(commit, sizeof *commit));
+    slice_copy_to(&at, commit->key);
+}
+
+enum err commits_after(const struct recent *commits, uint64_t after, struct commit *out)
+{
+    struct slice entry;
+    enum err error = recent_after(commits, after, &entry);
+    if (error != ERR_OK)
+        return error;
+    memcpy(out, entry.bytes, sizeof *out);
+    out->key.bytes = entry.bytes + sizeof *out;
+    return ERR_OK;
+}

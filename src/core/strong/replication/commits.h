@@ -1,0 +1,45 @@
+// The change feed of strong keyspaces: a ring buffer (base/recent.h) of recent commits for
+// watchers.
+//
+// The versions of each key appear in order. Versions that follow each other quickly may be skipped,
+// but the newest never is. After a change of primary, a version may appear twice.
+#ifndef BRUSIO_CORE_STRONG_REPLICATION_COMMITS_H
+#define BRUSIO_CORE_STRONG_REPLICATION_COMMITS_H
+
+#include "base/recent.h"
+#include "model/record.h"
+
+#define COMMITS_MAX 65536u
+#define COMMITS_BYTES_MAX (64u << 20)
+
+enum commit_kind {
+    COMMIT_PUT,
+    COMMIT_DELETE,
+    COMMIT_EXPIRED,
+    COMMIT_MISSED // this node missed commits of the keyspace, so watchers must read it again
+};
+
+struct commit {
+    enum commit_kind kind;
+    uint32_t keyspace;
+    struct slice key; // valid until the next commit is added; empty for COMMIT_MISSED
+    struct stamp stamp;
+    // The version that this commit replaced. Zero if there was none or it is unknown.
+    struct stamp former;
+    // Up to eight keyspace events (core/txn/keys.h), the newest in the lowest byte; 0 if the write
+    // did not come from a Redis command.
+    uint64_t events;
+};
+
+// Starts recording commits in the change feed.
+void commits_follow(struct recent *commits);
+
+// Appends a commit. Does nothing until commits_follow has been called.
+void commits_add(struct recent *commits, const struct commit *commit);
+
+// Reads the commit that follows sequence number `after`. Returns ERR_NOT_FOUND if there is none
+// yet, and ERR_TOO_LARGE if it has been evicted.
+WARN_UNUSED enum err commits_after(const struct recent *commits, uint64_t after,
+                                   struct commit *out);
+
+#endif

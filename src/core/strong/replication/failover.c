@@ -1,0 +1,184 @@
+#include "core/strong/replication/failover.h"
+
+#include "base/rule.h"
+#include "core/strong/replication/primary.h"
+#include "core/strong/replication/replica.h"
+
+enum { ASK_AGAIN_US = 30 * 1000 };
+
+// Returns the shard after `shard`, or the first one if `shard` is NULL. Returns NULL at the end.
+static struct shard *next_shard(const struct replication *replication, const struct shard *shard)
+{
+    struct list *link = shard != NULL ? shard->link.next : replication->shards.all.next;
+    return link != &replication->shards.all ? LIST_ITEM(link, struct shard, link) : NULL;
+}
+
+static void start_batches(struct replication *replication, struct effects *effects,
+                          struct shard *shard)
+{
+    if (list_empty(&shard->queue.entries)) {
+        shard->applied = shard->durable = 1;
+        shard_commit(replication, effects, shard, 1);
+        return;
+    }
+    shard_finish_batch(replication, effects, shard, 1, true, &shard->receipts);
+    primary_send(replication, effects, shard, shard->followers);
+    for (struct list *link = shard->queue.entries.next;
+         shard->has_down_member && link != &shard->queue.entries; link = link->next)
+        shard_want_shrink(replication, shard,
+                          store_key_slot(LIST_ITEM(link, struct tail_entry, link)->write.name));
+}
+
+static void finish(struct replication *replication, struct effects *effects)
+{
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
+        if (shard->is_primary)
+            start_batches(replication, effects, shard);
+    replication->ready = true;
+    replication->wants_changed = true;
+    replication->has_advanced = true;
+    effects_wake(effects, effects->now_us);
+}
+
+void failover_begin(struct replication *replication, struct effects *effects)
+{
+    replication->takeover_us = effects->now_us;
+    replication->takeover_sent_us = 0;
+    replication->takeover_wanted =
+        replication->local->live && RULE(TAKEOVER) ? local_peers(replication->local) : 0;
+    if (!RULE(ASK_LEARNERS))
+        replication->takeover_wanted &= ~local_learners(replication->local);
+    if (replication->local->live && replication->takeover_wanted == 0)
+        finish(replication, effects);
+    failover_tick(replication, effects);
+}
+
+void failover_tick(struct replication *replication, struct effects *effects)
+{
+    if (replication->takeover_wanted == 0)
+        return;
+    if (replication->takeover_sent_us == 0 ||
+        effects->now_us >= replication->takeover_sent_us + ASK_AGAIN_US) {
+        agreement_send_all(replication->local->agreement, effects, replication->takeover_wanted,
+                           &(struct message){.kind = MESSAGE_TAIL_WANT});
+        replication->takeover_sent_us = effects->now_us;
+    }
+    effects_wake(effects, replication->takeover_sent_us + ASK_AGAIN_US);
+}
+
+void failover_on_tail_want(struct replication *replication, struct effects *effects, node_id from)
+{
+    if (!replication->local->live ||
+        parcels_has_kind(effects->parcels, local_peer_store(replication->local, from),
+                         MESSAGE_TAIL))
+        return;
+    struct buf *bytes = replication_scratch(replication);
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
+        for (struct list *link = shard->receipts.next;
+             shard->set->primary == from && link != &shard->receipts; link = link->next)
+            receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
+    size_t split = bytes->length;
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
+        for (struct list *link = shard->queue.entries.next;
+             shard->set->primary == from && link != &shard->queue.entries; link = link->next) {
+            const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+            tail_encode_write(bytes, &entry->write, entry->encoded);
+        }
+    struct cursor parts = cursor_of(buf_slice(bytes));
+    struct message message = {.kind = MESSAGE_TAIL, .tail.receipts = cursor_bytes(&parts, split)};
+    message.tail.writes = cursor_bytes(&parts, cursor_left(&parts));
+    if (!bytes->overflown)
+        agreement_send(replication->local->agreement, effects, from, &message);
+}
+
+static struct shard *own_shard(struct replication *replication, uint32_t keyspace, uint16_t slot)
+{
+    struct shard *shard = shard_of(replication, keyspace, slot);
+    return shard != NULL && shard->is_primary ? shard : NULL;
+}
+
+static void merge_write(struct replication *replication, struct effects *effects,
+                        struct txn_write *write)
+{
+    struct shard *shard =
+        own_shard(replication, store_key_keyspace(write->name), store_key_slot(write->name));
+    if (shard == NULL)
+        return;
+    struct tail_entry *old = tail_find(&replication->storage->tail, write->name);
+    write->former = tail_former(&replication->storage->tail, old, write->name);
+    struct stamp own = old != NULL ? old->write.record.stamp : write->former.stamp;
+    if (stamp_compare(write->record.stamp, own) > 0 &&
+        (RULE(GREATEST_RECORD) || stamp_is_zero(own)))
+        shard_store(replication, effects, shard, shard_add(replication, shard, old, write, 1));
+}
+
+static bool is_well_formed(const struct message_tail *tail)
+{
+    struct cursor writes = cursor_of(tail->writes);
+    struct cursor receipts = cursor_of(tail->receipts);
+    struct txn_write write;
+    struct receipt_data receipt;
+    while (cursor_left(&writes) > 0)
+        (void)tail_decode_write(&writes, &write);
+    while (cursor_left(&receipts) > 0)
+        (void)receipt_decode(&receipts, &receipt);
+    return !writes.failed && !receipts.failed;
+}
+
+static void merge_receipts(struct replication *replication, struct effects *effects,
+                           struct slice receipts)
+{
+    struct cursor in = cursor_of(receipts);
+    struct receipt_data data;
+    while (cursor_left(&in) > 0 && receipt_decode(&in, &data)) {
+        struct shard *shard = own_shard(replication, data.keyspace, data.slot);
+        if (shard != NULL)
+            shard_add_receipt(replication, shard, &data, 1);
+    }
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
+        if (shard->is_primary)
+            receipts_persist(&replication->intents, effects, local_gateway(replication->local),
+                             &shard->receipts, shard->receipts.next);
+}
+
+void failover_on_tail(struct replication *replication, struct effects *effects, node_id from,
+                      const struct message_tail *tail)
+{
+    struct cursor in = cursor_of(tail->writes);
+    struct txn_write write;
+    if (!node_set_has(replication->takeover_wanted, from) || !is_well_formed(tail))
+        return;
+    while (cursor_left(&in) > 0 && tail_decode_write(&in, &write))
+        merge_write(replication, effects, &write);
+    merge_receipts(replication, effects, tail->receipts);
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
+        if (shard->intent.length > 0)
+            shard_finish_batch(replication, effects, shard, 1, false, &shard->receipts);
+    replication->takeover_wanted &= ~node_bit(from);
+    if (replication->takeover_wanted == 0)
+        finish(replication, effects);
+}
+
+static node_set uninformed_followers(const struct shard *shard)
+{
+    node_set all = shard->followers;
+    node_set found = 0;
+    for (node_id id = node_set_first(all); id != NODE_NONE; id = node_set_after(all, id))
+        found |= shard->progress[id].committed < shard->committed ? node_bit(id) : 0;
+    return found;
+}
+
+bool failover_is_drained(struct replication *replication, struct effects *effects, bool may_ask)
+{
+    bool is_drained = replication->ready && replication->storage->tail.uncommitted == 0;
+    for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;) {
+        node_set uninformed =
+            shard->is_primary && replication->ready ? uninformed_followers(shard) : 0;
+        is_drained = is_drained && uninformed == 0;
+        if (may_ask && uninformed != 0)
+            primary_probe(replication, effects, shard, uninformed);
+        else if (may_ask && !shard->is_primary && !list_empty(&shard->queue.entries))
+            replica_acknowledge(replication, effects, shard);
+    }
+    return is_drained;
+}

@@ -1,0 +1,24 @@
+// Primary failover. After each change of the cluster map, a primary first completes the uncommitted
+// writes (the "takeover", rule 18). Before a planned stop, it waits until all replicas know that
+// its writes are committed (the "drain", rule 34).
+//
+// In a takeover, the primary asks every other live replica for its uncommitted records and its
+// stored replies. It merges each answer atomically, and keeps the greater version of each key. It
+// then replicates the merged records as batch 1 of the new epoch.
+#ifndef BRUSIO_CORE_STRONG_REPLICATION_FAILOVER_H
+#define BRUSIO_CORE_STRONG_REPLICATION_FAILOVER_H
+
+#include "core/strong/replication/replication.h"
+
+void failover_begin(struct replication *replication, struct effects *effects);
+void failover_tick(struct replication *replication, struct effects *effects);
+void failover_on_tail_want(struct replication *replication, struct effects *effects, node_id from);
+void failover_on_tail(struct replication *replication, struct effects *effects, node_id from,
+                      const struct message_tail *tail);
+
+// Returns whether this node can stop cleanly: it has no uncommitted records, and the replicas of
+// its slots know that all of its batches are committed. If not, and `may_ask` is true, it asks the
+// nodes that it is waiting for about their progress.
+bool failover_is_drained(struct replication *replication, struct effects *effects, bool may_ask);
+
+#endif

@@ -1,0 +1,74 @@
+#include "core/strong/replication/follow.h"
+
+#include "core/strong/replication/commits.h"
+#include "core/txn/flush.h"
+#include "core/txn/keys.h"
+
+// Sets the kind and the key of the change feed entry `commit` from the write. Returns false if
+// watchers must not see the write, such as the removal of a key that FLUSHDB has already hidden.
+static bool describe_key(const struct txn_write *write, struct commit *commit)
+{
+    struct slice value;
+    uint8_t last_event = (uint8_t)write->events;
+    if (!write->record.dead) {
+        commit->kind = COMMIT_PUT;
+        return store_key_unpack(write->name, &write->record, &commit->key, &value);
+    }
+    commit->kind = last_event == KEY_EVENT_EXPIRED ? COMMIT_EXPIRED : COMMIT_DELETE;
+    commit->key = store_key_is_long(write->name) ? write->long_key : store_key_name(write->name);
+    return last_event != KEY_EVENT_FLUSHED;
+}
+
+void follow_append(struct buf *commits, const struct txn_write *write)
+{
+    struct commit commit = {.kind = COMMIT_MISSED,
+                            .keyspace = store_key_keyspace(write->name),
+                            .stamp = write->record.stamp,
+                            .former = write->former.stamp,
+                            .events = write->events};
+    bool is_new_flush = flush_is_name(write->name) &&
+                        stamp_compare(flush_decode(&write->record), write->former.stamp) > 0;
+    // Skip writes that affect no user key. Also skip a record that has the same version as the one
+    // it replaces: it was committed before, and a new primary has only resent it.
+    if (stamp_compare(commit.stamp, commit.former) == 0 ||
+        !(is_new_flush ||
+          (store_key_kind(write->name) == RECORD_KEY && describe_key(write, &commit))))
+        return;
+    buf_append(commits, &commit, sizeof commit);
+    buf_append_slice(commits, commit.key);
+}
+
+void follow_publish(struct replication *replication, struct slice commits)
+{
+    struct commit commit;
+    for (struct cursor in = cursor_of(commits); cursor_left(&in) > 0;) {
+        memcpy(&commit, cursor_bytes(&in, sizeof commit).bytes, sizeof commit);
+        commit.key = cursor_bytes(&in, commit.key.length);
+        commits_add(&replication->commits, &commit);
+    }
+}
+
+static bool is_learner(const struct replication *replication, const struct map_keyspace *keyspace)
+{
+    for (unsigned i = 0; i < keyspace->set_count; i++)
+        if (node_set_has(keyspace->sets[i].joining, replication->local->self))
+            return true;
+    return false;
+}
+
+// A node that catches up on a slot receives records that never enter the change feed. COMMIT_MISSED
+// tells its watchers to read the keyspace again. Without it, a watch that polls this node would not
+// notice a slot that moved away and back between two polls.
+void follow_on_map(struct replication *replication)
+{
+    const struct cluster_map *map = &replication->local->agreement->map;
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        uint32_t id = map->keyspaces[i].keyspace.id;
+        bool had_all = replication->has_all[i] == id + 1;
+        bool has_all = local_has_all(replication->local, id);
+        replication->has_all[i] = has_all ? id + 1 : 0;
+        if ((has_all && !had_all) || is_learner(replication, &map->keyspaces[i]))
+            commits_add(&replication->commits,
+                        &(struct commit){.kind = COMMIT_MISSED, .keyspace = id});
+    }
+}

@@ -1,0 +1,81 @@
+#include "core/strong/replication/held.h"
+
+#include "base/check.h"
+
+#include <stdlib.h>
+
+struct held {
+    struct list link; // links the reply into the `held` list of the shard that it waits for now
+    uint64_t handle;
+    size_t size;
+    struct reply reply; // a copy; its slices point into the memory after `dependencies`
+    size_t count;
+    struct dependency dependencies[];
+};
+
+// Returns the length of `dependencies` without the already committed batches at its end.
+static size_t count_open(const struct dependency *dependencies, size_t count)
+{
+    while (count > 0 && dependencies[count - 1].batch <= dependencies[count - 1].shard->committed)
+        count--;
+    return count;
+}
+
+void held_add(struct replication *replication, struct effects *effects, uint64_t handle,
+              const struct reply *reply, const struct dependency *dependencies, size_t count)
+{
+    count = count_open(dependencies, count);
+    if (count == 0) {
+        replication_answer(replication, effects, handle, reply);
+        return;
+    }
+    size_t size = sizeof(struct held) + count * sizeof *dependencies + reply->value.length +
+                  reply->entries.length + reply->cursor.key.length;
+    struct held *held = memory_new(size);
+    uint8_t *at = (uint8_t *)&held->dependencies[count];
+    *held = (struct held){.handle = handle, .size = size, .reply = *reply, .count = count};
+    memcpy(held->dependencies, dependencies, count * sizeof *dependencies);
+    held->reply.value = slice_copy_to(&at, reply->value);
+    held->reply.entries = slice_copy_to(&at, reply->entries);
+    held->reply.cursor.key = slice_copy_to(&at, reply->cursor.key);
+    list_append(&dependencies[count - 1].shard->held, &held->link);
+    replication->held_bytes += size;
+}
+
+static void end_held(struct replication *replication, struct effects *effects, struct held *held,
+                     const struct reply *reply)
+{
+    replication->held_bytes -= held->size;
+    if (effects != NULL)
+        replication_answer(replication, effects, held->handle, reply);
+    free(held);
+}
+
+void held_on_commit(struct replication *replication, struct effects *effects, struct shard *shard)
+{
+    struct list all;
+    struct list *link;
+    list_init(&all);
+    list_move_all(&all, &shard->held);
+    replication->has_advanced = true;
+    while ((link = list_take_first(&all)) != NULL) {
+        struct held *held = LIST_ITEM(link, struct held, link);
+        held->count = count_open(held->dependencies, held->count);
+        if (held->count > 0)
+            list_append(&held->dependencies[held->count - 1].shard->held, link);
+        else
+            end_held(replication, effects, held, &held->reply);
+    }
+}
+
+void held_abandon(struct replication *replication, struct effects *effects)
+{
+    struct list all;
+    struct list *link;
+    list_init(&all);
+    for (link = replication->shards.all.next; link != &replication->shards.all; link = link->next)
+        list_move_all(&all, &LIST_ITEM(link, struct shard, link)->held);
+    while ((link = list_take_first(&all)) != NULL)
+        end_held(replication, effects, LIST_ITEM(link, struct held, link),
+                 &(struct reply){.error = ERR_UNDECIDED});
+}

@@ -1,0 +1,22 @@
+// The replies that wait until everything that their request read or wrote is committed (rule 19).
+#ifndef BRUSIO_CORE_STRONG_REPLICATION_HELD_H
+#define BRUSIO_CORE_STRONG_REPLICATION_HELD_H
+
+#include "core/strong/replication/replication.h"
+
+// A replication batch that must commit before a reply may be sent.
+struct dependency {
+    struct shard *shard;
+    uint64_t batch;
+};
+
+// Sends the reply once all replication batches in `dependencies` are committed, which may be at
+// once.
+void held_add(struct replication *replication, struct effects *effects, uint64_t handle,
+              const struct reply *reply, const struct dependency *dependencies, size_t count);
+void held_on_commit(struct replication *replication, struct effects *effects, struct shard *shard);
+// Replaces every reply that waits for a commit with ERR_UNDECIDED, so that the nodes that forwarded
+// the requests retry them. If `effects` is NULL, as at shutdown, the replies are only freed.
+void held_abandon(struct replication *replication, struct effects *effects);
+
+#endif

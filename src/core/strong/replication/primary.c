@@ -1,0 +1,231 @@
+#include "core/strong/replication/primary.h"
+
+#include "base/check.h"
+#include "base/rule.h"
+#include "core/strong/replication/stuck.h"
+
+enum {
+    // While this many batches are uncommitted, no further batch is sent. New writes accumulate in
+    // the next batch instead.
+    BATCHES_IN_FLIGHT_MAX = 4,
+    // A replica that is still acknowledging earlier batches is making progress, so each such
+    // acknowledgment restarts a batch's timeout. This applies only until the batch is this old.
+    EARLIER_ACKS_MAX_US = 20 * 1000 * 1000
+};
+
+// entries_after and receipts_after return the first record or stored reply that belongs to a batch
+// after `number`. They return the list's head if there is none.
+static struct list *entries_after(struct shard *shard, uint64_t number)
+{
+    struct list *link = shard->queue.entries.previous;
+    while (link != &shard->queue.entries &&
+           LIST_ITEM(link, struct tail_entry, link)->batch > number)
+        link = link->previous;
+    return link->next;
+}
+
+static struct list *receipts_after(struct shard *shard, uint64_t number)
+{
+    struct list *link = shard->receipts.previous;
+    while (link != &shard->receipts && LIST_ITEM(link, struct receipt, link)->batch > number)
+        link = link->previous;
+    return link->next;
+}
+
+void primary_seal(struct replication *replication, struct effects *effects, struct shard *shard)
+{
+    if (!shard->is_primary || shard->applied == 0 || shard_newest_batch(shard) <= shard->applied)
+        return;
+    for (struct list *link = entries_after(shard, shard->applied); link != &shard->queue.entries;
+         link = link->next)
+        shard_store(replication, effects, shard, LIST_ITEM(link, struct tail_entry, link));
+    shard_finish_batch(replication, effects, shard, shard->applied + 1, true,
+                       receipts_after(shard, shard->applied));
+}
+
+static void send_batch(struct replication *replication, struct effects *effects,
+                       struct shard *shard, node_id to, struct message_batch batch)
+{
+    batch.keyspace = shard->keyspace;
+    batch.slot = shard->slot;
+    batch.last = shard->applied;
+    batch.committed = shard->committed;
+    batch.round = shard->progress[to].round;
+    agreement_send(replication->local->agreement, effects, to,
+                   &(struct message){.kind = MESSAGE_BATCH, .batch = batch});
+}
+
+// Sends all batches after number `sent` to those replicas in `to` whose last sent batch is `sent`.
+// Returns the remaining members of `to`.
+static node_set send_range(struct replication *replication, struct effects *effects,
+                           struct shard *shard, node_set to, uint64_t sent)
+{
+    struct buf *bytes = replication_scratch(replication);
+    for (struct list *link = receipts_after(shard, sent); link != &shard->receipts;
+         link = link->next)
+        receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
+    size_t split = bytes->length;
+    for (struct list *link = entries_after(shard, sent); link != &shard->queue.entries;
+         link = link->next) {
+        const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+        tail_encode_write(bytes, &entry->write, entry->encoded);
+    }
+    CHECK(!bytes->overflown);
+    struct cursor parts = cursor_of(buf_slice(bytes));
+    struct message_batch batch = {.first = sent + 1, .receipts = cursor_bytes(&parts, split)};
+    batch.writes = cursor_bytes(&parts, cursor_left(&parts));
+    for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id)) {
+        struct follower *follower = &shard->progress[id];
+        if (follower->sent != sent)
+            continue;
+        send_batch(replication, effects, shard, id, batch);
+        follower->sent = shard->applied;
+        follower->sequence = effects->sequence;
+        to &= ~node_bit(id);
+    }
+    return to;
+}
+
+void primary_send(struct replication *replication, struct effects *effects, struct shard *shard,
+                  node_set to)
+{
+    uint64_t before = shard->applied;
+    primary_seal(replication, effects, shard);
+    if (shard->applied != before) {
+        to = shard->followers;
+        shard->announced = shard->committed;
+    }
+    while (to != 0) {
+        node_id id = node_set_first(to);
+        uint64_t sent = shard->progress[id].sent;
+        to = sent < shard->applied ? send_range(replication, effects, shard, to, sent)
+                                   : to & ~node_bit(id);
+    }
+}
+
+void primary_send_open_batches(struct replication *replication, struct effects *effects,
+                               uint32_t keyspace)
+{
+    struct list *active = &replication->shards.active;
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (shard->keyspace == keyspace && shard->is_primary && replication->ready)
+            primary_send(replication, effects, shard, shard->followers);
+    }
+}
+
+static bool is_in_transit(const struct replication *replication, const struct effects *effects,
+                          const struct shard *shard, node_id id)
+{
+    return parcels_has(effects->parcels, local_peer_store(replication->local, id),
+                       shard->progress[id].sequence);
+}
+
+void primary_probe(struct replication *replication, struct effects *effects, struct shard *shard,
+                   node_set to)
+{
+    primary_send(replication, effects, shard, to);
+    for (node_id id = node_set_first(to); id != NODE_NONE; id = node_set_after(to, id)) {
+        if (is_in_transit(replication, effects, shard, id))
+            continue;
+        send_batch(replication, effects, shard, id,
+                   (struct message_batch){.first = shard->applied + 1});
+        shard->progress[id].sequence = effects->sequence;
+    }
+}
+
+void primary_announce(struct replication *replication, struct effects *effects, struct shard *shard,
+                      node_set to)
+{
+    struct message message = {.kind = MESSAGE_BATCH_COMMIT,
+                              .batch_commit = {.keyspace = shard->keyspace,
+                                               .slot = shard->slot,
+                                               .committed = shard->committed}};
+    agreement_send_all(replication->local->agreement, effects, to, &message);
+}
+
+void primary_end_turn(struct replication *replication, struct effects *effects, struct shard *shard)
+{
+    if (shard->applied == 0)
+        return;
+    if (shard_newest_batch(shard) > shard->applied &&
+        shard->applied - shard->committed < BATCHES_IN_FLIGHT_MAX)
+        primary_send(replication, effects, shard, shard->followers);
+    if (shard->announced < shard->committed)
+        primary_announce(replication, effects, shard, shard->followers);
+    shard->announced = shard->committed;
+}
+
+void primary_advance(struct replication *replication, struct effects *effects, struct shard *shard)
+{
+    uint64_t number = shard->has_down_member ? 0 : shard->durable;
+    node_set needed = shard->followers;
+    for (node_id id = node_set_first(needed); id != NODE_NONE; id = node_set_after(needed, id))
+        if (shard->progress[id].acknowledged < number)
+            number = shard->progress[id].acknowledged;
+    if (number > shard->committed)
+        shard_commit(replication, effects, shard, number);
+}
+
+void primary_on_batch_ack(struct replication *replication, struct effects *effects, node_id from,
+                          const struct message_batch_ack *ack)
+{
+    struct shard *shard = shard_of_message(replication, ack->keyspace, ack->slot);
+    if (shard == NULL || !shard->is_primary || !replication->ready ||
+        !node_set_has(shard->followers, from) || ack->applied > shard->applied ||
+        ack->durable > ack->applied)
+        return;
+    struct follower *follower = &shard->progress[from];
+    bool is_news = ack->durable > follower->acknowledged;
+    follower->applied = ack->applied;
+    follower->committed = ack->committed;
+    if (is_news) {
+        follower->acknowledged = ack->durable;
+        replication->acked_us[from] = effects->now_us;
+        primary_advance(replication, effects, shard);
+    }
+    if (ack->has_gap && ack->round == follower->round && ack->applied < follower->sent) {
+        follower->round++;
+        follower->sent = ack->applied;
+        primary_send(replication, effects, shard, node_bit(from));
+    } else if (!is_news && ack->committed < shard->committed) {
+        primary_announce(replication, effects, shard, node_bit(from));
+    }
+}
+
+// Returns when the timeout for this follower's acknowledgment of the batch started.
+static uint64_t owed_since_us(const struct replication *replication, const struct effects *effects,
+                              struct shard *shard, const struct shard_batch *batch, node_id id)
+{
+    struct follower *follower = &shard->progress[id];
+    uint64_t last_us = batch->since_us + EARLIER_ACKS_MAX_US;
+    uint64_t acked_us = replication->acked_us[id] < last_us ? replication->acked_us[id] : last_us;
+    if (is_in_transit(replication, effects, shard, id))
+        follower->moved_us =
+            parcels_sent_us(effects->parcels, local_peer_store(replication->local, id));
+    return latest_us(batch->since_us, acked_us, follower->moved_us);
+}
+
+void primary_on_timeout(struct replication *replication, struct effects *effects,
+                        struct shard *shard)
+{
+    const struct shard_batch *batch = NULL;
+    for (struct list *link = shard->batches.next; batch == NULL && link != &shard->batches;
+         link = link->next)
+        if (LIST_ITEM(link, struct shard_batch, link)->is_complete)
+            batch = LIST_ITEM(link, struct shard_batch, link);
+    if (batch == NULL)
+        return;
+    node_set owing = shard->durable < batch->number ? node_bit(replication->local->self) : 0;
+    node_set all = shard->followers;
+    node_set stuck = 0;
+    for (node_id id = node_set_first(all); id != NODE_NONE; id = node_set_after(all, id))
+        owing |= shard->progress[id].acknowledged < batch->number ? node_bit(id) : 0;
+    for (node_id id = node_set_first(owing); id != NODE_NONE; id = node_set_after(owing, id))
+        if (stuck_is_overdue(replication, owed_since_us(replication, effects, shard, batch, id),
+                             effects->now_us))
+            stuck |= node_bit(id);
+    stuck_report(replication, stuck, effects->now_us);
+    if ((owing & all) != 0)
+        primary_probe(replication, effects, shard, owing & all);
+}

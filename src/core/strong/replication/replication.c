@@ -1,0 +1,148 @@
+#include "core/strong/replication/replication.h"
+
+#include "base/check.h"
+#include "core/strong/replication/failover.h"
+#include "core/strong/replication/held.h"
+#include "core/strong/replication/primary.h"
+#include "core/strong/replication/replica.h"
+#include "core/strong/replication/stuck.h"
+
+enum { SETTLE_US_MAX = 150 * 1000, SETTLE_ASK_US = 10 * 1000, SCRATCH_KEPT_BYTES = 1 << 20 };
+
+enum err replication_init(struct replication *replication, struct storage *storage)
+{
+    memset(replication, 0, sizeof *replication);
+    replication->local = storage->local;
+    replication->storage = storage;
+    intents_init(&replication->intents);
+    receipts_init(&replication->receipts);
+    shards_init(&replication->shards);
+    buf_init(&replication->scratch, MEMBER_MESSAGE_BYTES_MAX);
+    return intents_load(&replication->intents, &storage->tail, receipts_load,
+                        &replication->receipts);
+}
+
+void replication_release(struct replication *replication)
+{
+    held_abandon(replication, NULL);
+    shards_discard(replication);
+    receipts_release(&replication->receipts);
+    intents_release(&replication->intents);
+    buf_release(&replication->scratch);
+    recent_release(&replication->commits);
+}
+
+void replication_end_epoch(struct replication *replication, struct effects *effects)
+{
+    struct list *all = &replication->shards.all;
+    for (struct list *link = all->next; link != all; link = link->next)
+        primary_seal(replication, effects, LIST_ITEM(link, struct shard, link));
+    held_abandon(replication, effects);
+    shards_discard(replication);
+    replication->sequence = 0;
+    replication->stuck = 0;
+    replication->settle_us = 0;
+    replication->ready = false;
+    wants_clear(&replication->wants);
+}
+
+void replication_on_durable(struct replication *replication, struct effects *effects)
+{
+    struct list *active = &replication->shards.active;
+    replication->acked_us[replication->local->self] = effects->now_us;
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (!shard_update_durable(replication, shard))
+            continue;
+        if (shard->is_primary)
+            primary_advance(replication, effects, shard);
+        else
+            replica_acknowledge(replication, effects, shard);
+    }
+}
+
+void replication_end_turn(struct replication *replication, struct effects *effects)
+{
+    struct list *active = &replication->shards.active;
+    struct list *next;
+    for (struct list *link = active->next; link != active; link = next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        next = link->next;
+        if (shard->is_primary)
+            primary_end_turn(replication, effects, shard);
+        if (list_empty(&shard->queue.entries) && list_empty(&shard->batches))
+            list_remove(link);
+    }
+    replication->shards.has_turn_work = false;
+}
+
+static void tick_shards(struct replication *replication, struct effects *effects)
+{
+    struct list *active = &replication->shards.active;
+    for (struct list *link = active->next; link != active; link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, active_link);
+        if (list_empty(&shard->batches))
+            continue;
+        if (effects->now_us >= shard->touched_us + SHARD_PROBE_US) {
+            shard->touched_us = effects->now_us;
+            if (shard->is_primary)
+                primary_on_timeout(replication, effects, shard);
+            else
+                replica_acknowledge(replication, effects, shard);
+        }
+        effects_wake(effects, shard->touched_us + SHARD_PROBE_US);
+    }
+}
+
+void replication_tick(struct replication *replication, struct effects *effects)
+{
+    stuck_look(replication, effects, effects->now_us);
+    failover_tick(replication, effects);
+    tick_shards(replication, effects);
+    receipts_tick(&replication->receipts, effects, replication->local->agreement);
+    if (replication->scratch.capacity > SCRATCH_KEPT_BYTES)
+        buf_release(&replication->scratch);
+}
+
+bool replication_has_settled(struct replication *replication, struct effects *effects)
+{
+    uint64_t end_us = replication->settle_us +
+                      cluster_map_paced_us(&replication->local->agreement->map, SETTLE_US_MAX);
+    if (replication->settle_us == 0)
+        return false;
+    if (!replication->local->live || effects->now_us >= end_us)
+        return true;
+    bool may_ask = replication->ready && replication_has_finished_writes(replication) &&
+                   (replication->settle_sent_us == 0 ||
+                    effects->now_us >= replication->settle_sent_us + SETTLE_ASK_US);
+    if (may_ask)
+        replication->settle_sent_us = effects->now_us;
+    effects_wake(effects, effects->now_us + SETTLE_ASK_US);
+    return failover_is_drained(replication, effects, may_ask);
+}
+
+bool replication_has_finished_writes(const struct replication *replication)
+{
+    const struct list *active = &replication->shards.active;
+    for (const struct list *link = active->next; link != active; link = link->next) {
+        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
+        if (shard->is_primary && replication->ready && !list_empty(&shard->queue.entries))
+            return false;
+    }
+    return true;
+}
+
+void replication_invariants(const struct replication *replication)
+{
+    const struct list *active = &replication->shards.active;
+    CHECK(!replication->local->live || replication->local->self != NODE_NONE);
+    CHECK(!replication->ready || replication->local->live);
+    CHECK(!replication->ready || replication->takeover_wanted == 0);
+    CHECK(!replication->local->live || list_empty(&replication->storage->tail.unplaced));
+    for (const struct list *link = active->next; link != active; link = link->next) {
+        const struct shard *shard = LIST_ITEM(link, const struct shard, active_link);
+        CHECK(shard->durable <= shard->applied);
+        CHECK(shard->committed <= shard->applied || shard->committed == 1);
+        CHECK(shard_newest_batch(shard) <= shard->applied + 1);
+    }
+}

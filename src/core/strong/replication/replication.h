@@ -1,0 +1,95 @@
+// Primary-backup replication of ordered batches: the state that the primary's side (primary.h), the
+// followers' side (replica.h) and failover (failover.h) share.
+//
+// This folder replicates records and stored replies. It knows nothing of requests or commands.
+#ifndef BRUSIO_CORE_STRONG_REPLICATION_REPLICATION_H
+#define BRUSIO_CORE_STRONG_REPLICATION_REPLICATION_H
+
+#include "base/recent.h"
+#include "core/map/wants.h"
+#include "core/strong/replication/shard.h"
+#include "core/strong/storage/storage.h"
+
+// A shard whose oldest batch has made no progress for this long asks the other side again.
+#define SHARD_PROBE_US (60 * 1000)
+
+struct replication {
+    const struct local_node *local;
+    struct storage *storage;
+    // Hands a reply to the router. Slices are borrowed for the call.
+    void (*answer)(void *context, struct effects *effects, uint64_t handle,
+                   const struct reply *reply);
+    void *answer_context;
+
+    struct shards shards;
+    struct intents intents;
+    struct receipts receipts;
+    uint64_t sequence; // of the last version that this primary has assigned in this epoch
+    size_t held_bytes; // of the replies that wait for a commit (held.h)
+    bool has_advanced; // a commit or a takeover has ended, so postponed requests may be able to run
+    struct buf scratch;
+
+    node_set takeover_wanted; // peers whose uncommitted records are still to come
+    bool ready;               // the takeover is done, or nothing was to be taken over
+    uint64_t takeover_us;     // when it began
+    uint64_t takeover_sent_us;
+
+    bool draining;      // this node is about to stop, and orders nothing new
+    uint64_t settle_us; // when it began to hand its slots over (rule 34), or 0
+    uint64_t settle_sent_us;
+
+    node_set stuck; // live members that have recently failed to acknowledge in time
+    uint64_t stuck_us;
+    uint64_t acked_us[NODES_MAX + 1]; // when each last acknowledged; for this node, when it wrote
+
+    struct wants wants; // the in-sync sets that must shrink before a write can commit
+    bool wants_changed; // strong_wants has something new
+
+    struct recent commits;           // the change feed (commits.h)
+    uint32_t has_all[KEYSPACES_MAX]; // by place in the map: 1 + id of a keyspace held in all slots
+    uint64_t expired_keys;           // keys that expired on this replica since the start
+};
+
+// Loads the write intents and the stored replies. `storage` is borrowed until replication_release,
+// which must be called after an error too.
+WARN_UNUSED enum err replication_init(struct replication *replication, struct storage *storage);
+void replication_release(struct replication *replication);
+
+// Must be called first when the cluster map changes. The open batches are written as if they had
+// been sealed just before. The held requests are retried by their gateways, and find their
+// receipts.
+void replication_end_epoch(struct replication *replication, struct effects *effects);
+
+void replication_on_durable(struct replication *replication, struct effects *effects);
+// Turns the writes of this event loop iteration into one batch per shard.
+void replication_end_turn(struct replication *replication, struct effects *effects);
+void replication_tick(struct replication *replication, struct effects *effects);
+
+// Implement strong_has_settled and strong_has_finished_writes.
+bool replication_has_settled(struct replication *replication, struct effects *effects);
+bool replication_has_finished_writes(const struct replication *replication);
+
+void replication_invariants(const struct replication *replication);
+
+static inline void replication_answer(const struct replication *replication,
+                                      struct effects *effects, uint64_t handle,
+                                      const struct reply *reply)
+{
+    replication->answer(replication->answer_context, effects, handle, reply);
+}
+
+// Returns an empty buffer for building a message. It is valid until the next call.
+static inline struct buf *replication_scratch(struct replication *replication)
+{
+    buf_clear(&replication->scratch);
+    return &replication->scratch;
+}
+
+// The latest of three times.
+static inline uint64_t latest_us(uint64_t one, uint64_t other, uint64_t third)
+{
+    uint64_t later = one > other ? one : other;
+    return later > third ? later : third;
+}
+
+#endif

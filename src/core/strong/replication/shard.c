@@ -1,0 +1,358 @@
+#include "core/strong/replication/shard.h"
+
+#include "base/check.h"
+#include "base/rule.h"
+#include "core/strong/storage/local_write.h"
+#include "core/strong/replication/follow.h"
+#include "core/strong/replication/held.h"
+#include "core/txn/keys.h"
+#include "core/txn/flush.h"
+
+#include <stdlib.h>
+
+enum { BUFFER_KEPT_BYTES = 64 << 10 };
+
+void shards_init(struct shards *shards)
+{
+    *shards = (struct shards){.has_turn_work = false};
+    list_init(&shards->all);
+    list_init(&shards->active);
+}
+
+static void free_batch(struct shard_batch *batch)
+{
+    buf_release(&batch->commits);
+    free(batch);
+}
+
+static void free_shard(struct replication *replication, struct shard *shard)
+{
+    struct list *link;
+    CHECK(list_empty(&shard->held));
+    while (!list_empty(&shard->queue.entries))
+        tail_place(&replication->storage->tail,
+                   LIST_ITEM(shard->queue.entries.next, struct tail_entry, link), NULL, 0);
+    list_move_all(&replication->receipts.unplaced, &shard->receipts);
+    while ((link = list_take_first(&shard->batches)) != NULL) {
+        struct shard_batch *batch = LIST_ITEM(link, struct shard_batch, link);
+        intents_add_stale(&replication->intents, batch->intent);
+        free_batch(batch);
+    }
+    list_remove(&shard->active_link);
+    buf_release(&shard->intent);
+    buf_release(&shard->commits);
+    free(shard->progress);
+    free(shard);
+}
+
+void shards_discard(struct replication *replication)
+{
+    struct shards *shards = &replication->shards;
+    struct list *link;
+    while ((link = list_take_first(&shards->all)) != NULL)
+        free_shard(replication, LIST_ITEM(link, struct shard, link));
+    for (unsigned i = 0; i < KEYSPACES_MAX; i++) {
+        free((void *)shards->by_set[i]);
+        shards->by_set[i] = NULL;
+    }
+}
+
+static void read_flush(struct replication *replication, struct shard *shard)
+{
+    struct store_key name;
+    struct record record;
+    flush_name(&name, shard->keyspace);
+    const struct tail_entry *entry = tail_find(&replication->storage->tail, store_key_slice(&name));
+    bool exists =
+        tail_read(&replication->storage->tail, entry, store_key_slice(&name), &record) == ERR_OK;
+    struct stamp flushed = exists ? flush_decode(&record) : (struct stamp){0};
+    if (entry != NULL && !entry->is_committed && stamp_compare(flushed, shard->flushed) != 0)
+        shard->flush_batch = entry->queue != NULL ? entry->batch : 1;
+    shard->flushed = flushed;
+}
+
+static struct shard *new_shard(struct replication *replication,
+                               const struct map_keyspace *placement, uint16_t slot)
+{
+    struct shard *shard = memory_zeroed(1, sizeof *shard);
+    const struct replica_set *set = map_keyspace_slot(placement, slot);
+    node_set live = cluster_map_live(&replication->local->agreement->map);
+    node_set members = set->in_sync | set->joining;
+    shard->keyspace = placement->keyspace.id;
+    shard->slot = slot;
+    shard->placement = placement;
+    shard->set = set;
+    shard->is_primary = local_is_primary(replication->local, set);
+    shard->followers = members & live & ~node_bit(replication->local->self);
+    shard->has_down_member = (members & ~live) != 0 && RULE(WHOLE_LIST);
+    shard->has_min_in_sync = node_set_count(set->in_sync & live) >= placement->keyspace.min_in_sync;
+    shard->spanned = 1;
+    if (shard->is_primary) {
+        shard->progress = memory_zeroed(NODES_MAX + 1, sizeof *shard->progress);
+        // Recovery at the start of the epoch found no uncommitted records in this shard, or it
+        // would have created the shard. Batch 1 is therefore empty and counts as committed.
+        if (replication->ready)
+            shard->applied = shard->durable = shard->committed = shard->announced = 1;
+    }
+    list_init(&shard->active_link);
+    list_init(&shard->queue.entries);
+    list_init(&shard->receipts);
+    list_init(&shard->batches);
+    list_init(&shard->held);
+    buf_init(&shard->intent, MEMBER_MESSAGE_BYTES_MAX);
+    buf_init(&shard->commits, MEMBER_MESSAGE_BYTES_MAX);
+    list_append(&replication->shards.all, &shard->link);
+    if (placement->keyspace.together)
+        read_flush(replication, shard);
+    return shard;
+}
+
+struct shard *shard_of(struct replication *replication, uint32_t keyspace, unsigned slot)
+{
+    const struct cluster_map *map = &replication->local->agreement->map;
+    const struct map_keyspace *placement = cluster_map_keyspace(map, keyspace);
+    if (placement == NULL || slot >= SLOTS)
+        return NULL;
+    struct shard ***by_set = &replication->shards.by_set[placement - map->keyspaces];
+    if (*by_set == NULL)
+        *by_set = (struct shard **)memory_zeroed(placement->set_count, sizeof(struct shard *));
+    struct shard **shard = &(*by_set)[placement->set_of_slot[slot]];
+    if (*shard == NULL)
+        *shard = new_shard(replication, placement, (uint16_t)slot);
+    return *shard;
+}
+
+const struct shard *shard_find(const struct replication *replication, uint32_t keyspace,
+                               unsigned slot)
+{
+    const struct cluster_map *map = &replication->local->agreement->map;
+    const struct map_keyspace *placement = cluster_map_keyspace(map, keyspace);
+    if (placement == NULL)
+        return NULL;
+    struct shard *const *by_set = replication->shards.by_set[placement - map->keyspaces];
+    return by_set != NULL ? by_set[placement->set_of_slot[slot]] : NULL;
+}
+
+struct stamp shards_last_flush(const struct replication *replication, uint32_t keyspace)
+{
+    const struct shard *shard = shard_find(replication, keyspace, 0);
+    return shard != NULL ? shard->flushed : (struct stamp){0};
+}
+
+struct shard *shard_of_message(struct replication *replication, uint64_t keyspace, uint64_t slot)
+{
+    return replication->local->live && keyspace <= UINT32_MAX && slot < SLOTS
+               ? shard_of(replication, (uint32_t)keyspace, (unsigned)slot)
+               : NULL;
+}
+
+bool shard_has(const struct shard *shard, struct slice name)
+{
+    return store_key_keyspace(name) == shard->keyspace &&
+           map_keyspace_slot(shard->placement, store_key_slot(name)) == shard->set;
+}
+
+uint64_t shard_newest_batch(const struct shard *shard)
+{
+    return list_empty(&shard->queue.entries)
+               ? 0
+               : LIST_ITEM(shard->queue.entries.previous, struct tail_entry, link)->batch;
+}
+
+void shard_activate(struct replication *replication, struct shard *shard)
+{
+    if (list_empty(&shard->active_link))
+        list_append(&replication->shards.active, &shard->active_link);
+    replication->shards.has_turn_work |= shard->is_primary;
+}
+
+// --- writing a batch
+
+struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
+                             struct tail_entry *old, const struct txn_write *write, uint64_t number)
+{
+    struct tail_entry *entry = tail_put(&replication->storage->tail, old, write);
+    struct slice name = entry->write.name;
+    entry->epoch = local_epoch(replication->local);
+    entry->token = UINT64_MAX;
+    tail_place(&replication->storage->tail, entry, &shard->queue, number);
+    if (flush_is_name(name))
+        read_flush(replication, shard);
+    if (entry->write.record.dead)
+        local_write_note_delete(replication->storage, &entry->write);
+    return entry;
+}
+
+static void add_to_batch(struct replication *replication, struct shard *shard,
+                         const struct tail_entry *entry)
+{
+    intents_append(&shard->intent, &entry->write);
+    for (uint64_t events = entry->write.events; events != 0; events >>= 8)
+        replication->expired_keys += (uint8_t)events == KEY_EVENT_EXPIRED;
+    if (recent_is_followed(&replication->commits))
+        follow_append(&shard->commits, &entry->write);
+}
+
+void shard_store(struct replication *replication, struct effects *effects, struct shard *shard,
+                 struct tail_entry *entry)
+{
+    local_write_replicated(replication->storage, effects, entry);
+    add_to_batch(replication, shard, entry);
+}
+
+void shard_add_receipt(struct replication *replication, struct shard *shard,
+                       const struct receipt_data *data, uint64_t batch)
+{
+    struct receipt *receipt = receipts_add(&replication->receipts, &shard->receipts, data);
+    if (receipt == NULL)
+        return;
+    receipt->batch = batch;
+    receipt->epoch = local_epoch(replication->local);
+}
+
+void shard_finish_batch(struct replication *replication, struct effects *effects,
+                        struct shard *shard, uint64_t number, bool is_complete,
+                        struct list *first_receipt)
+{
+    struct shard_batch *batch = memory_new(sizeof *batch);
+    CHECK(!shard->intent.overflown);
+    *batch = (struct shard_batch){.number = number,
+                                  .is_complete = is_complete,
+                                  .since_us = effects->now_us,
+                                  .intent = intents_write(&replication->intents, effects,
+                                                          NOTE_INTENT, buf_slice(&shard->intent)),
+                                  .commits = shard->commits};
+    receipts_persist(&replication->intents, effects, local_gateway(replication->local),
+                     &shard->receipts, first_receipt);
+    batch->token = effects_token(effects, EFFECT_DATA);
+    buf_init(&shard->commits, MEMBER_MESSAGE_BYTES_MAX);
+    if (shard->intent.capacity > BUFFER_KEPT_BYTES)
+        buf_release(&shard->intent);
+    buf_clear(&shard->intent);
+    if (list_empty(&shard->batches))
+        shard->touched_us = effects->now_us;
+    list_append(&shard->batches, &batch->link);
+    if (is_complete)
+        shard->applied = number;
+    shard_activate(replication, shard);
+    effects_wake(effects, shard->touched_us + SHARD_PROBE_US);
+}
+
+// --- handling a new cluster map
+
+// Returns the shard for an uncommitted record or saved reply that this process received in `epoch`.
+// Returns NULL if the item must be dropped, because this node no longer replicates the slot or has
+// started a new catch-up since then.
+static struct shard *keeper_of(struct replication *replication, uint32_t keyspace, uint16_t slot,
+                               uint64_t epoch)
+{
+    const struct replica_set *set = local_slot(replication->local, keyspace, slot);
+    if (set == NULL ||
+        !(node_set_has(set->in_sync, replication->local->self) ||
+          (node_set_has(set->joining, replication->local->self) && epoch >= set->join_epoch)))
+        return NULL;
+    return shard_of(replication, keyspace, slot);
+}
+
+static void place_entry(struct replication *replication, struct effects *effects,
+                        struct tail_entry *entry)
+{
+    struct slice name = entry->write.name;
+    uint32_t keyspace = store_key_keyspace(name);
+    if (entry->is_stored_tombstone && local_slot(replication->local, keyspace, 0) != NULL)
+        local_write_remove_tombstone(replication->storage, effects, name, &entry->write.record);
+    entry->is_stored_tombstone = false;
+    struct shard *shard = keeper_of(replication, keyspace, store_key_slot(name), entry->epoch);
+    if (shard == NULL) {
+        tail_retire(&replication->storage->tail, entry, replication->storage->durable_token);
+        return;
+    }
+    if (entry->write.record.dead)
+        local_write_note_delete(replication->storage, &entry->write);
+    tail_place(&replication->storage->tail, entry, &shard->queue, 1);
+    add_to_batch(replication, shard, entry);
+}
+
+static void place_receipts(struct replication *replication, struct effects *effects)
+{
+    struct list dropped;
+    struct list *link;
+    list_init(&dropped);
+    receipts_on_map(&replication->receipts, effects, &replication->local->agreement->map);
+    while ((link = list_take_first(&replication->receipts.unplaced)) != NULL) {
+        struct receipt *receipt = LIST_ITEM(link, struct receipt, link);
+        struct shard *shard =
+            keeper_of(replication, receipt->data.keyspace, receipt->data.slot, receipt->epoch);
+        receipt->batch = 1;
+        list_append(shard != NULL ? &shard->receipts : &dropped, link);
+    }
+    receipts_drop(&replication->receipts, &replication->intents, effects, &dropped);
+}
+
+void shards_place(struct replication *replication, struct effects *effects)
+{
+    const struct cluster_map *map = &replication->local->agreement->map;
+    // Create the shard of each single-primary keyspace now. A local read needs the version of the
+    // last FLUSHDB from the shard, and cannot create the shard itself.
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        if (map->keyspaces[i].keyspace.together)
+            (void)shard_of(replication, map->keyspaces[i].keyspace.id, 0);
+    if (!replication->local->live)
+        return;
+    intents_remove_stale(&replication->intents, effects);
+    while (!list_empty(&replication->storage->tail.unplaced))
+        place_entry(replication, effects,
+                    LIST_ITEM(replication->storage->tail.unplaced.next, struct tail_entry, link));
+    place_receipts(replication, effects);
+    for (struct list *link = replication->shards.all.next; link != &replication->shards.all;
+         link = link->next) {
+        struct shard *shard = LIST_ITEM(link, struct shard, link);
+        if (!list_empty(&shard->queue.entries))
+            shard_finish_batch(replication, effects, shard, 1, false, &shard->receipts);
+    }
+}
+
+// --- committing
+
+bool shard_update_durable(const struct replication *replication, struct shard *shard)
+{
+    uint64_t before = shard->durable;
+    for (struct list *link = shard->batches.next; link != &shard->batches; link = link->next) {
+        const struct shard_batch *batch = LIST_ITEM(link, struct shard_batch, link);
+        if (batch->is_complete && batch->token <= replication->storage->durable_token)
+            shard->durable = batch->number;
+    }
+    return shard->durable != before;
+}
+
+void shard_commit(struct replication *replication, struct effects *effects, struct shard *shard,
+                  uint64_t number)
+{
+    shard->committed = number > shard->committed ? number : shard->committed;
+    while (!list_empty(&shard->queue.entries)) {
+        struct tail_entry *entry = LIST_ITEM(shard->queue.entries.next, struct tail_entry, link);
+        if (entry->batch > shard->committed &&
+            (RULE(COMMIT_BY_BATCH) || shard->is_primary || number == 0))
+            break;
+        tail_retire(&replication->storage->tail, entry, replication->storage->durable_token);
+    }
+    while (!list_empty(&shard->batches) &&
+           LIST_ITEM(shard->batches.next, struct shard_batch, link)->number <= shard->committed) {
+        struct shard_batch *batch =
+            LIST_ITEM(list_take_first(&shard->batches), struct shard_batch, link);
+        intents_remove(effects, batch->intent);
+        follow_publish(replication, buf_slice(&batch->commits));
+        free_batch(batch);
+        shard->touched_us = effects->now_us;
+    }
+    shard_activate(replication, shard);
+    held_on_commit(replication, effects, shard);
+}
+
+void shard_want_shrink(struct replication *replication, const struct shard *shard, unsigned slot)
+{
+    struct slot_set slots;
+    slot_set_clear(&slots);
+    slot_set_add(&slots, slot);
+    replication->wants_changed |= wants_add_shrink(&replication->wants, shard->keyspace, &slots);
+}

@@ -1,0 +1,37 @@
+#include "core/strong/replication/stuck.h"
+
+enum { ACK_TIMEOUT_US = 2 * 1000 * 1000, STUCK_AGE_MAX_US = 300 * 1000 };
+
+static uint64_t paced(const struct replication *replication, uint64_t us)
+{
+    return cluster_map_paced_us(&replication->local->agreement->map, us);
+}
+
+bool stuck_is_overdue(const struct replication *replication, uint64_t since_us, uint64_t now_us)
+{
+    return now_us >= since_us + paced(replication, ACK_TIMEOUT_US);
+}
+
+void stuck_report(struct replication *replication, node_set nodes, uint64_t now_us)
+{
+    if (nodes == 0)
+        return;
+    replication->stuck |= nodes;
+    replication->stuck_us = now_us;
+    replication->wants_changed = true;
+}
+
+void stuck_look(struct replication *replication, const struct effects *effects, uint64_t now_us)
+{
+    node_set wanted = replication->takeover_wanted;
+    node_set stuck = 0;
+    if (now_us >= replication->stuck_us + paced(replication, STUCK_AGE_MAX_US))
+        replication->stuck = 0;
+    for (node_id id = node_set_first(wanted); id != NODE_NONE; id = node_set_after(wanted, id)) {
+        uint64_t heard_us =
+            parcels_heard_us(effects->parcels, local_peer_store(replication->local, id));
+        if (stuck_is_overdue(replication, latest_us(replication->takeover_us, heard_us, 0), now_us))
+            stuck |= node_bit(id);
+    }
+    stuck_report(replication, stuck, now_us);
+}

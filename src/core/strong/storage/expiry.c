@@ -1,0 +1,136 @@
+#include "core/strong/storage/expiry.h"
+
+#include "base/check.h"
+
+struct entry_key {
+    uint8_t bytes[EXPIRY_PREFIX_BYTES + LONG_NAME_BYTES];
+    size_t length;
+};
+
+static struct slice entry_key_make(struct entry_key *out, uint32_t keyspace, uint64_t at_ms,
+                                   uint16_t slot, struct slice key)
+{
+    CHECK(key.length <= LONG_NAME_BYTES);
+    put_be(out->bytes, 4, keyspace);
+    put_be(out->bytes + 4, 8, at_ms);
+    put_be(out->bytes + 12, 2, slot);
+    if (key.length > 0)
+        memcpy(out->bytes + EXPIRY_PREFIX_BYTES, key.bytes, key.length);
+    out->length = EXPIRY_PREFIX_BYTES + key.length;
+    return slice_of(out->bytes, out->length);
+}
+
+bool expiry_parse(struct slice bytes, struct expiry *out)
+{
+    struct cursor in = cursor_of(bytes);
+    out->keyspace = cursor_u32_be(&in);
+    out->at_ms = cursor_u64_be(&in);
+    unsigned position = cursor_u16_be(&in);
+    out->kind = (enum store_kind)(position / SLOTS);
+    out->slot = (uint16_t)(position % SLOTS);
+    out->key = cursor_bytes(&in, cursor_left(&in));
+    return !in.failed && out->kind < RECORD_KIND_COUNT &&
+           (key_is_valid(out->key) ||
+            (out->kind == RECORD_KEY && out->key.length == LONG_NAME_BYTES));
+}
+
+bool expiries_has(const struct expiries *expiries, uint32_t keyspace)
+{
+    for (unsigned i = 0; i < expiries->count; i++)
+        if (expiries->keyspaces[i] == keyspace)
+            return true;
+    return expiries->count == KEYSPACES_MAX;
+}
+
+static void add_keyspace(struct expiries *expiries, uint32_t keyspace)
+{
+    if (!expiries_has(expiries, keyspace))
+        expiries->keyspaces[expiries->count++] = keyspace;
+}
+
+enum err expiries_scan_from(const struct store *store, uint32_t keyspace, uint64_t from_ms,
+                            struct slice first, store_visit *visit, void *context)
+{
+    struct entry_key from;
+    struct entry_key end;
+    struct slice nothing = slice_of(NULL, 0);
+    if (first.length == 0)
+        first = entry_key_make(&from, keyspace, from_ms, 0, nothing);
+    return store->ops->scan(store->self, STORE_EXPIRIES, first,
+                            entry_key_make(&end, keyspace, UINT64_MAX, 0, nothing), visit, context);
+}
+
+// Removes deleted keyspaces from the list of keyspaces that may have TTLs. A full list may have
+// overflowed and therefore means "all keyspaces", so it is left unchanged.
+void expiries_on_map(struct expiries *expiries, const struct cluster_map *map)
+{
+    unsigned kept = 0;
+    if (expiries->count == KEYSPACES_MAX)
+        return;
+    for (unsigned i = 0; i < expiries->count; i++)
+        if (cluster_map_keyspace(map, expiries->keyspaces[i]) != NULL)
+            expiries->keyspaces[kept++] = expiries->keyspaces[i];
+    expiries->count = kept;
+}
+
+struct first_entry {
+    struct expiry expiry;
+    bool found;
+    bool damaged;
+};
+
+static bool see_first(void *context, struct slice name, struct slice value)
+{
+    struct first_entry *first = context;
+    (void)value;
+    first->found = true;
+    first->damaged = !expiry_parse(name, &first->expiry);
+    return false;
+}
+
+enum err expiries_init(struct expiries *expiries, const struct store *store)
+{
+    struct first_entry first = {.found = true};
+    uint32_t from = 0;
+    *expiries = (struct expiries){.count = 0};
+    while (first.found && expiries->count < KEYSPACES_MAX) {
+        struct entry_key name;
+        first.found = false;
+        enum err error = store->ops->scan(store->self, STORE_EXPIRIES,
+                                          entry_key_make(&name, from, 0, 0, slice_of(NULL, 0)),
+                                          slice_of(NULL, 0), see_first, &first);
+        if (error != ERR_OK || first.damaged)
+            return error != ERR_OK ? error : ERR_CORRUPT;
+        if (first.found)
+            add_keyspace(expiries, first.expiry.keyspace);
+        from = first.expiry.keyspace + 1;
+        first.found &= from != 0;
+    }
+    return ERR_OK;
+}
+
+void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
+                   uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms)
+{
+    struct entry_key name;
+    if (former_ms != 0 && former_ms != next_ms)
+        effects_remove(effects, EFFECT_DATA, STORE_EXPIRIES,
+                       entry_key_make(&name, keyspace, former_ms, slot, key));
+    if (next_ms == 0)
+        return;
+    effects_put(effects, EFFECT_DATA, STORE_EXPIRIES,
+                entry_key_make(&name, keyspace, next_ms, slot, key), slice_of(NULL, 0));
+    add_keyspace(expiries, keyspace);
+    if (next_ms < expiries->next_ms)
+        expiries->next_ms = next_ms;
+}
+
+void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
+                          uint64_t former_ms, uint64_t next_ms)
+{
+    if (former_ms == 0 && next_ms == 0)
+        return;
+    unsigned position = (unsigned)store_key_kind(name) * SLOTS + store_key_slot(name);
+    expiries_move(expiries, effects, store_key_keyspace(name), (uint16_t)position,
+                  store_key_name(name), former_ms, next_ms);
+}

@@ -1,0 +1,60 @@
+// The expiry index, which lets a primary find expired records without scanning all records.
+//
+// Each record with a TTL has an entry in STORE_EXPIRIES, written in the same batch as the record.
+// The entry's key is the keyspace (4 bytes), the UTC time in milliseconds (8), the slot (2) and the
+// key. If a record is replaced while its own write is still queued, its entry can remain until the
+// old expiry time.
+//
+// The slot field also encodes the record's kind (user key, page or system record), as it does in a
+// store key. housekeeping.c reads the index.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_EXPIRY_H
+#define BRUSIO_CORE_STRONG_STORAGE_EXPIRY_H
+
+#include "core/effect/effects.h"
+#include "model/cluster_map.h"
+
+#define EXPIRY_PREFIX_BYTES 14
+
+struct expiries {
+    // IDs of the keyspaces that may have keys with a TTL. A full array stands for all keyspaces.
+    uint32_t keyspaces[KEYSPACES_MAX];
+    unsigned count;
+    uint64_t next_ms; // time of the next scan for expired keys
+};
+
+// One entry of the expiry index.
+struct expiry {
+    uint32_t keyspace;
+    uint64_t at_ms;
+    enum store_kind kind;
+    uint16_t slot;
+    struct slice key; // points into the store key that was parsed
+};
+
+WARN_UNUSED enum err expiries_init(struct expiries *expiries, const struct store *store);
+
+// Forgets keyspaces that were deleted.
+void expiries_on_map(struct expiries *expiries, const struct cluster_map *map);
+
+// Returns whether the keyspace may have records with a TTL.
+bool expiries_has(const struct expiries *expiries, uint32_t keyspace);
+
+// Updates the expiry index for a record that is written or removed in the current write batch.
+// `former_ms` and `next_ms` are the old and new expiry times; 0 means no TTL or no record.
+void expiries_move(struct expiries *expiries, struct effects *effects, uint32_t keyspace,
+                   uint16_t slot, struct slice key, uint64_t former_ms, uint64_t next_ms);
+
+// Like expiries_move, for the record with the store key `name`.
+void expiries_move_record(struct expiries *expiries, struct effects *effects, struct slice name,
+                          uint64_t former_ms, uint64_t next_ms);
+
+// Visits the entries of a keyspace from the index key `first` on, or from the time `from_ms` on if
+// `first` is empty.
+WARN_UNUSED enum err expiries_scan_from(const struct store *store, uint32_t keyspace,
+                                        uint64_t from_ms, struct slice first, store_visit *visit,
+                                        void *context);
+
+// Parses the store key of an expiry index entry. Returns false if it is malformed.
+bool expiry_parse(struct slice bytes, struct expiry *out);
+
+#endif

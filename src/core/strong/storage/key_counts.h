@@ -1,0 +1,43 @@
+// The number of keys in each slot, kept by every replica for itself.
+//
+// The counters are stored atomically with the records. Each store batch includes a metadata entry
+// (a "note") with the counters that it has changed. Every few hundred batches, one note with all
+// counters replaces those notes. A keyspace without notes, such as one written by an older release,
+// is counted by a background scan.
+//
+// Invariant: the counters cover exactly the stored keys that the scan has passed and that no
+// FLUSHDB has hidden. An expired key is counted until its delete is written.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_KEY_COUNTS_H
+#define BRUSIO_CORE_STRONG_STORAGE_KEY_COUNTS_H
+
+#include "core/strong/storage/storage.h"
+
+struct key_count {
+    uint64_t keys;
+    uint64_t expiring;
+};
+
+WARN_UNUSED enum err key_counts_load(struct storage *storage);
+void key_counts_release(struct storage *storage);
+void key_counts_on_map(struct storage *storage, struct effects *effects);
+
+// Returns whether the background scan that counts a keyspace's keys is unfinished, and if so sets
+// `keyspace`.
+bool key_counts_find_scan(const struct storage *storage, uint32_t *keyspace);
+// Performs one step of the background scan that counts the keyspace's keys. The caller must first
+// write the keyspace's open replication batches to the store (primary_seal). Otherwise their keys
+// would be counted twice: by the scan, and again when the batches are written.
+void key_counts_scan(struct storage *storage, struct effects *effects, uint32_t keyspace);
+
+// Updates the key counters for a write. Must be called for every record that is queued for the
+// store, before the `token` of its tail entry is set.
+void key_counts_on_write(struct storage *storage, const struct txn_write *write);
+// Writes the changed counters. Must be called before each store batch ends.
+void key_counts_save(struct storage *storage, struct effects *effects);
+
+// Adds up this node's counters of `slots`, or of all slots if that is NULL. Returns false while the
+// keyspace is still being counted.
+bool key_counts_sum(const struct storage *storage, uint32_t keyspace, const struct slot_set *slots,
+                    struct key_count *out);
+
+#endif

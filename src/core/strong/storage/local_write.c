@@ -1,0 +1,79 @@
+#include "core/strong/storage/local_write.h"
+
+#include "core/strong/storage/key_counts.h"
+#include "core/strong/storage/key_index.h"
+#include "core/strong/storage/prefix.h"
+#include "core/strong/storage/repeats.h"
+#include "core/txn/keys.h"
+
+static void write_entry(struct storage *storage, struct effects *effects, struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    key_counts_on_write(storage, write);
+    key_index_on_write(effects, write);
+    if (write->record.dead)
+        effects_remove(effects, EFFECT_DATA, STORE_RECORDS, write->name);
+    else
+        effects_put(effects, EFFECT_DATA, STORE_RECORDS, write->name, entry->encoded);
+    expiries_move_record(&storage->expiries, effects, write->name, write->former.expiry_ms,
+                         write->record.expiry_ms);
+    entry->token = effects->tokens[EFFECT_DATA] + 1;
+}
+
+void local_write_replicated(struct storage *storage, struct effects *effects,
+                            struct tail_entry *entry)
+{
+    const struct txn_write *write = &entry->write;
+    write_entry(storage, effects, entry);
+    if (!write->record.dead)
+        return;
+    // Store the version of the slot's newest delete. One transaction can delete thousands of
+    // records of a slot, all with the same version, so store it only once.
+    uint16_t slot = store_key_slot(write->name);
+    if (slot != storage->swept_slot ||
+        stamp_compare(write->record.stamp, storage->swept_stamp) != 0)
+        prefix_on_swept(storage, effects, store_key_keyspace(write->name), slot,
+                        write->record.stamp);
+    storage->swept_slot = slot;
+    storage->swept_stamp = write->record.stamp;
+}
+
+void local_write_committed(struct storage *storage, struct effects *effects, struct slice name,
+                           const struct record *record)
+{
+    struct tail_entry *old = tail_find(&storage->tail, name);
+    struct txn_write write = {
+        .name = name, .record = *record, .former = tail_former(&storage->tail, old, name)};
+    struct tail_entry *entry = tail_put(&storage->tail, old, &write);
+    write_entry(storage, effects, entry);
+    tail_retire(&storage->tail, entry, storage->durable_token);
+}
+
+void local_write_remove_tombstone(struct storage *storage, struct effects *effects,
+                                  struct slice name, const struct record *tombstone)
+{
+    uint32_t keyspace = store_key_keyspace(name);
+    uint16_t slot = store_key_slot(name);
+    effects_remove(effects, EFFECT_DATA, STORE_RECORDS, name);
+    repeats_on_retired(effects, keyspace, slot, store_key_name(name), tombstone);
+    slot_pasts_note_delete(&storage->pasts, keyspace, slot, tombstone->stamp);
+    prefix_on_swept(storage, effects, keyspace, slot, tombstone->stamp);
+}
+
+void local_write_note_delete(struct storage *storage, const struct txn_write *write)
+{
+    uint32_t keyspace = store_key_keyspace(write->name);
+    uint16_t slot = store_key_slot(write->name);
+    struct stamp stamp = write->record.stamp;
+    slot_pasts_note_delete(&storage->pasts, keyspace, slot, stamp);
+    if (store_key_kind(write->name) != RECORD_KEY)
+        return;
+    // For clients, a key that FLUSHDB hid has been absent since the flush. Its physical removal
+    // must not fail a WATCH that began after the flush, so record the delete under the older
+    // version of the key's last write.
+    if (write->events == KEY_EVENT_FLUSHED && write->former.exists)
+        stamp = write->former.stamp;
+    slot_pasts_note_key_delete(
+        &storage->pasts, keyspace, slot,
+        store_key_is_long(write->name) ? write->long_key : store_key_name(write->name), stamp);
+}

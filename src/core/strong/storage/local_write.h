@@ -1,0 +1,27 @@
+// Writes records to this node's store, and updates the expiry index and the key counters with them.
+// Every change to a strong keyspace's records passes through this file.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_LOCAL_WRITE_H
+#define BRUSIO_CORE_STRONG_STORAGE_LOCAL_WRITE_H
+
+#include "core/strong/storage/storage.h"
+
+// Queues a record of a replication batch for the store. The caller must call effects_token before
+// it returns to the event loop, because the entry refers to that token (a write sequence number).
+void local_write_replicated(struct storage *storage, struct effects *effects,
+                            struct tail_entry *entry);
+
+// Writes a record outside of replication: either a record that catch-up has fetched, or the removal
+// of a record that this node must not keep. The key must have no uncommitted write. The caller must
+// call effects_token before it returns to the event loop.
+void local_write_committed(struct storage *storage, struct effects *effects, struct slice name,
+                           const struct record *record);
+
+// Removes a tombstone that an older release has written to the store.
+void local_write_remove_tombstone(struct storage *storage, struct effects *effects,
+                                  struct slice name, const struct record *tombstone);
+
+// Remembers the version of a delete, so that a WATCH on an absent key can detect that the key was
+// created and deleted in the meantime (rule 47).
+void local_write_note_delete(struct storage *storage, const struct txn_write *write);
+
+#endif

@@ -1,0 +1,327 @@
+// What a store that lost its end still has of each slot: a prefix of what was reported there.
+//
+// A mark names the slots in which the node was listed, and so had everything. It is written when
+// the map says so, after all that a join brought, and taken back when the map lists the node no
+// more, before anything that another join brings; and a store loses only the end of what was
+// written. So whoever finds a slot marked finds all of it up to some write.
+//
+// A store that was last written before a keyspace was created has no mark for that keyspace. It has
+// no records of it either, so every slot holds the empty prefix.
+//
+// A certificate that goes takes its stamp away; the greatest one stays noted, so that who has
+// swept a delete does not seem to have less than who never heard of it. A joiner is told the note
+// of the primary that it syncs with, and writes it before it reports: by then it has everything
+// that was written up to there.
+
+#include "core/strong/storage/prefix.h"
+
+#include "base/check.h"
+#include "base/rule.h"
+#include "core/map/prefixes.h"
+
+#include <stdlib.h>
+
+enum { NAME_BYTES_MAX = 16, STEP_RECORDS = 32768, STEP_BYTES = 64 << 20 };
+
+struct name {
+    uint8_t bytes[NAME_BYTES_MAX];
+    size_t length;
+};
+
+static struct name name_of(const char *what, uint32_t keyspace)
+{
+    struct name name = {.length = strlen(what)};
+    CHECK(name.length + 6 <= NAME_BYTES_MAX);
+    memcpy(name.bytes, what, name.length);
+    for (unsigned i = 0; i < 4; i++)
+        name.bytes[name.length++] = (uint8_t)(keyspace >> (8 * (3 - i)));
+    return name;
+}
+
+static struct name mark_name(uint32_t keyspace)
+{
+    return name_of(NOTE_LISTED, keyspace);
+}
+
+static struct name swept_name(uint32_t keyspace, uint16_t slot)
+{
+    struct name name = name_of(NOTE_SWEPT, keyspace);
+    name.bytes[name.length++] = (uint8_t)(slot >> 8);
+    name.bytes[name.length++] = (uint8_t)slot;
+    return name;
+}
+
+static struct slice slice_of_name(const struct name *name)
+{
+    return slice_of(name->bytes, name->length);
+}
+
+// --- what was swept
+
+static struct stamp swept_at(const struct store *store, uint32_t keyspace, uint16_t slot)
+{
+    struct slice bytes;
+    struct name name = swept_name(keyspace, slot);
+    if (store->ops->get(store->self, STORE_META, slice_of_name(&name), &bytes) != ERR_OK)
+        return (struct stamp){0};
+    struct cursor in = cursor_of(bytes);
+    struct stamp stamp = stamp_decode(&in);
+    return cursor_finish(&in) == ERR_OK ? stamp : (struct stamp){0};
+}
+
+uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slot)
+{
+    return swept_at(store, keyspace, slot).counter;
+}
+
+void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
+                     uint16_t slot, struct stamp greatest)
+{
+    // Batches arrive in order, so a version of this epoch is above everything noted so far.
+    bool is_newest = stamp_epoch(greatest) == local_epoch(storage->local);
+    // What this process noted may not be in the store yet, and the store has what others did.
+    if (!RULE(PREFIX_SWEPT) ||
+        greatest.counter < slot_pasts_deleted(&storage->pasts, keyspace, slot) ||
+        (!is_newest && stamp_compare(greatest, swept_at(storage->data, keyspace, slot)) <= 0))
+        return;
+    struct name name = swept_name(keyspace, slot);
+    struct buf bytes;
+    buf_init(&bytes, STORE_VALUE_BYTES_MAX);
+    stamp_encode(&bytes, greatest);
+    effects_put(effects, EFFECT_DATA, STORE_META, slice_of_name(&name), buf_slice(&bytes));
+    buf_release(&bytes);
+}
+
+void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot)
+{
+    struct name name = swept_name(keyspace, slot);
+    effects_remove(effects, EFFECT_DATA, STORE_META, slice_of_name(&name));
+}
+
+// --- marks
+
+static struct holding *mark_of(struct storage *storage, uint32_t keyspace)
+{
+    for (unsigned i = 0; i < storage->mark_count; i++)
+        if (storage->marks[i].keyspace == keyspace)
+            return &storage->marks[i];
+    return NULL;
+}
+
+static bool write_mark(struct storage *storage, struct effects *effects,
+                       const struct map_keyspace *keyspace, node_id self)
+{
+    struct slot_set listed;
+    slot_set_clear(&listed);
+    for (unsigned slot = 0; slot < SLOTS; slot++)
+        if (node_set_has(map_keyspace_slot(keyspace, (uint16_t)slot)->in_sync, self) ||
+            !RULE(PREFIX_MARKS))
+            slot_set_add(&listed, slot);
+    struct holding *mark = mark_of(storage, keyspace->keyspace.id);
+    if (mark != NULL && memcmp(&mark->slots, &listed, sizeof listed) == 0)
+        return false;
+    if (mark == NULL) {
+        CHECK(storage->mark_count < KEYSPACES_MAX);
+        mark = &storage->marks[storage->mark_count++];
+        mark->keyspace = keyspace->keyspace.id;
+    }
+    mark->slots = listed;
+    struct name name = mark_name(mark->keyspace);
+    struct buf bytes;
+    buf_init(&bytes, STORE_VALUE_BYTES_MAX);
+    slot_set_encode(&bytes, &listed);
+    effects_put(effects, EFFECT_DATA, STORE_META, slice_of_name(&name), buf_slice(&bytes));
+    buf_release(&bytes);
+    return true;
+}
+
+bool prefix_on_map(struct storage *storage, struct effects *effects, node_id self)
+{
+    const struct cluster_map *map = &storage->local->agreement->map;
+    bool written = false;
+    unsigned kept = 0;
+    for (unsigned i = 0; i < storage->mark_count; i++)
+        if (cluster_map_keyspace(map, storage->marks[i].keyspace) != NULL)
+            storage->marks[kept++] = storage->marks[i];
+    bool has_deleted = kept < storage->mark_count;
+    storage->mark_count = kept;
+    for (unsigned i = 0; i < map->keyspace_count; i++)
+        written |= write_mark(storage, effects, &map->keyspaces[i], self);
+    if (written)
+        effects_token(effects, EFFECT_DATA);
+    return has_deleted;
+}
+
+// --- of keyspaces that were deleted
+
+struct search {
+    const struct cluster_map *map;
+    uint32_t keyspace;
+    bool found;
+};
+
+// A map from before a keyspace was made does not have it either.
+static bool see_mark(void *context, struct slice name, struct slice value)
+{
+    struct search *search = context;
+    struct cursor in = cursor_of(name);
+    (void)value;
+    cursor_bytes(&in, strlen(NOTE_LISTED));
+    search->keyspace = cursor_u32_be(&in);
+    search->found = cursor_finish(&in) == ERR_OK &&
+                    search->keyspace < search->map->next_keyspace_id &&
+                    cluster_map_keyspace(search->map, search->keyspace) == NULL;
+    return !search->found;
+}
+
+bool prefix_find_deleted(const struct storage *storage, uint32_t *keyspace)
+{
+    struct search search = {.map = &storage->local->agreement->map};
+    struct name first = mark_name(0);
+    struct name end = mark_name(search.map->next_keyspace_id);
+    bool read = storage->data->ops->scan(storage->data->self, STORE_META, slice_of_name(&first),
+                                         slice_of_name(&end), see_mark, &search) == ERR_OK;
+    *keyspace = search.keyspace;
+    return read && search.found;
+}
+
+void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace)
+{
+    struct name name = mark_name(keyspace);
+    effects_remove(effects, EFFECT_DATA, STORE_META, slice_of_name(&name));
+}
+
+// --- telling
+
+// Leaves `out` empty after an error.
+static enum err read_mark(const struct storage *storage, uint32_t keyspace, struct slot_set *out)
+{
+    struct slice bytes;
+    struct name name = mark_name(keyspace);
+    slot_set_clear(out);
+    enum err error =
+        storage->data->ops->get(storage->data->self, STORE_META, slice_of_name(&name), &bytes);
+    if (error != ERR_OK)
+        return error;
+    struct cursor in = cursor_of(bytes);
+    slot_set_decode(&in, out);
+    error = cursor_finish(&in);
+    if (error != ERR_OK)
+        slot_set_clear(out);
+    return error;
+}
+
+// The scan for one answer, which may take several steps.
+struct prefix_job {
+    uint64_t peer;
+    uint32_t keyspace;
+    unsigned first_slot;
+    struct store_key next;
+    bool is_damaged;         // a scan failed, so no slot has a prefix
+    struct slot_set damaged; // slots with a record that cannot be decoded
+    unsigned records;        // visited in this step
+    size_t bytes;
+    bool is_interrupted;
+    struct stamp greatest[PREFIX_SLOTS];
+};
+
+static bool see_record(void *context, struct slice name, struct slice value)
+{
+    struct prefix_job *job = context;
+    struct record record;
+    job->is_damaged |= !store_key_is_valid(name);
+    if (job->is_damaged)
+        return false;
+    if (record_decode(value, &record) != ERR_OK) {
+        slot_set_add(&job->damaged, store_key_slot(name));
+        record = (struct record){0};
+    }
+    job->is_interrupted = job->records++ == STEP_RECORDS || job->bytes >= STEP_BYTES;
+    job->bytes += value.length;
+    struct stamp *greatest = &job->greatest[store_key_slot(name) - job->first_slot];
+    if (stamp_compare(record.stamp, *greatest) > 0)
+        *greatest = record.stamp;
+    if (job->is_interrupted)
+        store_key_after(&job->next, name);
+    return !job->is_interrupted;
+}
+
+// Returns true when the records of all kinds have been seen.
+static bool scan_step(const struct storage *storage, struct prefix_job *job)
+{
+    job->records = 0;
+    job->bytes = 0;
+    job->is_interrupted = false;
+    for (unsigned kind = store_key_kind(store_key_slice(&job->next)); kind < RECORD_KIND_COUNT;) {
+        struct store_key first = job->next;
+        struct store_key end;
+        store_key_of(&end, job->keyspace, (enum store_kind)kind, job->first_slot + PREFIX_SLOTS,
+                     slice_of(NULL, 0));
+        job->is_damaged |=
+            storage->data->ops->scan(storage->data->self, STORE_RECORDS, store_key_slice(&first),
+                                     store_key_slice(&end), see_record, job) != ERR_OK;
+        if (job->is_interrupted)
+            return false;
+        if (++kind < RECORD_KIND_COUNT)
+            store_key_of(&job->next, job->keyspace, (enum store_kind)kind, job->first_slot,
+                         slice_of(NULL, 0));
+    }
+    return true;
+}
+
+static void send_prefix(const struct storage *storage, struct effects *effects,
+                        const struct prefix_job *job)
+{
+    struct slot_set marked;
+    struct slot_set default_marked;
+    struct buf greatest;
+    // Every store that has served has a mark for the default keyspace, whose id is 0. Without that
+    // mark, the store may have lost everything instead of being older than this keyspace.
+    bool is_older = read_mark(storage, job->keyspace, &marked) == ERR_NOT_FOUND &&
+                    read_mark(storage, 0, &default_marked) == ERR_OK;
+    buf_init(&greatest, MEMBER_MESSAGE_BYTES_MAX);
+    for (unsigned i = 0; i < PREFIX_SLOTS; i++) {
+        uint16_t slot = (uint16_t)(job->first_slot + i);
+        struct stamp stamp = swept_at(storage->data, job->keyspace, slot);
+        if (stamp_compare(job->greatest[i], stamp) > 0)
+            stamp = job->greatest[i];
+        bool is_intact = !job->is_damaged && !slot_set_has(&job->damaged, slot);
+        bool is_prefix = slot_set_has(&marked, slot) || (is_older && stamp_is_zero(stamp));
+        prefix_put(&greatest, is_prefix && is_intact ? &stamp : NULL);
+    }
+    struct message message = {.kind = MESSAGE_PREFIX,
+                              .prefix = {.keyspace = job->keyspace,
+                                         .slot = job->first_slot,
+                                         .greatest = buf_slice(&greatest)}};
+    effects_send(effects, job->peer, 0, &message);
+    buf_release(&greatest);
+}
+
+void prefix_tick(struct storage *storage, struct effects *effects)
+{
+    if (storage->prefix_job == NULL)
+        return;
+    if (!scan_step(storage, storage->prefix_job)) {
+        effects_wake(effects, effects->now_us);
+        return;
+    }
+    send_prefix(storage, effects, storage->prefix_job);
+    free(storage->prefix_job);
+    storage->prefix_job = NULL;
+}
+
+void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer,
+                 const struct message_prefix_want *want)
+{
+    // A coordinator repeats its question until it has the answer.
+    if (want->keyspace > UINT32_MAX || want->slot >= SLOTS || want->slot % PREFIX_SLOTS != 0 ||
+        storage->prefix_job != NULL)
+        return;
+    struct prefix_job *job = memory_zeroed(1, sizeof *job);
+    job->peer = peer;
+    job->keyspace = (uint32_t)want->keyspace;
+    job->first_slot = (unsigned)want->slot;
+    store_key_make(&job->next, job->keyspace, job->first_slot, slice_of(NULL, 0));
+    storage->prefix_job = job;
+    prefix_tick(storage, effects);
+}

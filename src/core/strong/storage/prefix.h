@@ -1,0 +1,31 @@
+// The notes from which a store that lost its most recent writes tells how much of each slot it
+// still has (rule 28).
+#ifndef BRUSIO_CORE_STRONG_STORAGE_PREFIX_H
+#define BRUSIO_CORE_STRONG_STORAGE_PREFIX_H
+
+#include "core/strong/storage/storage.h"
+
+// The newest map names this process `self`: notes the slots that it is listed for. Returns
+// whether a keyspace that had such a note was deleted.
+bool prefix_on_map(struct storage *storage, struct effects *effects, node_id self);
+// Certificates of up to this stamp were swept from a slot.
+void prefix_on_swept(const struct storage *storage, struct effects *effects, uint32_t keyspace,
+                     uint16_t slot, struct stamp greatest);
+// The counter of the greatest stamp that the store has noted of a slot; 0: none.
+uint64_t prefix_swept(const struct store *store, uint32_t keyspace, uint16_t slot);
+// Continues an answer of prefix_tell that did not fit into one step.
+void prefix_tick(struct storage *storage, struct effects *effects);
+// Everything was swept from a slot.
+void prefix_forget(struct effects *effects, uint32_t keyspace, uint16_t slot);
+
+// A keyspace that this node has been listed for, and that was deleted since; false: there is none.
+// As the store shows it.
+bool prefix_find_deleted(const struct storage *storage, uint32_t *keyspace);
+// Nothing is left of it.
+void prefix_forget_keyspace(struct effects *effects, uint32_t keyspace);
+
+// Implements strong_tell_prefix.
+void prefix_tell(struct storage *storage, struct effects *effects, uint64_t peer,
+                 const struct message_prefix_want *want);
+
+#endif

@@ -1,0 +1,57 @@
+// What this node stores of the strong keyspaces: the newest records, and the counters, indexes and
+// notes that are written in the same store batch as the records (local_write.h).
+//
+// This folder knows nothing of other replicas.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_STORAGE_H
+#define BRUSIO_CORE_STRONG_STORAGE_STORAGE_H
+
+#include "core/strong/storage/expiry.h"
+#include "core/strong/storage/local_node.h"
+#include "core/strong/storage/slot_past.h"
+#include "core/strong/storage/tail.h"
+#include "wire/slot_set.h"
+
+// Notes beside the records: the number of their keyspace follows.
+#define NOTE_LISTED "prefix:"   // in which slots the node is listed
+#define NOTE_SWEPT "swept:"     // the greatest certificate that went
+#define NOTE_UNSWEPT "unswept:" // the slot holds tombstones that wait for a sweep
+#define NOTE_COUNTS "counts:"   // the number of keys in each slot
+#define NOTE_INDEXED "indexed:" // how far the key index has been built
+#define NOTE_DONE "done:"       // operations that may be repeated
+
+// Slots of a keyspace that this node may have data of, or has marked.
+struct holding {
+    uint32_t keyspace;
+    struct slot_set slots;
+};
+
+struct storage {
+    const struct local_node *local;
+    const struct store *data; // reader
+    uint64_t durable_token;   // the last one that the store has reported
+    struct tail tail;
+    struct expiries expiries;
+    struct slot_pasts pasts;
+    struct list key_counts;  // key_counts.h
+    struct list index_scans; // key_index.h
+    struct buf note;         // memory for encoding the key counters
+
+    struct holding marks[KEYSPACES_MAX]; // as they were last written (prefix.h)
+    unsigned mark_count;
+    uint16_t swept_slot; // the last delete that was noted for rule 28
+    struct stamp swept_stamp;
+    struct prefix_job *prefix_job; // the unfinished answer to a PREFIX_WANT, or NULL
+};
+
+// `local` and `data` are borrowed until storage_release, which must be called after an error too.
+WARN_UNUSED enum err storage_init(struct storage *storage, const struct local_node *local,
+                                  const struct store *data);
+void storage_release(struct storage *storage);
+
+// Returns whether the store has no room for what users add.
+static inline bool storage_is_full(const struct storage *storage)
+{
+    return storage->data->ops->room(storage->data->self) != STORE_ROOM_PLENTY;
+}
+
+#endif

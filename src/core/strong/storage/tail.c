@@ -1,0 +1,219 @@
+#include "core/strong/storage/tail.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "core/txn/merged_scan.h"
+
+#include <stdlib.h>
+
+enum { HAS_FORMER = 1, HAS_LONG_KEY = 2, FLAGS_KNOWN = 3 };
+
+static struct tail_entry *entry_of(const struct table_node *node)
+{
+    return LIST_ITEM((uintptr_t)node, struct tail_entry, node);
+}
+
+static size_t size_of(const struct tail_entry *entry)
+{
+    return sizeof *entry + entry->write.name.length + entry->encoded.length +
+           entry->write.long_key.length;
+}
+
+void tail_init(struct tail *tail, const struct store *store)
+{
+    *tail = (struct tail){.store = store};
+    table_init(&tail->entries);
+    list_init(&tail->unplaced);
+    list_init(&tail->flushing);
+    buf_init(&tail->scratch, RECORD_OVERHEAD_MAX);
+}
+
+void tail_release(struct tail *tail)
+{
+    struct table_node *next;
+    for (struct table_node *node = table_first(&tail->entries); node != NULL; node = next) {
+        next = table_next(&tail->entries, node);
+        free(entry_of(node));
+    }
+    table_release(&tail->entries);
+    buf_release(&tail->scratch);
+}
+
+static bool has_name(const struct table_node *node, const void *name)
+{
+    return slice_equal(entry_of(node)->write.name, *(const struct slice *)name);
+}
+
+struct tail_entry *tail_find(const struct tail *tail, struct slice name)
+{
+    if (tail->entries.count == 0)
+        return NULL;
+    struct table_node *node = table_find(&tail->entries, hash64(name, 0), has_name, &name);
+    return node != NULL ? entry_of(node) : NULL;
+}
+
+static void unlink_entry(struct tail_entry *entry)
+{
+    list_remove(&entry->link);
+    if (entry->queue != NULL)
+        entry->queue->bytes -= size_of(entry);
+    entry->queue = NULL;
+}
+
+static void free_entry(struct tail *tail, struct tail_entry *entry)
+{
+    unlink_entry(entry);
+    table_remove(&tail->entries, &entry->node);
+    tail->uncommitted -= !entry->is_committed;
+    tail->bytes -= size_of(entry);
+    free(entry);
+}
+
+struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
+                            const struct txn_write *write)
+{
+    // Encode the record without its value, and append the value directly to the entry. This works
+    // because the value comes last in the encoding, and it saves one copy.
+    struct record header = write->record;
+    header.value = slice_of(NULL, 0);
+    buf_clear(&tail->scratch);
+    record_encode(&tail->scratch, &header);
+    size_t length = tail->scratch.length + write->record.value.length;
+    struct tail_entry *entry =
+        memory_new(sizeof *entry + write->name.length + length + write->long_key.length);
+    uint8_t *at = entry->bytes;
+    *entry = (struct tail_entry){.write = *write, .encoded = slice_of(at, length)};
+    (void)slice_copy_to(&at, buf_slice(&tail->scratch));
+    (void)slice_copy_to(&at, write->record.value);
+    entry->write.name = slice_copy_to(&at, write->name);
+    entry->write.long_key = slice_copy_to(&at, write->long_key);
+    enum err error = record_decode(entry->encoded, &entry->write.record);
+    CHECK(error == ERR_OK);
+    uint64_t hash = old != NULL ? old->node.hash : hash64(write->name, 0);
+    if (old != NULL)
+        free_entry(tail, old);
+    table_add(&tail->entries, &entry->node, hash);
+    list_append(&tail->unplaced, &entry->link);
+    tail->uncommitted++;
+    tail->bytes += size_of(entry);
+    return entry;
+}
+
+void tail_place(struct tail *tail, struct tail_entry *entry, struct tail_queue *queue,
+                uint64_t batch)
+{
+    unlink_entry(entry);
+    list_append(queue != NULL ? &queue->entries : &tail->unplaced, &entry->link);
+    entry->queue = queue;
+    entry->batch = batch;
+    if (queue != NULL)
+        queue->bytes += size_of(entry);
+}
+
+void tail_retire(struct tail *tail, struct tail_entry *entry, uint64_t durable_token)
+{
+    if (entry->token <= durable_token) {
+        free_entry(tail, entry);
+        return;
+    }
+    unlink_entry(entry);
+    list_append(&tail->flushing, &entry->link);
+    entry->is_committed = true;
+    tail->uncommitted--;
+}
+
+void tail_on_durable(struct tail *tail, uint64_t token)
+{
+    struct list *next;
+    for (struct list *link = tail->flushing.next; link != &tail->flushing; link = next) {
+        struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
+        next = link->next;
+        if (entry->token <= token)
+            free_entry(tail, entry);
+    }
+}
+
+enum err tail_read(const struct tail *tail, const struct tail_entry *entry, struct slice name,
+                   struct record *out)
+{
+    struct slice bytes;
+    if (entry != NULL) {
+        *out = entry->write.record;
+    } else {
+        enum err error = tail->store->ops->get(tail->store->self, STORE_RECORDS, name, &bytes);
+        if (error != ERR_OK)
+            return error;
+        if (record_decode(bytes, out) != ERR_OK)
+            return ERR_CORRUPT;
+    }
+    return out->dead ? ERR_NOT_FOUND : ERR_OK;
+}
+
+struct txn_former tail_former(const struct tail *tail, const struct tail_entry *entry,
+                              struct slice name)
+{
+    struct record record;
+    if (tail_read(tail, entry, name, &record) != ERR_OK)
+        return (struct txn_former){.exists = false};
+    return (struct txn_former){true, record.stamp, record.expiry_ms};
+}
+
+struct store_scan {
+    struct merged_scan merged;
+    bool is_damaged;
+};
+
+static bool visit_stored(void *context, struct slice name, struct slice value)
+{
+    struct store_scan *scan = context;
+    struct record record;
+    scan->is_damaged = !store_key_is_valid(name) || record_decode(value, &record) != ERR_OK;
+    return !scan->is_damaged && merged_scan_visit(&scan->merged, name, &record);
+}
+
+enum err tail_scan(const struct tail *tail, struct slice first, struct slice end, txn_visit *visit,
+                   void *context)
+{
+    struct store_scan scan = {.is_damaged = false};
+    merged_scan_init(&scan.merged, first, end, visit, context);
+    for (const struct table_node *node = table_first(&tail->entries); node != NULL;
+         node = table_next(&tail->entries, node))
+        merged_scan_add(&scan.merged, entry_of(node)->write.name, &entry_of(node)->write.record);
+    enum err error =
+        tail->store->ops->scan(tail->store->self, STORE_RECORDS, first, end, visit_stored, &scan);
+    merged_scan_finish(&scan.merged);
+    return error == ERR_OK && scan.is_damaged ? ERR_CORRUPT : error;
+}
+
+void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record)
+{
+    buf_append_u8(out, (uint8_t)((write->former.exists ? HAS_FORMER : 0) |
+                                 (write->long_key.length > 0 ? HAS_LONG_KEY : 0)));
+    buf_append_counted(out, write->name);
+    buf_append_counted(out, record);
+    buf_append_varint(out, write->events);
+    if (write->former.exists) {
+        stamp_encode(out, write->former.stamp);
+        buf_append_varint(out, write->former.expiry_ms);
+    }
+    if (write->long_key.length > 0)
+        buf_append_counted(out, write->long_key);
+}
+
+bool tail_decode_write(struct cursor *in, struct txn_write *out)
+{
+    uint8_t flags = cursor_u8(in);
+    *out = (struct txn_write){.name = cursor_counted(in)};
+    struct slice record = cursor_counted(in);
+    out->events = cursor_varint(in);
+    out->former.exists = (flags & HAS_FORMER) != 0;
+    if (out->former.exists) {
+        out->former.stamp = stamp_decode(in);
+        out->former.expiry_ms = cursor_varint(in);
+    }
+    if ((flags & HAS_LONG_KEY) != 0)
+        out->long_key = cursor_counted(in);
+    in->failed |= flags > FLAGS_KNOWN || out->long_key.length > LONG_KEY_BYTES_MAX ||
+                  !store_key_is_valid(out->name) || record_decode(record, &out->record) != ERR_OK;
+    return !in->failed;
+}

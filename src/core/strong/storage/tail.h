@@ -1,0 +1,86 @@
+// The tail: an in-memory table with the newest record of each store key, for the writes that this
+// node does not know to be committed.
+//
+// The tail also holds committed records until the store has applied them. A lookup in the tail and
+// then in the store therefore always returns the node's newest record.
+//
+// Invariants
+//  1. A store key has at most one entry. The entry is in exactly one list: its shard's queue,
+//     `unplaced` or `flushing`.
+//  2. A shard's entries are ordered by batch number.
+//  3. The store holds no tombstones. A delete removes the record at once, and the batch's write
+//     intent (intents.h) keeps the tombstone until the delete is committed.
+#ifndef BRUSIO_CORE_STRONG_STORAGE_TAIL_H
+#define BRUSIO_CORE_STRONG_STORAGE_TAIL_H
+
+#include "core/txn/txn.h"
+#include "port/store.h"
+
+// The uncommitted entries of one shard.
+struct tail_queue {
+    struct list entries;
+    size_t bytes;
+};
+
+struct tail_entry {
+    struct table_node node;
+    struct list link;
+    struct tail_queue *queue; // NULL unless the entry belongs to a shard
+    uint64_t batch;
+    uint64_t epoch; // the epoch in which this process received the record; 0 after a restart
+    uint64_t token; // write sequence number; the record is in the store once it is durable
+    bool is_committed;
+    bool is_stored_tombstone; // an older release wrote this tombstone to the store
+    struct txn_write write;   // `write.former` describes the key's record before this entry's batch
+    struct slice encoded;     // the record as it is stored and transmitted
+    uint8_t bytes[];
+};
+
+struct tail {
+    const struct store *store;
+    struct table entries;
+    struct list unplaced; // uncommitted entries that belong to no shard, as while this node is down
+    struct list flushing; // committed entries whose store write is not durable yet
+    size_t uncommitted;   // the number of entries that are not in `flushing`
+    size_t bytes;
+    struct buf scratch;
+};
+
+void tail_init(struct tail *tail, const struct store *store);
+void tail_release(struct tail *tail);
+
+// Returns the in-memory entry for the store key `name`, or NULL if the key has no pending write.
+struct tail_entry *tail_find(const struct tail *tail, struct slice name);
+
+// Adds a copy of the write, in an entry that belongs to no shard yet. Frees `old`, which is the
+// current entry for the same store key or NULL.
+struct tail_entry *tail_put(struct tail *tail, struct tail_entry *old,
+                            const struct txn_write *write);
+
+// Moves an entry to the end of a shard's queue, or to `unplaced` if `queue` is NULL.
+void tail_place(struct tail *tail, struct tail_entry *entry, struct tail_queue *queue,
+                uint64_t batch);
+
+// Stops treating an entry as uncommitted. The entry is freed as soon as its store write is durable,
+// which may be at once.
+void tail_retire(struct tail *tail, struct tail_entry *entry, uint64_t durable_token);
+void tail_on_durable(struct tail *tail, uint64_t token);
+
+// Reads a key's newest record: from `entry`, the result of tail_find, or from the store if `entry`
+// is NULL. Returns ERR_NOT_FOUND if the key is absent or deleted.
+WARN_UNUSED enum err tail_read(const struct tail *tail, const struct tail_entry *entry,
+                               struct slice name, struct record *out);
+// Like tail_read, but returns only whether the record exists, its version and its expiry time.
+struct txn_former tail_former(const struct tail *tail, const struct tail_entry *entry,
+                              struct slice name);
+
+// Visits the newest live records with first <= name < end.
+WARN_UNUSED enum err tail_scan(const struct tail *tail, struct slice first, struct slice end,
+                               txn_visit *visit, void *context);
+
+// Encode and decode one write of a replication message. The result of tail_decode_write points into
+// the input.
+void tail_encode_write(struct buf *out, const struct txn_write *write, struct slice record);
+bool tail_decode_write(struct cursor *in, struct txn_write *out);
+
+#endif

@@ -1,0 +1,21 @@
+// The parts of the strong keyspaces on one node (strong.h). They point to each other, so the struct
+// must not move after strong_init.
+#ifndef BRUSIO_CORE_STRONG_STRONG_STATE_H
+#define BRUSIO_CORE_STRONG_STRONG_STATE_H
+
+#include "core/strong/catch_up/catch_up.h"
+#include "core/strong/cleanup/cleanup.h"
+#include "core/strong/strong.h"
+
+struct strong {
+    struct local_node local;
+    struct storage storage;
+    struct replication replication;
+    struct catch_up catch_up;
+    struct listings listings;
+    struct execution execution;
+    struct cleanup cleanup;
+    bool failed; // the store has failed: the node serves nothing until it is started again
+};
+
+#endif

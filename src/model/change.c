@@ -1,0 +1,111 @@
+#include "model/change.h"
+
+#include "model/cluster_map.h"
+
+// An encoded change starts with the wire number of REQUEST_CHANGE.
+enum { FIRST_BYTE = 4 };
+
+#define PRIMARIES_BIT 0x40u // beside the strategy of a change: it says what the primaries are to be
+#define ONE_PRIMARY_BIT 0x80u // and that there is to be one
+
+static bool is_of_permit(const struct change *change)
+{
+    return change->kind == CHANGE_PERMIT_MAKE || change->kind == CHANGE_PERMIT_REVOKE;
+}
+
+enum err change_check(const struct change *change)
+{
+    if (change->kind <= CHANGE_NONE || change->kind >= CHANGE_KIND_COUNT ||
+        (unsigned)change->strategy >= STRATEGY_COUNT || change->replication_factor > NODES_MAX ||
+        change->min_in_sync > NODES_MAX)
+        return ERR_INVALID;
+    bool is_named = keyspace_name_is_valid(slice_of_text(change->name)) ||
+                    strcmp(change->name, KEYSPACE_REGISTRY) == 0;
+    if (change->kind == CHANGE_KEYSPACE_CREATE &&
+        (!is_named || change->replication_factor < 1 || change->min_in_sync < 1))
+        return ERR_INVALID;
+    if (change->kind == CHANGE_MIN_IN_SYNC && change->min_in_sync < 1)
+        return ERR_INVALID;
+    if (change->kind == CHANGE_OPTIMISTIC_CREATE &&
+        !optimistic_keyspace_is_valid(&change->optimistic))
+        return ERR_INVALID;
+    if (change->kind == CHANGE_LEASE &&
+        (change->lease_ms < LEASE_MS_LEAST || change->lease_ms > LEASE_MS_MOST))
+        return ERR_INVALID;
+    if (change->epoch > RAISED_EPOCH_MAX || change->next_keyspace_id > RAISED_KEYSPACE_ID_MAX)
+        return ERR_INVALID;
+    if (is_of_permit(change) && !permit_is_valid(&change->permit))
+        return ERR_INVALID;
+    return ERR_OK;
+}
+
+void change_encode(struct buf *out, const struct change *change)
+{
+    buf_append_u8(out, FIRST_BYTE);
+    buf_append_u8(out, (uint8_t)change->kind);
+    buf_append_u8(out, change->node);
+    buf_append_varint(out, change->keyspace);
+    buf_append_counted(out, slice_of_text(change->name));
+    unsigned primaries = !change->sets_primaries              ? 0
+                         : change->primaries == PRIMARIES_ONE ? PRIMARIES_BIT | ONE_PRIMARY_BIT
+                                                              : PRIMARIES_BIT;
+    buf_append_u8(out, (uint8_t)(change->strategy | primaries));
+    buf_append_u8(out, change->replication_factor);
+    buf_append_u8(out, change->min_in_sync);
+    if (change->kind == CHANGE_OPTIMISTIC_CREATE)
+        optimistic_keyspace_encode(out, &change->optimistic);
+    if (change->kind == CHANGE_LEASE)
+        buf_append_varint(out, change->lease_ms);
+    if (is_of_permit(change))
+        permit_encode(out, &change->permit);
+    if (change->kind == CHANGE_COUNTERS) {
+        buf_append_varint(out, change->epoch);
+        buf_append_varint(out, change->next_keyspace_id);
+    }
+}
+
+static void decode_strategy(struct cursor *in, struct change *out)
+{
+    unsigned strategy = cursor_u8(in);
+    out->sets_primaries = (strategy & PRIMARIES_BIT) != 0;
+    out->primaries = (strategy & ONE_PRIMARY_BIT) != 0 ? PRIMARIES_ONE : PRIMARIES_SPREAD;
+    strategy &= ~(PRIMARIES_BIT | ONE_PRIMARY_BIT);
+    in->failed |=
+        strategy >= STRATEGY_COUNT || (out->primaries == PRIMARIES_ONE && !out->sets_primaries);
+    out->strategy = in->failed ? STRATEGY_FULL : (enum strategy)strategy;
+}
+
+static void decode_fields(struct cursor *in, struct change *out)
+{
+    out->kind = (enum change_kind)cursor_varint_max(in, CHANGE_KIND_COUNT - 1);
+    out->node = cursor_u8(in);
+    out->keyspace = (uint32_t)cursor_varint_max(in, UINT32_MAX);
+    struct slice name = cursor_counted(in);
+    if (name.length > KEYSPACE_NAME_BYTES_MAX ||
+        (name.length > 0 && memchr(name.bytes, 0, name.length) != NULL))
+        in->failed = true;
+    else if (name.length > 0)
+        memcpy(out->name, name.bytes, name.length);
+    decode_strategy(in, out);
+    out->replication_factor = cursor_u8(in);
+    out->min_in_sync = cursor_u8(in);
+    if (out->kind == CHANGE_OPTIMISTIC_CREATE)
+        optimistic_keyspace_decode(in, &out->optimistic);
+    if (out->kind == CHANGE_LEASE)
+        out->lease_ms = (uint32_t)cursor_varint_max(in, LEASE_MS_MOST);
+    if (is_of_permit(out))
+        permit_decode(in, &out->permit);
+    if (out->kind == CHANGE_COUNTERS) {
+        out->epoch = cursor_varint_max(in, RAISED_EPOCH_MAX);
+        out->next_keyspace_id = (uint32_t)cursor_varint_max(in, RAISED_KEYSPACE_ID_MAX);
+    }
+}
+
+enum err change_decode(struct slice bytes, struct change *out)
+{
+    struct cursor in = cursor_of(bytes);
+    *out = (struct change){.kind = CHANGE_NONE};
+    in.failed |= cursor_u8(&in) != FIRST_BYTE;
+    decode_fields(&in, out);
+    return cursor_finish(&in) == ERR_OK ? change_check(out) : ERR_INVALID;
+}
