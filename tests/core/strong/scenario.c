@@ -303,7 +303,7 @@ void scenario_limit_catch_up(struct strong_bench *bench, node_id id, uint64_t by
 
 void scenario_limit_ranges(struct strong_bench *bench, node_id id, size_t records)
 {
-    strong_of(bench, id)->sync_range_items = records;
+    strong_of(bench, id)->catch_up.sync_range_items = records;
 }
 
 void scenario_ask_prefixes(struct strong_bench *bench, node_id id, uint64_t keyspace,
