@@ -153,11 +153,12 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS; the corpus and any failing input
 page-libraries: ## update the web page's vendored libraries to the versions in tools/npm/package-lock.json
 	@cd tools/npm && npm ci --ignore-scripts --no-audit --no-fund
 	@from=tools/npm/node_modules; into=src/front/page/vendor; mkdir -p $$into; \
-	for library in preact htm uplot; do cp $$from/$$library/LICENSE $$into/$$library-LICENSE.txt; done; \
+	for library in preact htm uplot lean-qr; do cp $$from/$$library/LICENSE $$into/$$library-LICENSE.txt; done; \
 	for file in preact/dist/preact preact/hooks/dist/hooks htm/dist/htm; do \
 		sed -e '1i // @ts-nocheck' -e 's|from"preact"|from"./preact.js"|g' -e '/^\/\/# sourceMappingURL/d' \
 			$$from/$$file.mjs >$$into/$$(basename $$file).js; \
 	done; \
+	sed -e '1i // @ts-nocheck' $$from/lean-qr/nano.mjs >$$into/lean-qr.js; \
 	cp $$from/uplot/dist/uPlot.min.css $$into/uplot.css; \
 	sed -e '1i // @ts-nocheck' -e '$$a export default /** @type {any} */ (uPlot);' $$from/uplot/dist/uPlot.iife.min.js >$$into/uplot.js
 
