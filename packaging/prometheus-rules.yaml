@@ -23,6 +23,19 @@ groups:
         annotations:
           summary: Some keys of keyspace {{ $labels.keyspace }} are unavailable.
           description: Run `brusio nodes` to see which nodes are missing.
+      - alert: BrusioHalted
+        expr: brusio_halted == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster has halted, because a data directory was rolled back.
+          description: Run `brusio nodes`, and choose the data to keep with `brusio resolve-rollback`.
+      - alert: BrusioSingleCopy
+        expr: brusio_keyspace_single_copy == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Writes to keyspace {{ $labels.keyspace }} are acknowledged with only one complete copy.
+          description: Start the nodes that are down, and set `min-in-sync` to 2 to refuse such writes.
       - alert: BrusioNoFailureTolerance
         expr: brusio_nodes_that_may_fail == 0
         for: 5m

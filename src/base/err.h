@@ -37,6 +37,7 @@
     X(NOT_INTEGER, "not_integer", "value is not an integer or out of range")                       \
     X(TYPE, "type", "the key holds a value of another type")                                       \
     X(FORBIDDEN, "forbidden", "the token has no permission for this keyspace or key")              \
+    X(HALTED, "halted", "the cluster has halted because a data directory was rolled back")         \
     IF_MADE_UP(X(MADE_UP, "made_up", "a test error that no release knows"))
 
 enum err {

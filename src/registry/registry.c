@@ -421,11 +421,13 @@ static void end_commit(struct registry *registry, struct job *job, enum err erro
 
 static void create_keyspace(struct registry *registry)
 {
+    struct node_status status = host_status(registry->host);
+    uint8_t members = host_map(registry->host)->node_count;
     struct change change = {.kind = CHANGE_KEYSPACE_CREATE,
                             .name = KEYSPACE_REGISTRY,
                             .strategy = STRATEGY_FULL,
                             .replication_factor = 1,
-                            .min_in_sync = 1,
+                            .min_in_sync = node_status_min_in_sync(&status, members),
                             .sets_primaries = true,
                             .primaries = PRIMARIES_ONE};
     ask(registry, &(struct request){.kind = REQUEST_CHANGE, .change = &change}, on_prepared);

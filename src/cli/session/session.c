@@ -19,6 +19,7 @@ static enum exit_code exit_code_of(enum err e)
         return EXIT_CODE_CONDITION;
     case ERR_UNAVAILABLE:
     case ERR_CUT_OFF:
+    case ERR_HALTED:
     case ERR_RETRY:
     case ERR_UNDECIDED:
     case ERR_UNKNOWN:

@@ -84,8 +84,11 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),
-    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "discard keys that were stored only on the\n"
+    [OPTION_ACCEPT_LOSS] = SPEC_FLAG("accept-loss", "give up writes that were stored only on the\n"
                                                     "nodes listed in --destroyed"),
+    [OPTION_ACCEPT_INCOMPLETE] =
+        SPEC_FLAG("accept-incomplete", "with --accept-loss: if no complete copy is\n"
+                                       "left, use one that was catching up"),
     [OPTION_MODE] = SPEC_CHOICE("mode", "strong|optimistic",
                                 "strong: linearizable (default);\n"
                                 "optimistic: every peer reads and writes\n"

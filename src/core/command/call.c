@@ -120,6 +120,9 @@ void writer_failure(struct writer *out, const struct caller *caller, enum err er
         writer_error(
             out, "CLUSTERDOWN this node cannot reach a majority of the cluster: try another node");
         break;
+    case ERR_HALTED:
+        writer_error(out, "CLUSTERDOWN %s: see `brusio nodes`", err_sentence(error));
+        break;
     case ERR_BUSY:
     case ERR_RETRY:
     case ERR_TIMEOUT:

@@ -593,7 +593,7 @@ static void request_elsewhere(struct node *node, struct effects *effects,
     bool here = request_kinds[request->kind].route != ROUTE_NONE;
     bool is_local = request->kind == REQUEST_READ && request->consistency == CONSISTENCY_LOCAL;
     if (here && !is_local && rollback_halt_is_active(&node->halt))
-        effects_reply(effects, event->handle, &(struct reply){.error = ERR_CUT_OFF});
+        effects_reply(effects, event->handle, &(struct reply){.error = ERR_HALTED});
     else if (here && (!node->membership.roams || router_takes_of_peers(request)))
         router_request(&node->router, effects, event->handle, event->request);
     else

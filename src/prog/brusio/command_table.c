@@ -417,12 +417,27 @@ static const struct command nodes[] = {
                "The command prints its plan, asks for confirmation, and writes a new cluster\n"
                "map without the destroyed nodes. Never start those nodes on their old data\n"
                "again. If some slots were stored only on the destroyed nodes, the command\n"
-               "fails unless you pass --accept-loss.",
+               "fails unless you pass --accept-loss. Those slots then continue from the newest\n"
+               "complete copy, and a node whose copy is replaced saves its stores first.",
      .examples = "brusio recover-voters --dir run --destroyed 2,3",
      .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_DESTROYED) |
-                OPTION_BIT(OPTION_ACCEPT_LOSS) | OPTION_BIT(OPTION_YES),
+                OPTION_BIT(OPTION_ACCEPT_LOSS) | OPTION_BIT(OPTION_ACCEPT_INCOMPLETE) |
+                OPTION_BIT(OPTION_YES),
      .words_max = CLUSTER_NODES_MAX,
      .run = recover_voters_command},
+    {.name = "resolve-rollback",
+     .operands = "NODE",
+     .summary = "continue a halted cluster from one node's data",
+     .detail = "A cluster halts if some nodes have continued from older copies of their data\n"
+               "directories, and another node returns that has seen later writes. This command\n"
+               "keeps the data of NODE. The other nodes discard whatever differs, so first copy\n"
+               "any data directory that you may still need. 'brusio nodes' names both sides.",
+     .examples = "brusio resolve-rollback 3",
+     .options = OPTIONS_OF_CLIENT,
+     .words_min = 1,
+     .words_max = 1,
+     .connects = true,
+     .run = resolve_rollback_command},
 };
 
 static const struct command tokens[] = {

@@ -426,7 +426,8 @@ enum exit_code recover_voters_command(struct session *session)
     rescue->session = session;
     rescue->request = (struct recovery_request){
         .destroyed = destroyed,
-        .accept_loss = options_have(options, OPTION_ACCEPT_LOSS)};
+        .accept_loss = options_have(options, OPTION_ACCEPT_LOSS),
+        .accept_incomplete = options_have(options, OPTION_ACCEPT_INCOMPLETE)};
     enum exit_code code = find_directories(rescue);
     if (code == EXIT_CODE_OK) {
         rescue->survivors = memory_zeroed(rescue->directory_count, sizeof *rescue->survivors);

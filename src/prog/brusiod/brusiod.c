@@ -31,6 +31,7 @@
 #include "prog/brusiod/reload.h"
 #include "prog/brusiod/service.h"
 #include "prog/brusiod/unmounted.h"
+#include "prog/offline/saved_copy.h"
 
 #include <errno.h>
 #include <malloc.h>
@@ -481,6 +482,8 @@ static enum err open_stores(struct daemon *daemon, struct errmsg *detail)
     if (error == ERR_OK)
         error = open_voter(daemon, path, detail);
     if (error == ERR_OK)
+        error = saved_copy_finish(directory, detail);
+    if (error == ERR_OK)
         error = store_path(daemon, "data", path, detail);
     if (error == ERR_OK)
         error = open_data(daemon, path, detail);
@@ -527,6 +530,7 @@ static enum err open_host(struct daemon *daemon, struct errmsg *detail)
                                  .strategy = options->strategy,
                                  .replication_factor = options->replication_factor,
                                  .primaries = PRIMARIES_ONE,
+                                 .min_in_sync = options->min_in_sync,
                                  .sync_bytes_per_s = options->sync_bytes_per_s,
                                  .repair_delay_ms = options->repair_delay_ms,
                                  .lease_ms = options->lease_ms,

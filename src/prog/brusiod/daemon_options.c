@@ -50,6 +50,7 @@ enum {
     OPTION_PLAIN_PEERS,
     OPTION_STRATEGY,
     OPTION_FACTOR,
+    OPTION_MIN_IN_SYNC,
     OPTION_DURABILITY,
     OPTION_SYNC_RATE,
     OPTION_REPAIR_DELAY,
@@ -168,6 +169,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_FACTOR] = SPEC_NUMBER("replication-factor", "R", 1, NODES_MAX,
                                   "with --init: replicas per key if --strategy is\n"
                                   "`consistent`, capped by the cluster size (default 3)"),
+    [OPTION_MIN_IN_SYNC] = SPEC_NUMBER("min-in-sync", "N", 1, NODES_MAX,
+                                       "copies that a write needs, in the strong keyspaces\n"
+                                       "that this node creates. With --init, these include\n"
+                                       "`default` (default 1)"),
     [OPTION_DURABILITY] = SPEC_CHOICE("durability", "commit|interval",
                                       "commit (default): fsync before acknowledging a write;\n"
                                       "interval: fsync once per second"),
@@ -371,6 +376,9 @@ static void take_number(size_t option, uint64_t number, struct daemon_options *o
         break;
     case OPTION_FACTOR:
         out->replication_factor = (uint8_t)number;
+        break;
+    case OPTION_MIN_IN_SYNC:
+        out->min_in_sync = (uint8_t)number;
         break;
     case OPTION_DURABILITY:
         out->durability = (enum durability)number;

@@ -51,6 +51,7 @@ struct daemon_options {
     char zone[ZONE_BYTES_MAX + 1]; // empty without --zone
     enum strategy strategy;
     uint8_t replication_factor;
+    uint8_t min_in_sync; // 0 if not given
     enum durability durability;
     bool trust_store;
     uint64_t repair_delay_ms;

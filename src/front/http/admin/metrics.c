@@ -48,6 +48,8 @@ static void add_node(struct buf *out, const struct node_status *status, const st
          "Epoch of the newest cluster map that this node knows."},
         {"brusio_serving", EXPOSITION_GAUGE, status->serving,
          "1 if this node is serving requests."},
+        {"brusio_halted", EXPOSITION_GAUGE, status->witness != NODE_NONE,
+         "1 if this node has halted because a data directory was rolled back."},
         {"brusio_lease_held", EXPOSITION_GAUGE, status->lease_held,
          "1 if this node holds a lease from a quorum of voters."},
         {"brusio_cut_off_seconds", EXPOSITION_GAUGE, (double)status->cut_off_us / 1e6,
@@ -104,6 +106,13 @@ static void add_keyspaces(struct buf *out, const struct cluster_map *map)
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
         exposition_value(&family, &label, 1, tolerance_is_served(&tolerances[i]));
+    }
+    exposition_begin(&family, out, "brusio_keyspace_single_copy", EXPOSITION_GAUGE,
+                     "1 if the keyspace acknowledges writes with one complete copy, although the "
+                     "cluster has more nodes.");
+    for (unsigned i = 0; i < map->keyspace_count; i++) {
+        const struct exposition_label label = {"keyspace", map->keyspaces[i].keyspace.name};
+        exposition_value(&family, &label, 1, tolerances[i].has_single_copy);
     }
 }
 

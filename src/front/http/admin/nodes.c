@@ -4,7 +4,10 @@
 #include "front/http/server/handlers.h"
 #include "front/http/server/node_json.h"
 #include "core/map/shares.h"
+#include "core/node/rollback_halt.h"
+#include "front/http/server/fields.h"
 #include "front/http/server/target.h"
+#include "host/warnings.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -115,6 +118,10 @@ void handle_v1_nodes(struct exchange *exchange)
     members_put_number(answer, "generation", map->generation);
     members_put_number(answer, "epoch", map->epoch);
     members_put_number(answer, "moves_left", shares.moves_left);
+    members_put(answer, "halted", json_boolean(status.witness != NODE_NONE));
+    char warning[WARNING_BYTES_MAX];
+    if (warning_of_halt(&status, warning) || warning_of_single_copy(map, warning))
+        members_put(answer, "warning", json_string(warning));
     members_put(answer, "answered_by", self_json(&status, &shares));
     members_put(answer, "nodes", nodes);
     for (unsigned i = 0; i < map->node_count; i++)
@@ -166,4 +173,48 @@ void handle_v1_node_remove(struct exchange *exchange)
     exchange->change = (struct change){.kind = CHANGE_REMOVE, .node = node->id};
     struct request request = {.kind = REQUEST_CHANGE, .change = &exchange->change};
     exchange_ask(exchange, &request, respond_removal);
+}
+
+struct resolution {
+    node_id kept;
+    enum err error;
+};
+
+static void resolve(void *context, const struct node_parts *parts)
+{
+    struct resolution *resolution = context;
+    resolution->error = rollback_halt_choose(parts->halt, parts->effects, resolution->kept);
+}
+
+static void respond_resolution(struct exchange *exchange, node_id kept)
+{
+    struct resolution resolution = {.kept = kept};
+    if (!host_call(exchange->front->host, resolve, &resolution))
+        resolution.error = ERR_UNAVAILABLE;
+    if (resolution.error == ERR_OK)
+        exchange_answer(exchange, 202, exchange_success());
+    else if (resolution.error == ERR_ILLEGAL)
+        exchange_fail(exchange, 409, "illegal",
+                      "there is no rollback to resolve: this node has not halted");
+    else if (resolution.error == ERR_NOT_FOUND)
+        exchange_fail(exchange, 404, "not_found",
+                      "this node does not know node %u: send the request to node %u itself", kept,
+                      kept);
+    else
+        exchange_fail_reply(exchange, &(struct reply){.error = resolution.error});
+}
+
+void handle_rollback_resolve(struct exchange *exchange)
+{
+    static const char *const names[] = {"keep"};
+    json_t *fields = NULL;
+    struct errmsg problem;
+    int64_t kept;
+    if (fields_parse(buf_slice(&exchange->body), &fields, &problem) != ERR_OK ||
+        members_only(fields, names, 1, &problem) != ERR_OK ||
+        members_integer(fields, "keep", 1, NODES_MAX, &kept, &problem) != ERR_OK)
+        exchange_fail(exchange, 400, "invalid", "%s", problem.text);
+    else
+        respond_resolution(exchange, (node_id)kept);
+    json_decref(fields);
 }

@@ -104,6 +104,7 @@ static const struct outcome OUTCOMES[ERR_COUNT] = {
                      "try another node, or read with consistency=local; the node recovers when it "
                      "can reach the others again; if a majority of voters is permanently lost, run "
                      "`brusio recover-voters`"},
+    [ERR_HALTED] = {503, 0, "`brusio nodes` explains how to continue"},
     [ERR_ROAMING] = {503, 0,
                      "/v1/nodes lists the members; this node serves only optimistic keyspaces"},
     [ERR_RETRY] = {503, RETRY_AFTER_S, "send the same request again"},

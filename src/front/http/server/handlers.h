@@ -31,6 +31,7 @@ void handle_recover(struct exchange *exchange);
 void handle_nodes(struct exchange *exchange);
 void handle_v1_nodes(struct exchange *exchange);
 void handle_v1_node_remove(struct exchange *exchange);
+void handle_rollback_resolve(struct exchange *exchange);
 
 // cluster.c: how the cluster does, in words.
 void handle_cluster(struct exchange *exchange);
