@@ -42,11 +42,32 @@ class Liveness(seeds.SeedsTest):
         run = self.simulate(seeds.FAST, "--seeds", "1..60")
         self.assertEqual(run.returncode, 0, run.stdout)
 
+    def test_writes_continue_while_the_slots_of_a_lost_zone_move(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1600127")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
     @seeds.needs_mutants
     def test_both_faults_stall_writes_without_exclusions(self):
         run = self.simulate(seeds.FAST, "--seeds", "1..16", "--break", "exclusion")
         self.assertIn("failed with one broken link", run.stdout)
         self.assertIn("failed with one slow disk", run.stdout)
+
+
+class Recovery(seeds.SeedsTest):
+    command = ["recovery"]
+
+    def test_a_write_is_lost_only_if_that_is_unavoidable_and_reported(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..45", "--verbose")
+        self.assertEqual(run.returncode, 0, run.stdout)
+        for outcome in ("from an older complete copy", "from before the rollback", "from after the rollback"):
+            self.assertIn(outcome, run.stdout)
+
+    @seeds.needs_mutants
+    def test_each_mutant_is_found(self):
+        for rule, first, fault in (("keep-minimum", 3, "the loss of the last replica"),
+                                   ("newest-copy", 1, "recover-voters"), ("halt-on-rollback", 2, "a rollback")):
+            runs = (self.simulate(seeds.FAST, "--seeds", str(seed), "--break", rule) for seed in range(first, 150, 3))
+            self.assertTrue(any(f"failed with {fault}" in run.stdout for run in runs), rule)
 
 
 class Coverage(Strong):

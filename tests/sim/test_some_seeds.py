@@ -35,6 +35,13 @@ class Liveness(unittest.TestCase):
         self.assertEqual((ran.returncode, ran.stdout), (0, "4 seeds passed, 0 failed\n"), ran.stderr)
 
 
+class Recovery(unittest.TestCase):
+    def test_each_kind_of_fault(self) -> None:
+        command = [seeds.CHECKED, "recovery", "--seeds", "9..11"]
+        ran = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual((ran.returncode, ran.stdout), (0, "3 seeds passed, 0 failed\n"), ran.stderr)
+
+
 class Epidemic(seeds.SeedsTest):
     command = ["epidemic", "run"]
 

@@ -158,10 +158,14 @@ static void step_slot(struct slots_step *step, uint32_t keyspace, unsigned slot,
     // heard: who was just started again, unknown to the map, may lack what it had. Who falls with
     // this very map is not whom a shrink was asked for; it may be one that asked.
     node_set stays = in_sync_before & live & (step->holders | step->suspects);
+    node_set down = set->in_sync & ~live;
     if (shrink && stays != 0)
         set->in_sync &= live | step->was_live;
     if ((set->target & ~(set->in_sync & live)) == 0 && (set->target & stays) != 0)
         set->in_sync &= set->target | (live & step->spared);
+    if ((down & ~set->in_sync) != 0)
+        set->in_sync |= next_slots_retained(
+            step->map, &cluster_map_keyspace(step->map, keyspace)->keyspace, set->in_sync | down);
     begin_joins(step, set, live);
 }
 

@@ -271,11 +271,13 @@ static void open_range(struct catch_up *catch_up, struct effects *effects)
     learner->salt = rng_u64(&catch_up->rng) >> 1;
     learner->resends = 0;
     riblt_decoder_init(&learner->decoder, learner->salt);
-    const struct range_bounds bounds = {.slots = &learner->slots,
-                                        .first = store_key_slice(&learner->next),
-                                        .end = store_key_slice(&end),
-                                        .items_max = catch_up->sync_range_items,
-                                        .salt = learner->salt};
+    const struct range_bounds bounds = {
+        .slots = &learner->slots,
+        .first = store_key_slice(&learner->next),
+        .end = store_key_slice(&end),
+        .items_max = catch_up->sync_range_items,
+        .salt = learner->salt,
+        .hashes_values = sync_range_needs_values(&catch_up->local->agreement->map)};
     if (sync_range_list(&learner->range, catch_up->storage->data, &bounds) != ERR_OK) {
         learner->phase = IDLE; // the read error stops the node
         return;

@@ -38,18 +38,20 @@ static struct hash128 hash_of(uint64_t salt, struct slice name, struct stamp sta
     return riblt_item(hash128(name, hash64(slice_of(bytes, sizeof bytes), salt)));
 }
 
-static void add_item(struct listing *listing, struct slice name, struct stamp stamp)
+static void add_item(struct listing *listing, struct slice name, struct stamp stamp,
+                     struct slice value)
 {
     struct sync_range *range = listing->range;
+    const struct range_bounds *bounds = listing->bounds;
+    uint64_t salt = bounds->hashes_values ? hash64(value, bounds->salt) : bounds->salt;
     if (range->count == range->capacity) {
         range->capacity = range->capacity > 0 ? range->capacity * 2 : CAPACITY_FIRST;
         range->items = memory_resize(range->items, range->capacity * sizeof *range->items);
     }
-    range->items[range->count++] =
-        (struct range_item){.hash = hash_of(listing->bounds->salt, name, stamp),
-                            .stamp = stamp,
-                            .name_offset = (uint32_t)range->names.length,
-                            .name_length = (uint32_t)name.length};
+    range->items[range->count++] = (struct range_item){.hash = hash_of(salt, name, stamp),
+                                                       .stamp = stamp,
+                                                       .name_offset = (uint32_t)range->names.length,
+                                                       .name_length = (uint32_t)name.length};
     buf_append_slice(&range->names, name);
 }
 
@@ -72,7 +74,7 @@ static bool visit(void *context, struct slice name, struct slice value)
     }
     listing->bytes += name.length + value.length;
     if (!record.dead)
-        add_item(listing, name, record.stamp);
+        add_item(listing, name, record.stamp, value);
     return true;
 }
 

@@ -6,6 +6,7 @@
 #define BRUSIO_CORE_STRONG_CATCH_UP_SYNC_RANGE_H
 
 #include "core/reconcile/riblt.h"
+#include "model/cluster_map.h"
 #include "model/store_key.h"
 #include "port/store.h"
 #include "wire/slot_set.h"
@@ -34,7 +35,15 @@ struct range_bounds {
     struct slice end;
     size_t items_max;
     uint64_t salt;
+    bool hashes_values;
 };
+
+// Returns whether a comparison must include the records' values. After a resolved rollback, two
+// replicas can have different values with the same version (rule 53).
+static inline bool sync_range_needs_values(const struct cluster_map *map)
+{
+    return map->generation > 0 && cluster_map_speaks(map, LEVEL_0_2);
+}
 
 void sync_range_init(struct sync_range *range);
 // Frees the items, and leaves the range empty and usable.

@@ -141,11 +141,13 @@ static void begin_session(struct catch_up *catch_up, node_id learner,
 {
     struct cursor in = cursor_of(open->slots);
     struct sync_session *session = memory_zeroed(1, sizeof *session);
-    const struct range_bounds bounds = {.slots = &session->slots,
-                                        .first = open->first,
-                                        .end = open->end,
-                                        .items_max = catch_up->sync_range_items,
-                                        .salt = open->salt};
+    const struct range_bounds bounds = {
+        .slots = &session->slots,
+        .first = open->first,
+        .end = open->end,
+        .items_max = catch_up->sync_range_items,
+        .salt = open->salt,
+        .hashes_values = sync_range_needs_values(&catch_up->local->agreement->map)};
     end_session(catch_up, learner);
     catch_up->sync_sessions[learner] = session;
     session->id = open->session;

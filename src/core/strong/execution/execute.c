@@ -32,7 +32,9 @@ static enum outcome answer(const struct call *call, const struct reply *reply)
 
 static enum outcome refuse(const struct call *call, enum err error)
 {
-    return error == ERR_BUSY ? PARKED : answer(call, &(struct reply){.error = error});
+    node_set awaited = error == ERR_UNAVAILABLE ? call->shard->awaited : 0;
+    return error == ERR_BUSY ? PARKED
+                             : answer(call, &(struct reply){.error = error, .awaited = awaited});
 }
 
 static enum outcome hold(const struct call *call, const struct reply *reply, uint64_t batch)
@@ -82,9 +84,12 @@ static enum outcome run_on_primary(const struct call *call)
     return hold(call, &reply, batch);
 }
 
-// Returns ERR_OK if the shard can take another transaction now, and ERR_BUSY otherwise.
+// Returns ERR_OK if the shard can take another transaction now, ERR_UNAVAILABLE if it cannot commit
+// until a replica returns, and ERR_BUSY otherwise.
 static enum err check_capacity(const struct call *call)
 {
+    if (call->shard->awaited != 0)
+        return ERR_UNAVAILABLE;
     if (call->shard->has_down_member) {
         shard_want_shrink(call->execution->replication, call->shard, call->slot);
         return ERR_BUSY;
@@ -113,7 +118,7 @@ static enum outcome repeat_reply(const struct call *call, const struct receipt *
     // A successful reply promises `min_in_sync` copies of the write. With fewer live replicas,
     // report the outcome as unknown (rule 27).
     if (!call->shard->has_min_in_sync || reply_decode(receipt->data.reply, &reply) != ERR_OK)
-        reply = (struct reply){.error = ERR_UNKNOWN};
+        return refuse(call, ERR_UNKNOWN);
     return hold(call, &reply, receipt->batch);
 }
 
@@ -159,6 +164,11 @@ static enum outcome try_read(const struct call *call)
             error = check_capacity(call);
         return error == ERR_OK ? run_on_primary(call) : refuse(call, error);
     }
+    // Only the primary knows whether the records that this read has seen can commit.
+    if (batch != 0 && call->shard->awaited != 0)
+        return refuse(call, call->shard->is_primary && call->execution->local->ready
+                                ? ERR_UNAVAILABLE
+                                : ERR_RETRY);
     // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
     // that, this node may have only part of the writes that an older release was replicating,
     // because that release replicated each key independently.

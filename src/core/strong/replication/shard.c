@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/rule.h"
+#include "core/map/next_slots.h"
 #include "core/strong/storage/local_write.h"
 #include "core/strong/replication/follow.h"
 #include "core/strong/replication/held.h"
@@ -86,6 +87,8 @@ static struct shard *new_shard(struct replication *replication,
     shard->followers = members & live & ~node_bit(replication->local->self);
     shard->has_down_member = (members & ~live) != 0 && RULE(WHOLE_LIST);
     shard->has_min_in_sync = node_set_count(set->in_sync & live) >= placement->keyspace.min_in_sync;
+    shard->awaited = next_slots_retained(&replication->local->agreement->map, &placement->keyspace,
+                                         set->in_sync);
     shard->spanned = 1;
     if (shard->is_primary) {
         shard->progress = memory_zeroed(NODES_MAX + 1, sizeof *shard->progress);

@@ -54,6 +54,7 @@ struct shard {
     node_set followers;   // the other live replicas, both in sync and catching up
     bool has_down_member; // a replica is down, so writes wait for its removal (rule 42)
     bool has_min_in_sync;
+    node_set awaited; // down replicas that cannot be removed, so nothing commits (rule 27)
 
     uint64_t applied;   // the last batch written to the store; new writes go into the next one
     uint64_t durable;   // the last batch that is durable here
