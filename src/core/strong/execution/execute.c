@@ -166,7 +166,7 @@ static enum outcome try_read(const struct call *call)
     }
     // Only the primary knows whether the records that this read has seen can commit.
     if (batch != 0 && call->shard->awaited != 0)
-        return refuse(call, call->shard->is_primary && call->execution->local->ready
+        return refuse(call, call->shard->is_primary && call->execution->replication->ready
                                 ? ERR_UNAVAILABLE
                                 : ERR_RETRY);
     // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
