@@ -106,6 +106,11 @@ static bool covers(const struct snapshot *snapshot, struct slice name)
 
 // --- copy on write
 
+static bool is_library(struct slice name)
+{
+    return store_key_kind(name) == RECORD_SYSTEM && store_key_name(name).bytes[0] == SYSTEM_LIBRARY;
+}
+
 // Returns whether the snapshot may still read the record `name`, so that its old version must be
 // saved before a write. Collection pages and the FLUSHDB record sort after all keys of their
 // keyspace, so they are needed until the whole keyspace has been read.
@@ -117,7 +122,7 @@ static bool is_needed(const struct snapshot *snapshot, struct slice name)
     if (store_key_kind(name) == RECORD_PAGE)
         return name.length > EXTENT_NAME_BYTES &&
                !snapshot_view_has_note(&snapshot->view, slice_of(name.bytes, EXTENT_NAME_BYTES));
-    return store_key_kind(name) == RECORD_KEY || flush_is_name(name);
+    return store_key_kind(name) == RECORD_KEY || flush_is_name(name) || is_library(name);
 }
 
 void snapshot_keep(struct snapshot *snapshot, const struct store *store, struct slice name,
@@ -227,15 +232,33 @@ static void open_collection(struct open_collection *open, const struct snapshot_
     buf_append_slice(&open->head, entry->value);
 }
 
-// Adds a string key to the snapshot page, or starts reading a collection. Skips keys that are
-// deleted, flushed or not included. Returns false if the record is malformed.
+static void take_library(struct reading *reading, struct slice name, const struct record *record)
+{
+    struct buf key;
+    buf_init(&key, LONG_KEY_BYTES_MAX);
+    buf_append_slice(&key, slice_of_text(SNAPSHOT_LIBRARY_PREFIX));
+    buf_append_slice(&key, slice_of(name.bytes + 1, name.length - 1));
+    snapshot_entry_append(&reading->snapshot->bytes,
+                          &(struct snapshot_entry){.keyspace = reading->keyspace,
+                                                   .type = SNAPSHOT_LIBRARY,
+                                                   .key = buf_slice(&key),
+                                                   .value = record->value});
+    buf_release(&key);
+}
+
+// Adds a string key or a library to the snapshot page, or starts reading a collection. Skips keys
+// that are deleted, flushed or not included. Returns false if the record is malformed.
 static bool take_key(struct reading *reading, struct slice name, struct slice value)
 {
     struct snapshot *snapshot = reading->snapshot;
     struct record record;
     if (record_decode(value, &record) != ERR_OK)
         return false;
-    if (record.dead || record.stamp.counter < reading->flushed.counter || !covers(snapshot, name))
+    if (record.dead || !covers(snapshot, name))
+        return true;
+    if (is_library(name))
+        take_library(reading, store_key_name(name), &record);
+    if (is_library(name) || record.stamp.counter < reading->flushed.counter)
         return true;
     struct snapshot_entry entry = {
         .keyspace = reading->keyspace, .type = record.type, .expiry_ms = record.expiry_ms};
@@ -263,17 +286,29 @@ static bool visit_key(void *context, struct slice name, const struct slice *valu
     return !reading->has_stopped;
 }
 
+static void library_bound(struct store_key *out, uint32_t keyspace, uint8_t tag)
+{
+    store_key_of(out, keyspace, RECORD_SYSTEM, 0, slice_of(&tag, 1));
+}
+
+// Continues with the keys of the current keyspace, or with its libraries, which follow them.
 static enum err read_keys(struct reading *reading)
 {
     struct snapshot *snapshot = reading->snapshot;
     struct store_key first = snapshot->next;
     struct store_key end;
-    store_key_make(&end, reading->keyspace, SLOTS, slice_of(NULL, 0));
+    bool reads_libraries = store_key_kind(store_key_slice(&first)) == RECORD_SYSTEM;
+    if (reads_libraries)
+        library_bound(&end, reading->keyspace, SYSTEM_LIBRARY + 1);
+    else
+        store_key_make(&end, reading->keyspace, SLOTS, slice_of(NULL, 0));
     reading->has_stopped = false;
     enum err error = snapshot_view_scan(&snapshot->view, reading->store, store_key_slice(&first),
                                         store_key_slice(&end), visit_key, reading);
-    if (!reading->has_stopped)
+    if (!reading->has_stopped && reads_libraries)
         start_keyspace(snapshot, (uint64_t)reading->keyspace + 1);
+    else if (!reading->has_stopped)
+        library_bound(&snapshot->next, reading->keyspace, SYSTEM_LIBRARY);
     return error == ERR_OK && reading->is_damaged ? ERR_CORRUPT : error;
 }
 

@@ -3,7 +3,8 @@
 // Guarantees
 //  1. The pages return each key that existed when the snapshot began exactly once, in order of
 //     (keyspace, slot, key), and nothing that was written later. A collection is returned as a
-//     series of chunks. Keys that a flush hides are left out.
+//     series of chunks. Keys that a flush hides are left out. The libraries of Lua functions follow
+//     the keys of their keyspace.
 //  2. A page can be read again until the next page is requested.
 //  3. The snapshot uses at most SNAPSHOT_BYTES_MAX of memory. Beyond that it fails with ERR_FULL.
 //

@@ -35,6 +35,7 @@ enum rdb_type {
     RDB_STREAM_4 = 26,
     RDB_STREAM_5 = 27,
     RDB_ARRAY = 28,
+    RDB_FUNCTION_LIBRARY = 245, // not a key's value, but the code of a library of Lua functions
 };
 
 enum { RDB_VERSION_REDIS_5 = 9, RDB_VERSION_REDIS_7 = 10, RDB_VERSION_VALKEY_9 = 80 };

@@ -1,7 +1,5 @@
 #include "model/snapshot_entry.h"
 
-#include "model/value_type.h"
-
 enum { CONTENTS_SEED = 1 };
 
 void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry)

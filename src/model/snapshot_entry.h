@@ -9,10 +9,17 @@
 #include "base/hash.h"
 #include "model/chunk.h"
 #include "model/store_key.h"
+#include "model/value_type.h"
 
 // The maximum size of an encoded backup entry, not counting the largest value or element in it.
 #define SNAPSHOT_ENTRY_OVERHEAD_BYTES_MAX                                                          \
     (LONG_KEY_BYTES_MAX + CHUNK_BYTES_MAX - VALUE_BYTES_MAX + 32u)
+
+// An entry of this type is not a key, but a library of Lua functions. Its value is that of the
+// record SYSTEM_LIBRARY. Its key is the library's name after a hash tag that selects the record's
+// slot.
+#define SNAPSHOT_LIBRARY 64
+#define SNAPSHOT_LIBRARY_PREFIX "{06S}"
 
 struct snapshot_entry {
     uint32_t keyspace; // keyspace id in the cluster that was backed up
@@ -23,6 +30,12 @@ struct snapshot_entry {
 };
 
 void snapshot_entry_append(struct buf *out, const struct snapshot_entry *entry);
+
+// Returns whether this release can restore the entry.
+static inline bool snapshot_entry_is_known(const struct snapshot_entry *entry)
+{
+    return entry->type < VALUE_TYPE_COUNT || entry->type == SNAPSHOT_LIBRARY;
+}
 
 // Decodes the next backup entry. Returns false at the end, or with `in->failed` set for malformed
 // bytes. The entry's slices point into the input.

@@ -1,11 +1,13 @@
 // The interface to the interpreter that runs the Lua scripts of Redis clients.
 //
-// The engine compiles scripts, caches them and runs them. It knows nothing about keys or commands.
-// A script reaches the data only through the caller's callback, and all replies are in RESP.
+// The engine compiles scripts and libraries of functions, caches them and runs them. It knows
+// nothing about keys or commands. A script reaches the data only through the caller's callback, and
+// all replies are in RESP.
 //
 // Invariants
 //  1. Every call returns within its budget, whatever the script does.
-//  2. A script cannot change anything that a later script can observe.
+//  2. A script cannot change anything that a later script can observe. Only the functions of a
+//     library share its local variables, for as long as it is cached.
 //  3. The cache is only an optimization. `load` and `run` may evict any script when they return.
 //  4. The engine never interrupts a callback.
 #ifndef BRUSIO_PORT_SCRIPT_H
@@ -15,6 +17,7 @@
 #include "base/sha1.h"
 
 #define SCRIPT_BYTES_MAX (1u << 20)
+#define SCRIPT_NAME_BYTES_MAX 256 // of a library or a function
 #define SCRIPT_MEMORY_BYTES_MAX (128u << 20)
 // A step is one instruction of the interpreter, or about as much work in a library function.
 #define SCRIPT_STEPS_PER_US 250
@@ -30,7 +33,58 @@ struct script_budget {
 struct script_id {
     uint64_t owner; // the script's owner; different owners never share an interpreter
     struct sha1_hex digest;
+    // the script registers functions when it is loaded, and `run` calls one of them
+    bool is_library;
 };
+
+// The flags of a function, or of a script's first line. Backups hold these numbers. The last three
+// named flags concern Redis Cluster and stale replicas, and have no effect.
+enum script_flag {
+    SCRIPT_NO_WRITES = 1 << 0,
+    SCRIPT_ALLOW_OOM = 1 << 1,
+    SCRIPT_ALLOW_STALE = 1 << 2,
+    SCRIPT_NO_CLUSTER = 1 << 3,
+    SCRIPT_ALLOW_CROSS_SLOT_KEYS = 1 << 4,
+    SCRIPT_FLAG_END = 1 << 5,
+    // It is a function, or starts with "#!lua". It must then have SCRIPT_NO_WRITES to run where
+    // writes are not allowed.
+    SCRIPT_DECLARES_FLAGS = SCRIPT_FLAG_END
+};
+
+// `flag` is one flag below SCRIPT_FLAG_END.
+static inline const char *script_flag_name(unsigned flag)
+{
+    static const char *const names[] = {"no-writes", "allow-oom", "allow-stale", "no-cluster",
+                                        "allow-cross-slot-keys"};
+    return names[__builtin_ctz(flag)];
+}
+
+// Returns why a library or a function cannot have this name, or NULL.
+static inline const char *script_check_name(struct slice name)
+{
+    bool is_word = name.length > 0;
+    for (size_t i = 0; i < name.length && is_word; i++) {
+        uint8_t byte = name.bytes[i];
+        is_word = byte == '_' || (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
+                  (byte >= 'A' && byte <= 'Z');
+    }
+    if (!is_word)
+        return "Library names can only contain letters, numbers, or underscores(_) and must be at "
+               "least one character long";
+    return name.length <= SCRIPT_NAME_BYTES_MAX
+               ? NULL
+               : "the name of a library or function is too long: the limit is 256 bytes";
+}
+
+// A function that a library has registered. The slices are borrowed.
+struct script_function {
+    struct slice name;
+    bool has_description;
+    struct slice description;
+    unsigned flags; // of enum script_flag
+};
+
+typedef void script_function_visit(void *context, const struct script_function *function);
 
 enum script_outcome {
     SCRIPT_DONE,
@@ -52,6 +106,7 @@ struct script_command {
 
 // The inputs of one script execution. All pointers must stay valid until `run` returns.
 struct script_call {
+    struct slice function; // the function to call, if the script is a library
     const struct slice *keys;
     size_t key_count;
     const struct slice *arguments;
@@ -71,6 +126,9 @@ struct script_engine_ops {
     // Compiles a script that is not in the cache yet, and caches it if the result is SCRIPT_DONE.
     enum script_outcome (*load)(void *engine, const struct script_id *id, struct slice source,
                                 unsigned flags, struct script_budget *budget, struct buf *reply);
+    // Visits the functions of a library that is in the cache.
+    void (*list)(void *engine, const struct script_id *id, script_function_visit *visit,
+                 void *context);
     // Runs a script that is in the cache, and appends its reply.
     enum script_outcome (*run)(void *engine, const struct script_id *id,
                                const struct script_call *call, struct script_budget *budget,

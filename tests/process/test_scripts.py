@@ -1,4 +1,4 @@
-"""Lua scripts on a cluster: the script cache across nodes, failover, runaway scripts and tokens."""
+"""Lua scripts and functions on a cluster: the script cache, failover, backups, runaway scripts and tokens."""
 
 import hashlib
 import typing
@@ -11,6 +11,10 @@ import ports
 INCREMENT = "return redis.call('incrby', KEYS[1], ARGV[1])"
 RUNAWAYS = ["while true do end", "while true do pcall(function() while true do end end) end",
             "return string.rep('a', 100000):match('.-.-.-b')", "local t = {} while true do t = {t, t} end"]
+
+
+def library(name: str, body: str) -> str:
+    return f"#!lua name={name}\nredis.register_function('{name}', function(keys) {body} end)"
 
 
 class ScriptsTest(cluster.ClusterTest):
@@ -124,3 +128,28 @@ class ScriptsTest(cluster.ClusterTest):
                 client.eval("redis.call('publish', 'news', 'lost') string.rep('x', 2^30)", 0)
             client.eval("redis.call('publish', 'news', 'sent')", 0)
             self.assertEqual(subscriber.get_message(timeout=cluster.ANSWER_SECONDS)["data"], b"sent")
+
+    def test_a_replaced_function_is_never_called_and_survives_a_failover(self) -> None:
+        self.use_default_lease()
+        self.cluster.succeed("keyspaces", "create", "parts", "--strategy", "consistent", "--replication-factor", "3")
+        listed = self.cluster.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]
+        databases = (0, 7, next(each["id"] for each in listed if each["name"] == "parts"))
+        self.cluster.settle()
+        self.addCleanup(self.cluster.succeed, "keyspaces", "delete", "parts", "--yes")
+        for version in (1, 2, 3):
+            self.connect(version).function_load(library("versions", f"return {version}"), replace=True)
+            for database in databases:
+                pipeline = self.connect(version % 3 + 1, database=database).pipeline(transaction=version == 2)
+                self.assertEqual(pipeline.set("k", 1).fcall("versions", 1, "k").fcall("VERSIONS", 0).execute(),
+                                 [True, version, version])
+        victim = max(self.state()["nodes"], key=lambda node: node["slots_primary"])["node_id"]
+        self.cluster.kill(victim)
+        survivor = self.connect(victim % 3 + 1, database=7)
+        cluster.wait_for("the function runs", lambda: survivor.pipeline(transaction=False).fcall(
+            "versions", 0).execute(raise_on_error=False) == [3])
+        self.cluster.restart(victim)
+        self.cluster.settle()
+        survivor.flushall()
+        self.assertEqual(survivor.fcall("versions", 0), 3)
+        survivor.function_delete("versions")
+        self.assertRaisesRegex(redis.ResponseError, "Function not found", survivor.fcall, "versions", 0)

@@ -24,6 +24,9 @@ struct interpreter {
     bool wants_resp3; // set by redis.setresp
     unsigned short random_state[3];
     struct json_settings json;
+    // While a library is being loaded, the index of the table of its functions in Lua's registry.
+    // Otherwise LUA_NOREF.
+    int registrations;
 };
 
 static inline struct interpreter *interpreter_of(lua_State *lua)

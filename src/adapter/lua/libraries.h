@@ -6,6 +6,7 @@
 
 // Each of these functions pushes the table of one library.
 void redis_library_push(lua_State *lua);
+void redis_loading_library_push(lua_State *lua); // `redis` while a library is being loaded
 void bit_library_push(lua_State *lua);
 void json_library_push(lua_State *lua);
 void msgpack_library_push(lua_State *lua);

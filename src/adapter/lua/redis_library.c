@@ -1,5 +1,6 @@
 // The `redis` library. The error messages are those of Redis 7.2.
 #include "adapter/lua/libraries.h"
+#include "adapter/lua/registration.h"
 #include "adapter/lua/replies.h"
 #include "base/log.h"
 
@@ -222,21 +223,8 @@ static int debug(lua_State *lua)
     return 0;
 }
 
-void redis_library_push(lua_State *lua)
+static void push_library(lua_State *lua, const luaL_Reg *functions)
 {
-    static const luaL_Reg functions[] = {{"acl_check_cmd", acl_check_cmd},
-                                         {"breakpoint", breakpoint},
-                                         {"call", call},
-                                         {"debug", debug},
-                                         {"error_reply", error_reply},
-                                         {"log", log_message},
-                                         {"pcall", protected_call},
-                                         {"replicate_commands", replicate_commands},
-                                         {"set_repl", set_repl},
-                                         {"setresp", setresp},
-                                         {"sha1hex", sha1hex},
-                                         {"status_reply", status_reply},
-                                         {NULL, NULL}};
     static const struct {
         const char *name;
         int value;
@@ -253,4 +241,29 @@ void redis_library_push(lua_State *lua)
     }
     lua_pushliteral(lua, "7.2.4");
     lua_setfield(lua, -2, "REDIS_VERSION");
+}
+
+void redis_library_push(lua_State *lua)
+{
+    static const luaL_Reg functions[] = {{"acl_check_cmd", acl_check_cmd},
+                                         {"breakpoint", breakpoint},
+                                         {"call", call},
+                                         {"debug", debug},
+                                         {"error_reply", error_reply},
+                                         {"log", log_message},
+                                         {"pcall", protected_call},
+                                         {"replicate_commands", replicate_commands},
+                                         {"set_repl", set_repl},
+                                         {"setresp", setresp},
+                                         {"sha1hex", sha1hex},
+                                         {"status_reply", status_reply},
+                                         {NULL, NULL}};
+    push_library(lua, functions);
+}
+
+void redis_loading_library_push(lua_State *lua)
+{
+    static const luaL_Reg functions[] = {
+        {"log", log_message}, {"register_function", registration_add}, {NULL, NULL}};
+    push_library(lua, functions);
 }

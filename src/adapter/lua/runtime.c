@@ -1,6 +1,7 @@
 #include "adapter/lua/runtime.h"
 
 #include "adapter/lua/libraries.h"
+#include "adapter/lua/registration.h"
 #include "adapter/lua/replies.h"
 #include "adapter/lua/sandbox.h"
 #include "base/check.h"
@@ -18,20 +19,20 @@ enum {
 };
 
 // These values stay at the bottom of the interpreter's stack.
-enum { STACK_GLOBALS = 1, STACK_CHUNK_NAME, STACK_RUN, STACK_HANDLER };
-
-static const char chunk_name[] = "@user_script";
+enum { STACK_GLOBALS = 1, STACK_LOADING_GLOBALS, STACK_CHUNK_NAME, STACK_RUN, STACK_HANDLER };
 
 struct compiled {
     struct table_node node;
     struct sha1_hex digest;
-    int reference; // the compiled function's index in Lua's registry
+    int reference; // the index in Lua's registry of the script, or of a library's functions
     unsigned flags;
 };
 
 struct runtime {
     // Must be the first field, because runtime_of casts a pointer to it.
     struct interpreter interpreter;
+    bool has_libraries;
+    const char *chunk_name;
     struct table scripts;
     // The state of the current run.
     const struct compiled *script;
@@ -68,31 +69,35 @@ static int handle_error(lua_State *lua)
     return 1;
 }
 
-// Writes the error on top of the stack as the reply.
-static void write_error(struct runtime *runtime, lua_State *lua)
+// Appends `prefix` and the error on top of the stack, without the end of the line.
+static void begin_error(lua_State *lua, const char *prefix, struct buf *reply)
 {
     if (lua_istable(lua, -1)) {
         lua_pushliteral(lua, "err");
         lua_rawget(lua, -2);
     }
     const char *message = lua_tostring(lua, -1);
-    buf_append_u8(runtime->reply, '-');
-    replies_append_line(runtime->reply, message != NULL ? message : "ERR unknown error");
+    buf_append_slice(reply, slice_of_text(prefix));
+    replies_append_line(reply, message != NULL ? message : "ERR unknown error");
+}
+
+// Writes the error on top of the stack as the reply of the script or function `name`.
+static void write_error(struct runtime *runtime, lua_State *lua, struct slice name)
+{
+    begin_error(lua, "-", runtime->reply);
     if (runtime->error_line > 0)
-        buf_append_format(runtime->reply, " script: %s, on %s:%d.", runtime->script->digest.text,
-                          chunk_name, runtime->error_line);
+        buf_append_format(runtime->reply, " script: %.*s, on %s:%d.", (int)name.length,
+                          (const char *)name.bytes, runtime->chunk_name, runtime->error_line);
     buf_append_slice(runtime->reply, slice_of_text("\r\n"));
 }
 
-static void set_global_array(lua_State *lua, const char *name, const struct slice *items,
-                             size_t count)
+static void push_array(lua_State *lua, const struct slice *items, size_t count)
 {
     lua_createtable(lua, (int)count, 0);
     for (size_t i = 0; i < count; i++) {
         stack_push_slice(lua, items[i]);
         lua_rawseti(lua, -2, (int)i + 1);
     }
-    lua_setfield(lua, lua_upvalueindex(1), name);
 }
 
 // Runs the script and writes its reply. It is called in Lua's protected mode, because exceeding the
@@ -102,13 +107,20 @@ static int run_protected(lua_State *lua)
 {
     struct runtime *runtime = runtime_of(lua);
     const struct script_call *call = runtime->interpreter.call;
-    set_global_array(lua, "KEYS", call->keys, call->key_count);
-    set_global_array(lua, "ARGV", call->arguments, call->argument_count);
     lua_rawgeti(lua, LUA_REGISTRYINDEX, runtime->script->reference);
-    runtime->has_failed = lua_pcall(lua, 0, 1, 1) != 0;
+    struct slice name = runtime->has_libraries ? registration_push_callback(lua, call->function)
+                                               : sha1_hex_slice(&runtime->script->digest);
+    push_array(lua, call->keys, call->key_count);
+    push_array(lua, call->arguments, call->argument_count);
+    // A function gets the two arrays as arguments, and a script as globals.
+    if (!runtime->has_libraries) {
+        lua_setfield(lua, lua_upvalueindex(1), "ARGV");
+        lua_setfield(lua, lua_upvalueindex(1), "KEYS");
+    }
+    runtime->has_failed = lua_pcall(lua, runtime->has_libraries ? 2 : 0, 1, 1) != 0;
     meter_charge(lua, 1);
     if (runtime->has_failed)
-        write_error(runtime, lua);
+        write_error(runtime, lua, name);
     else
         replies_write(lua, runtime->reply);
     return 0;
@@ -131,6 +143,17 @@ bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, 
     if (script != NULL)
         *flags = script->flags;
     return script != NULL;
+}
+
+void runtime_list(struct runtime *runtime, const struct sha1_hex *digest,
+                  script_function_visit *visit, void *context)
+{
+    lua_State *lua = runtime->interpreter.lua;
+    const struct compiled *library = find(runtime, digest);
+    CHECK(runtime->has_libraries && library != NULL);
+    lua_rawgeti(lua, LUA_REGISTRYINDEX, library->reference);
+    registration_visit(lua, visit, context);
+    lua_pop(lua, 1);
 }
 
 enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *digest,
@@ -186,24 +209,56 @@ static const char *read_source(lua_State *lua, void *context, size_t *length)
     return (const char *)cursor_bytes(&reader->in, *length).bytes;
 }
 
+// Ends a step of runtime_load, whose error is on top of the stack unless `status` is 0.
+static enum script_outcome finish_step(struct runtime *runtime, int status, const char *prefix,
+                                       struct buf *reply)
+{
+    lua_State *lua = runtime->interpreter.lua;
+    enum script_outcome verdict = meter_finish(&runtime->interpreter.meter);
+    if (verdict != SCRIPT_DONE || status == 0)
+        return verdict;
+    begin_error(lua, prefix, reply);
+    buf_append_slice(reply, slice_of_text("\r\n"));
+    lua_settop(lua, STACK_HANDLER);
+    return SCRIPT_FAILED;
+}
+
+// Runs the compiled code of a library, which is on top of the stack, and replaces it with the table
+// of the functions that it has registered.
+static enum script_outcome register_functions(struct runtime *runtime, struct script_budget *budget,
+                                              struct buf *reply)
+{
+    struct interpreter *interpreter = &runtime->interpreter;
+    lua_State *lua = interpreter->lua;
+    lua_newtable(lua);
+    interpreter->registrations = luaL_ref(lua, LUA_REGISTRYINDEX);
+    sandbox_expose(lua, STACK_LOADING_GLOBALS);
+    meter_start(&interpreter->meter, lua, budget);
+    enum script_outcome outcome = finish_step(runtime, lua_pcall(lua, 0, 0, STACK_HANDLER),
+                                              "-ERR Error registering functions: ", reply);
+    sandbox_expose(lua, STACK_GLOBALS);
+    if (outcome == SCRIPT_DONE)
+        lua_rawgeti(lua, LUA_REGISTRYINDEX, interpreter->registrations);
+    luaL_unref(lua, LUA_REGISTRYINDEX, interpreter->registrations);
+    interpreter->registrations = LUA_NOREF;
+    return outcome;
+}
+
 enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex *digest,
                                  struct slice source, unsigned flags, struct script_budget *budget,
                                  struct buf *reply)
 {
     lua_State *lua = runtime->interpreter.lua;
     struct source_reader reader = {.in = cursor_of(source)};
+    const char *prefix = runtime->has_libraries ? "-ERR Error compiling function: "
+                                                : "-ERR Error compiling script (new function): ";
     meter_start(&runtime->interpreter.meter, lua, budget);
-    int status = lua_load(lua, read_source, &reader, chunk_name);
-    enum script_outcome verdict = meter_finish(&runtime->interpreter.meter);
-    if (verdict != SCRIPT_DONE)
-        return verdict;
-    if (status != 0) {
-        buf_append_slice(reply, slice_of_text("-ERR Error compiling script (new function): "));
-        replies_append_line(reply, lua_tostring(lua, -1));
-        buf_append_slice(reply, slice_of_text("\r\n"));
-        lua_pop(lua, 1);
-        return SCRIPT_FAILED;
-    }
+    enum script_outcome outcome = finish_step(
+        runtime, lua_load(lua, read_source, &reader, runtime->chunk_name), prefix, reply);
+    if (outcome == SCRIPT_DONE && runtime->has_libraries)
+        outcome = register_functions(runtime, budget, reply);
+    if (outcome != SCRIPT_DONE)
+        return outcome;
     struct compiled *script = memory_new(sizeof *script);
     *script = (struct compiled){
         .digest = *digest, .reference = luaL_ref(lua, LUA_REGISTRYINDEX), .flags = flags};
@@ -213,18 +268,22 @@ enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex 
 
 // --- lifetime
 
-struct runtime *runtime_new(struct clock clock)
+struct runtime *runtime_new(struct clock clock, bool has_libraries)
 {
     struct runtime *runtime = memory_zeroed(1, sizeof *runtime);
     struct interpreter *interpreter = &runtime->interpreter;
+    runtime->has_libraries = has_libraries;
+    runtime->chunk_name = has_libraries ? "@user_function" : "@user_script";
+    interpreter->registrations = LUA_NOREF;
     table_init(&runtime->scripts);
     buf_init(&interpreter->encoded, ENCODED_BYTES_MAX);
     buf_init(&interpreter->words, WORDS_MAX * sizeof(struct slice));
     lua_State *lua = interpreter->lua = meter_open(&interpreter->meter, clock);
     sandbox_open(lua);
+    sandbox_push_loading_globals(lua);
     // Keep the chunk name on the stack, because Lua 5.1's parser does not protect it from the
     // garbage collector (CVE-2025-49844).
-    lua_pushstring(lua, chunk_name);
+    lua_pushstring(lua, runtime->chunk_name);
     lua_pushvalue(lua, STACK_GLOBALS);
     lua_pushcclosure(lua, run_protected, 1);
     lua_pushcfunction(lua, handle_error);

@@ -7,8 +7,8 @@
 
 struct runtime;
 
-// The result must be released with runtime_free.
-struct runtime *runtime_new(struct clock clock);
+// Creates a runtime either for libraries or for scripts. Release it with runtime_free.
+struct runtime *runtime_new(struct clock clock, bool has_libraries);
 void runtime_free(struct runtime *runtime);
 
 // These functions implement struct script_engine_ops (port/script.h) for a single interpreter.
@@ -16,6 +16,8 @@ bool runtime_find(const struct runtime *runtime, const struct sha1_hex *digest, 
 enum script_outcome runtime_load(struct runtime *runtime, const struct sha1_hex *digest,
                                  struct slice source, unsigned flags, struct script_budget *budget,
                                  struct buf *reply);
+void runtime_list(struct runtime *runtime, const struct sha1_hex *digest,
+                  script_function_visit *visit, void *context);
 enum script_outcome runtime_run(struct runtime *runtime, const struct sha1_hex *digest,
                                 const struct script_call *call, struct script_budget *budget,
                                 struct buf *reply);

@@ -24,6 +24,15 @@ static int refuse_unknown_global(lua_State *lua)
                       luaL_checkstring(lua, 2));
 }
 
+// Makes it an error to read a missing field of the table on top of the stack.
+static void refuse_unknown_fields(lua_State *lua)
+{
+    lua_createtable(lua, 0, 1);
+    lua_pushcfunction(lua, refuse_unknown_global);
+    lua_setfield(lua, -2, "__index");
+    lua_setmetatable(lua, -2);
+}
+
 // The metatable of strings leads to the real string library, so getmetatable must not return it.
 static void hide_string_metatable(lua_State *lua, int globals)
 {
@@ -56,15 +65,31 @@ void sandbox_open(lua_State *lua)
     lua_getfield(lua, globals, "redis");
     lua_setfield(lua, globals, "server"); // Valkey's name for the library
     hide_string_metatable(lua, globals);
-
-    lua_createtable(lua, 0, 1);
-    lua_pushcfunction(lua, refuse_unknown_global);
-    lua_setfield(lua, -2, "__index");
-    lua_setmetatable(lua, globals);
+    refuse_unknown_fields(lua);
 
     lua_pushvalue(lua, globals);
     read_only_wrap(lua);
     lua_pushvalue(lua, -1);
     lua_setfield(lua, globals, "_G");
     lua_replace(lua, LUA_GLOBALSINDEX);
+}
+
+void sandbox_push_loading_globals(lua_State *lua)
+{
+    lua_newtable(lua);
+    redis_loading_library_push(lua);
+    refuse_unknown_fields(lua);
+    read_only_wrap(lua);
+    lua_pushvalue(lua, -1);
+    lua_setfield(lua, -3, "server");
+    lua_setfield(lua, -2, "redis");
+    refuse_unknown_fields(lua);
+}
+
+void sandbox_expose(lua_State *lua, int globals)
+{
+    (void)lua_getmetatable(lua, LUA_GLOBALSINDEX);
+    lua_pushvalue(lua, globals);
+    lua_setfield(lua, -2, "__index");
+    lua_pop(lua, 1);
 }

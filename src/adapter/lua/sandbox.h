@@ -11,4 +11,10 @@
 // through which the caller sets KEYS and ARGV.
 void sandbox_open(lua_State *lua);
 
+// Pushes the globals that the code of a library sees while it registers its functions. They give no
+// access to the data.
+void sandbox_push_loading_globals(lua_State *lua);
+// Makes the table at the absolute stack index `globals` the one that scripts see as their globals.
+void sandbox_expose(lua_State *lua, int globals);
+
 #endif

@@ -134,7 +134,7 @@ void call_publish(struct call *call, struct slice channel, struct slice text);
 // client's connection) sends only on demand. If the request lacks it, returns false without a
 // reply, and the command must return. The transaction is then aborted, and the gateway resends it
 // with the attachment. `value` is empty if the gateway does not have the data. `name` must not be
-// empty, and must point into the client's arguments.
+// empty, and must stay valid until the request ends.
 bool call_attachment(struct call *call, struct slice name, struct slice *value);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/sha1.h"
 #include "core/txn/txn.h"
 
+#define SCRIPT_STORE_KEYSPACE 0
 #define SCRIPT_STORE_SLOT 0
 
 enum script_pool { POOL_LOADED, POOL_EVALUATED, POOL_COUNT };

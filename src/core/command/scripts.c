@@ -90,6 +90,24 @@ static struct slice take_word(struct slice *rest, const char *separators)
     return word;
 }
 
+struct slice scripts_take_word(struct slice *line)
+{
+    struct slice word = slice_of(line->bytes, 0);
+    while (word.length == 0 && line->length > 0)
+        word = take_word(line, " \t\r");
+    return word;
+}
+
+bool scripts_take_first_line(struct slice *body, struct slice *line)
+{
+    const uint8_t *end = body->length > 0 ? memchr(body->bytes, '\n', body->length) : NULL;
+    if (end == NULL)
+        return false;
+    *line = slice_of(body->bytes, (size_t)(end - body->bytes));
+    *body = slice_of(end, body->length - line->length);
+    return true;
+}
+
 static bool refuse_word(struct call *call, const char *problem, struct slice word)
 {
     int length = word.length < QUOTED_BYTES_MAX ? (int)word.length : QUOTED_BYTES_MAX;
@@ -99,49 +117,33 @@ static bool refuse_word(struct call *call, const char *problem, struct slice wor
 
 static bool read_flags(struct call *call, struct slice list, unsigned *flags)
 {
-    // Flags that map to 0 are accepted and ignored. They concern Redis Cluster and stale replicas.
-    static const struct {
-        const char *name;
-        unsigned flag;
-    } known[] = {{"no-writes", SCRIPT_NO_WRITES},
-                 {"allow-oom", SCRIPT_ALLOW_OOM},
-                 {"allow-stale", 0},
-                 {"no-cluster", 0},
-                 {"allow-cross-slot-keys", 0}};
-    const size_t count = sizeof known / sizeof *known;
     while (list.length > 0) {
         struct slice name = take_word(&list, ",");
-        size_t i = 0;
-        while (i < count && !slice_equal(name, slice_of_text(known[i].name)))
-            i++;
-        if (i == count)
+        unsigned flag = 1;
+        while (flag < SCRIPT_FLAG_END && !slice_equal(name, slice_of_text(script_flag_name(flag))))
+            flag <<= 1;
+        if (flag == SCRIPT_FLAG_END)
             return refuse_word(call, "Unexpected flag in script shebang", name);
-        *flags |= known[i].flag;
+        *flags |= flag;
     }
     return true;
 }
 
-// Removes the shebang from `body`, if it has one. The line break stays, to keep the line numbers.
+// Removes the shebang from `body`, if it has one.
 static bool read_shebang(struct call *call, struct slice *body, unsigned *flags)
 {
-    static const char spaces[] = " \t\r";
     const struct slice option = slice_of_text("flags=");
+    struct slice line;
     *flags = 0;
     if (!slice_begins(*body, slice_of_text("#!")))
         return true;
-    const uint8_t *end = memchr(body->bytes, '\n', body->length);
-    if (end == NULL)
+    if (!scripts_take_first_line(body, &line))
         return call_error(call, "Invalid script shebang");
-    struct slice line = slice_of(body->bytes, (size_t)(end - body->bytes));
-    *body = slice_of(end, body->length - line.length);
-    *flags = SCRIPT_HAS_SHEBANG;
-    struct slice word = take_word(&line, spaces);
+    *flags = SCRIPT_DECLARES_FLAGS;
+    struct slice word = scripts_take_word(&line);
     if (!slice_equal(word, slice_of_text("#!lua")))
         return refuse_word(call, "Unexpected engine in script shebang", word);
-    while (line.length > 0) {
-        word = take_word(&line, spaces);
-        if (word.length == 0)
-            continue;
+    while ((word = scripts_take_word(&line)).length > 0) {
         if (!slice_begins(word, option))
             return refuse_word(call, "Unknown lua shebang option", word);
         struct slice list = slice_of(word.bytes + option.length, word.length - option.length);
@@ -164,16 +166,37 @@ bool scripts_find(const struct scripts *scripts, const struct script_id *id, uns
     return scripts->engine.ops->find(scripts->engine.self, id, flags);
 }
 
-bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,
-                     struct slice body, unsigned *flags)
+bool scripts_check_size(struct call *call, struct slice body)
 {
-    if (!read_shebang(call, &body, flags))
-        return false;
+    if (body.length > SCRIPT_BYTES_MAX)
+        writer_error(call->out, "ERR the script is too long: the limit is %u MiB",
+                     SCRIPT_BYTES_MAX >> 20);
+    return body.length <= SCRIPT_BYTES_MAX;
+}
+
+static bool load(struct scripts *scripts, struct call *call, const struct script_id *id,
+                 struct slice source, unsigned flags)
+{
     struct script_budget budget = open_budget(scripts, call);
     const struct script_engine *engine = &scripts->engine;
     return close_budget(
         scripts, call, &budget,
-        engine->ops->load(engine->self, id, body, *flags, &budget, &call->out->bytes));
+        engine->ops->load(engine->self, id, source, flags, &budget, &call->out->bytes));
+}
+
+bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,
+                     struct slice body, unsigned *flags)
+{
+    return read_shebang(call, &body, flags) && load(scripts, call, id, body, *flags);
+}
+
+bool scripts_load_library(struct scripts *scripts, struct call *call, const struct script_id *id,
+                          struct slice code)
+{
+    struct slice metadata;
+    unsigned flags = 0;
+    (void)scripts_take_first_line(&code, &metadata);
+    return scripts_find(scripts, id, &flags) || load(scripts, call, id, code, flags);
 }
 
 void scripts_run(struct scripts *scripts, struct call *call, const struct script_id *id,

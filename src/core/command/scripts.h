@@ -15,13 +15,6 @@
 // channel. Every node that receives the message empties its cache of compiled scripts.
 #define SCRIPTS_FLUSH_CHANNEL "__brusio__:script-flush"
 
-// The flags of a script's first line, such as "#!lua flags=no-writes".
-enum script_flag {
-    SCRIPT_HAS_SHEBANG = 1 << 0,
-    SCRIPT_NO_WRITES = 1 << 1,
-    SCRIPT_ALLOW_OOM = 1 << 2
-};
-
 // A zeroed struct has no engine, and refuses all scripts.
 struct scripts {
     struct script_engine engine; // borrowed
@@ -29,6 +22,8 @@ struct scripts {
     // The time that scripts have used beyond their allowed share of the node's time.
     uint64_t debt_us;
     uint64_t repaid_ms; // the UTC time at which elapsed time was last subtracted from `debt_us`
+    // The name of the attachment that FCALL has asked for (function_lookup.h).
+    uint8_t query[1 + SCRIPT_NAME_BYTES_MAX];
 };
 
 // Empties the engine's cache.
@@ -37,7 +32,16 @@ void scripts_forget(struct scripts *scripts);
 // Writes the error reply for a transaction whose scripts have exceeded their time or memory limit.
 void scripts_write_stopped(const struct scripts *scripts, struct writer *out);
 
+// Removes the first line from `body`. The line break stays, to keep the line numbers. Returns false
+// if there is no line break.
+bool scripts_take_first_line(struct slice *body, struct slice *line);
+// Removes the next word from a first line. The result is empty at the end of the line.
+struct slice scripts_take_word(struct slice *line);
+
 // The next functions write the error reply or fail the transaction before they return false.
+
+// Checks the length of a script or a library.
+bool scripts_check_size(struct call *call, struct slice body);
 
 // Checks that a script may start now, and fails the transaction with ERR_BUSY if scripts have
 // recently used too much time. Sets `id` to the script's cache key: the caller's token and
@@ -51,6 +55,10 @@ bool scripts_find(const struct scripts *scripts, const struct script_id *id, uns
 // Compiles a script that scripts_find did not find.
 bool scripts_compile(struct scripts *scripts, struct call *call, const struct script_id *id,
                      struct slice body, unsigned *flags);
+// Compiles a library and lets it register its functions, unless it is in the cache. The first line
+// of `code` is ignored.
+bool scripts_load_library(struct scripts *scripts, struct call *call, const struct script_id *id,
+                          struct slice code);
 // Runs a compiled script and writes its reply.
 void scripts_run(struct scripts *scripts, struct call *call, const struct script_id *id,
                  const struct script_call *script);

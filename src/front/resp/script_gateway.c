@@ -1,9 +1,13 @@
 #include "front/resp/script_gateway.h"
 
+#include "core/command/function_commands.h"
+#include "core/command/function_lookup.h"
+#include "core/command/help.h"
 #include "core/command/script_store.h"
 #include "front/resp/transaction.h"
 
-// Runs a SCRIPT command in the keyspace `default`, which holds the scripts of all databases.
+// Runs a SCRIPT or FUNCTION command in the keyspace `default`, which holds the scripts and
+// libraries of all databases.
 static void ask_store(struct client *client, struct arguments arguments, client_respond *respond)
 {
     struct slice action = arguments.items[1];
@@ -13,6 +17,7 @@ static void ask_store(struct client *client, struct arguments arguments, client_
                                                              .caller = client_caller(client)});
     program_append_command(&program, arguments);
     struct request request = {.kind = REQUEST_RUN,
+                              .keyspace = SCRIPT_STORE_KEYSPACE,
                               .slot = SCRIPT_STORE_SLOT,
                               .run.for_primary =
                                   !argument_is(action, "show") && !argument_is(action, "exists"),
@@ -34,6 +39,12 @@ static enum err read_result(const struct reply *reply, struct result *result)
     return result->kind == RESULT_FAILED ? (enum err)result->body.bytes[0] : ERR_OK;
 }
 
+static bool has_functions(const struct client *client)
+{
+    const struct cluster_map *map = host_map(client->resp->host);
+    return map != NULL && cluster_map_speaks(map, LEVEL_0_2);
+}
+
 // --- attachments
 
 // Returns the contents of a bulk string, or nothing for another reply.
@@ -47,8 +58,8 @@ static struct slice bulk_contents(struct slice reply)
 }
 
 // Receives the result of fetching or storing a script's body, and passes it to the waiting command.
-// If the script store is unavailable, EVALSHA replies NOSCRIPT, and EVAL runs without storing its
-// script.
+// If the script store is unavailable, EVALSHA replies NOSCRIPT, FCALL fails, and EVAL runs without
+// storing its script.
 static void respond_attachment(struct client *client, unsigned place, const struct reply *reply)
 {
     struct result result;
@@ -57,9 +68,17 @@ static void respond_attachment(struct client *client, unsigned place, const stru
     batch_attach(&client->batch, has_reply ? bulk_contents(result.body) : slice_of(NULL, 0));
 }
 
-void script_gateway_supply(struct client *client)
+static void supply_function(struct client *client, struct slice query)
 {
-    struct slice name = buf_slice(&client->batch.missing);
+    const struct slice words[] = {slice_of_text("function"), slice_of_text("show"), query};
+    if (has_functions(client))
+        ask_store(client, (struct arguments){words, 3}, respond_attachment);
+    else
+        batch_attach(&client->batch, FUNCTION_LOOKUP_ABSENT);
+}
+
+static void supply_script(struct client *client, struct slice name)
+{
     struct sha1_hex digest;
     struct slice body;
     bool is_digest = sha1_hex_parse(name, &digest);
@@ -71,7 +90,13 @@ void script_gateway_supply(struct client *client)
         ask_store(client, (struct arguments){words, 3}, respond_attachment);
 }
 
-// --- SCRIPT
+void script_gateway_supply(struct client *client)
+{
+    struct slice name = buf_slice(&client->batch.missing);
+    (function_lookup_is_query(name) ? supply_function : supply_script)(client, name);
+}
+
+// --- SCRIPT and FUNCTION
 
 static void respond_script(struct client *client, unsigned place, const struct reply *reply)
 {
@@ -93,7 +118,19 @@ static void handle_script(struct client *client)
         ask_store(client, client->arguments, respond_script);
 }
 
-// SCRIPT KILL never finds a running script. Scripts are stopped automatically at their time limit,
+static void handle_function(struct client *client)
+{
+    uint32_t keyspace = 0;
+    if (!client_keyspace(client, &keyspace))
+        return;
+    if (has_functions(client))
+        ask_store(client, client->arguments, respond_script);
+    else
+        writer_error(&client->out, "ERR 'function' is not available yet: %s",
+                     err_sentence(ERR_NOT_YET));
+}
+
+// KILL never finds a running script. Scripts are stopped automatically at their time limit,
 // and the node runs no other command while one is executing.
 static void handle_kill(struct client *client)
 {
@@ -111,10 +148,27 @@ static const struct command subcommands[] = {
      .summary = "Store a script for EVALSHA on all nodes"},
     {"script|show", NULL, 3, SCRIPTED, .serve = handle_script, .syntax = "sha1",
      .summary = "Return the text of a stored script"},
+    HELP_SUBCOMMAND("script"),
     {0},
 };
 
+// clang-format off
+static const struct command function_subcommands[] = {
+#define X(name, arity, flags, arguments, purpose) \
+    {"function|" #name, NULL, arity, flags, .serve = handle_function, .syntax = (arguments), \
+     .summary = (purpose)},
+    FUNCTION_SUBCOMMANDS(X)
+#undef X
+    {"function|kill", NULL, 2, SCRIPTED, .serve = handle_kill, .syntax = "",
+     .summary = "Report that no function is running"},
+    HELP_SUBCOMMAND("function"),
+    {0},
+};
+// clang-format on
+
 const struct command script_gateway_commands[] = {
+    {"function", NULL, -2, SCRIPTED, .syntax = "", .summary = "Manage libraries of Lua functions",
+     .subcommands = function_subcommands},
     {"script", NULL, -2, SCRIPTED, .syntax = "", .summary = "Manage stored Lua scripts",
      .subcommands = subcommands},
     {0},

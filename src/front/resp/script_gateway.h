@@ -1,6 +1,6 @@
 // The part of scripting that runs on the node that holds the client's connection. It implements the
-// SCRIPT command, and fetches or stores a script's body when the primary asks for it
-// (core/command/script_commands.c).
+// commands SCRIPT and FUNCTION, and fetches or stores a script's body or looks up a function when
+// the primary asks for it (core/command/script_commands.c, core/command/function_lookup.h).
 #ifndef BRUSIO_FRONT_RESP_SCRIPT_GATEWAY_H
 #define BRUSIO_FRONT_RESP_SCRIPT_GATEWAY_H
 

@@ -145,10 +145,11 @@ class Comparison:
         return None
 
     def run(self, setup: list[Call], calls: list[Call], mode: str) -> Mismatch | None:
-        """Starts without keys and scripts. Returns the first mismatch, unless it is an accepted difference."""
+        """Starts without keys, scripts and functions. Returns the first mismatch, unless it is an accepted difference."""
         for server in self.servers:
             server.client.require(b"DEL", LAST_KEY, *server.keys())
             server.client.require(b"SCRIPT", b"FLUSH")
+            server.client.require(b"FUNCTION", b"FLUSH")
         mismatch = self.compare_replies(setup, "pipelined")
         for server in self.servers:
             server.take_events()

@@ -97,7 +97,7 @@ static bool is_well_formed(struct exchange *exchange, bool is_strong)
     struct snapshot_entry entry;
     bool good = true;
     while (good && snapshot_entry_next(&in, &entry))
-        good = is_strong ? entry.type < VALUE_TYPE_COUNT : is_plain(&entry);
+        good = is_strong ? snapshot_entry_is_known(&entry) : is_plain(&entry);
     if (good && !in.failed)
         return true;
     if (good || is_strong)
@@ -111,18 +111,30 @@ static bool is_well_formed(struct exchange *exchange, bool is_strong)
     return false;
 }
 
-// Checks every key before the first write, so that a forbidden request changes nothing.
-static bool is_in_scope(struct exchange *exchange, uint32_t keyspace)
+// Returns why the entry may not be written, or ERR_OK. A library needs the same permissions as
+// FUNCTION LOAD.
+static enum err check_entry(struct exchange *exchange, uint32_t keyspace,
+                            const struct snapshot_entry *entry)
+{
+    const struct permit *permit = &exchange->access.permit;
+    if (entry->type != SNAPSHOT_LIBRARY)
+        return access_has_key(&exchange->access, keyspace, entry->key) ? ERR_OK : ERR_FORBIDDEN;
+    if (permit_is_limited(permit) || !permit_allows_scripts(permit))
+        return ERR_FORBIDDEN;
+    return cluster_map_speaks(host_map(exchange->front->host), LEVEL_0_2) ? ERR_OK : ERR_NOT_YET;
+}
+
+// Checks every entry before the first write, so that a forbidden request changes nothing.
+static bool is_allowed(struct exchange *exchange, uint32_t keyspace)
 {
     struct cursor in = cursor_of(buf_slice(&exchange->body));
     struct snapshot_entry entry;
-    while (permit_is_limited(&exchange->access.permit) && snapshot_entry_next(&in, &entry)) {
-        if (!access_has_key(&exchange->access, keyspace, entry.key)) {
-            exchange_fail_reply(exchange, &(struct reply){.error = ERR_FORBIDDEN});
-            return false;
-        }
-    }
-    return true;
+    enum err error = ERR_OK;
+    while (error == ERR_OK && snapshot_entry_next(&in, &entry))
+        error = check_entry(exchange, keyspace, &entry);
+    if (error != ERR_OK)
+        exchange_fail_reply(exchange, &(struct reply){.error = error});
+    return error == ERR_OK;
 }
 
 void handle_kv_post(struct exchange *exchange)
@@ -134,7 +146,7 @@ void handle_kv_post(struct exchange *exchange)
         !is_well_formed(exchange, named.strong != NULL))
         return;
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
-    if (!is_in_scope(exchange, keyspace))
+    if (!is_allowed(exchange, keyspace))
         return;
     struct clock clock = exchange->front->clock;
     struct work *work = memory_zeroed(1, sizeof *work);

@@ -114,6 +114,7 @@ FAMILY = Family(
         Difference("An empty read creates the consumer", "^XINFO GROUPS|^XGROUP CREATECONSUMER", until=(7, 2)),
         Difference("An empty read creates the consumer", "^events", brusio="createconsumer", until=(7, 2)),
         Difference("XREAD accepts the id +", r"^XREAD.* \+", redis="Invalid stream ID", until=(9,)),
+        Difference("Valkey finds no last entry once the newest has been deleted", r"^XREAD .* \+", redis="^b'_"),
         Difference("Scripts may use BLOCK", "^XREAD", redis="not allowed with BLOCK", until=(8,)),
         Difference("The error was reworded", "^XREAD", redis="Unbalanced XREAD", brusio="Unbalanced", until=(7, 2)),
         Difference("The error was corrected", "^XADD", redis="too large", brusio="equal or smaller", until=(7, 2)),

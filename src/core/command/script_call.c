@@ -1,0 +1,112 @@
+#include "core/command/script_call.h"
+
+#include "core/command/context.h"
+
+// --- commands that a script issues
+
+// Returns whether `name` is a command about a connection or the whole server. The Redis protocol
+// server (front/resp) implements those commands, so scripts cannot call them.
+static bool is_front_command(struct slice name)
+{
+    static const char *const names[] = {
+        "acl",          "auth",     "client", "cluster", "command", "config",    "discard",
+        "exec",         "flushall", "hello",  "info",    "multi",   "quit",      "psubscribe",
+        "punsubscribe", "reset",    "select", "slowlog", "unwatch", "subscribe", "unsubscribe",
+        "wait",         "watch",    "script", "function"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (argument_is(name, names[i]))
+            return true;
+    return false;
+}
+
+// Replaces the error of command_resolve with the one that Redis gives to scripts.
+static void refuse_unresolved(struct call *call, bool is_dry_run)
+{
+    bool is_unknown = slice_begins(buf_slice(&call->out->bytes), slice_of_text("-ERR unknown"));
+    writer_rewind(call->out, 0);
+    if (is_dry_run)
+        call_error(call, is_unknown ? "Invalid command passed to redis.acl_check_cmd()"
+                                    : "Wrong number of args for redis.acl_check_cmd()");
+    else if (is_unknown && is_front_command(call_argument(call, 0)))
+        call_error(call, "This Redis command is not allowed from script");
+    else
+        call_error(call, is_unknown ? "Unknown Redis command called from script"
+                                    : "Wrong number of args calling Redis command from script");
+}
+
+static bool execute(void *context, const struct script_command *issued, struct slice *reply)
+{
+    struct call *call = context;
+    struct writer *out = call->out;
+    call->arguments = (struct arguments){issued->words, issued->count};
+    buf_clear(&out->bytes);
+    out->version = issued->is_resp3 ? RESP3 : RESP2;
+    const struct command *command = command_resolve(&call->context->table, call->arguments, out);
+    if (command == NULL) {
+        refuse_unresolved(call, issued->is_dry_run);
+    } else if (issued->is_dry_run) {
+        bool is_allowed = command_is_allowed(command, call->arguments, call->caller, out);
+        writer_rewind(out, 0);
+        writer_integer(out, is_allowed);
+    } else {
+        command_call(call, command);
+    }
+    if (out->bytes.overflown)
+        txn_fail(call->txn, ERR_TOO_LARGE);
+    *reply = buf_slice(&out->bytes);
+    return call->txn->error == ERR_OK;
+}
+
+// --- running
+
+bool script_call_key_count(struct call *call, const char *not_integer, size_t *out)
+{
+    int64_t count = 0;
+    if (!call_integer_in(call, 2, INT64_MIN, INT64_MAX, not_integer, &count))
+        return false;
+    if (count > (int64_t)call_count(call) - 3)
+        return call_error(call, "Number of keys can't be greater than number of args");
+    *out = (size_t)count;
+    return count >= 0 || call_error(call, "Number of keys can't be negative");
+}
+
+// A function, or a script that starts with a shebang line ("#!lua"), declares whether it writes. If
+// it does and writing is not allowed, refuse the script before it starts.
+static bool check_flags(struct call *call, unsigned flags, bool is_read_only)
+{
+    if ((flags & SCRIPT_DECLARES_FLAGS) == 0 || (flags & SCRIPT_NO_WRITES) != 0)
+        return true;
+    if (is_read_only)
+        return call_error(call, "Can not execute a script with write flag using *_ro command.");
+    return !call->txn->setting.is_full || (flags & SCRIPT_ALLOW_OOM) != 0 ||
+           call_fail(call, ERR_FULL);
+}
+
+void script_call_run(struct call *call, const struct script_id *id, unsigned flags,
+                     size_t key_count)
+{
+    bool is_read_only = (call->command->flags & READS) != 0;
+    if (!check_flags(call, flags, is_read_only))
+        return;
+    struct writer nested_out;
+    struct call nested = *call;
+    writer_init_nested(&nested_out, call->out);
+    // A larger reply would not fit in the script's memory.
+    if (nested_out.bytes.max > SCRIPT_MEMORY_BYTES_MAX)
+        nested_out.bytes.max = SCRIPT_MEMORY_BYTES_MAX;
+    nested.out = &nested_out;
+    nested.origin =
+        is_read_only || (flags & SCRIPT_NO_WRITES) != 0 ? ORIGIN_READONLY_SCRIPT : ORIGIN_SCRIPT;
+    const struct slice *keys = call->arguments.items + 3;
+    struct script_call script = {.function = call_argument(call, 1),
+                                 .keys = keys,
+                                 .key_count = key_count,
+                                 .arguments = keys + key_count,
+                                 .argument_count = call_count(call) - 3 - key_count,
+                                 .is_resp3 = call->out->version == RESP3,
+                                 .seed = rng_u64(call->txn->setting.rng),
+                                 .execute = execute,
+                                 .context = &nested};
+    scripts_run(&call->context->scripts, call, id, &script);
+    buf_release(&nested_out.bytes);
+}
