@@ -280,11 +280,15 @@ static void store_matches(const struct search *search)
     struct collection set;
     collection_open_new(call->txn, call_argument(call, search->destination), VALUE_SORTED_SET,
                         &set);
-    for (size_t i = 0; i < search->match_count && call->txn->error == ERR_OK; i++) {
+    struct scored_member *members = memory_new((search->match_count + 1) * sizeof *members);
+    for (size_t i = 0; i < search->match_count; i++) {
         const struct match *match = &search->matches[i];
-        sorted_set_add(&set, match->member,
-                       search->stores_distance ? match->distance : match->score);
+        members[i] = (struct scored_member){match->member, search->stores_distance ? match->distance
+                                                                                   : match->score};
     }
+    sorted_set_sort(members, search->match_count);
+    sorted_set_fill(&set, members, search->match_count);
+    free(members);
     call_finish_store(call, &set,
                       search->form == FORM_SEARCH_STORE ? EVENT_GEOSEARCHSTORE
                                                         : EVENT_GEORADIUSSTORE);

@@ -1,5 +1,6 @@
 // Commands for lists. A list is one tree whose entries are addressed by their position.
 #include "core/command/collection_call.h"
+#include "core/tree/bulk.h"
 
 enum end { LEFT, RIGHT };
 
@@ -44,14 +45,20 @@ static void insert_at_end(struct tree *elements, enum end end, struct slice elem
 
 // --- pushing
 
+static struct slice pushed_element(void *call, size_t index)
+{
+    return call_argument(call, 2 + index);
+}
+
 static void push(struct call *call, enum end end, bool may_create)
 {
     struct collection list;
     if (!call_open_collection(call, 1, VALUE_LIST, &list))
         return;
     bool is_pushed = list.key.exists || may_create;
-    for (size_t i = 2; is_pushed && i < call_count(call); i++)
-        insert_at_end(&list.trees[0], end, call_argument(call, i));
+    if (is_pushed)
+        bulk_push(&list.trees[0], &(struct bulk){call_count(call) - 2, NULL, pushed_element, call},
+                  end == LEFT);
     writer_integer(call->out, (int64_t)tree_count(&list.trees[0]));
     close_and_notify(&list, is_pushed, push_event(end));
 }
@@ -396,20 +403,30 @@ static void linsert(struct call *call)
     close_and_notify(&list, is_found, EVENT_LINSERT);
 }
 
+static bool is_occurrence(void *element, const struct tree_cursor *at)
+{
+    return is_equal(at, *(const struct slice *)element);
+}
+
+// Returns the lowest rank among the last `limit` occurrences, or the list's length.
+static uint64_t find_last_occurrences(struct tree *elements, struct slice element, uint64_t limit)
+{
+    struct tree_cursor at;
+    uint64_t first = tree_count(elements);
+    for (bool more = tree_last(elements, &at); more && seek_element(&at, RIGHT, element);
+         more = --limit > 0 && tree_previous(&at))
+        first = tree_rank(&at);
+    return first;
+}
+
 // Removes up to `limit` occurrences, nearest to `end` first. A limit of 0 removes all of them.
 static int64_t remove_occurrences(struct tree *elements, struct slice element, enum end end,
                                   uint64_t limit)
 {
-    struct tree_cursor at;
-    uint64_t removed = 0;
-    bool more = seek_end(elements, end, &at);
-    while (more && seek_element(&at, end, element)) {
-        uint64_t rank = tree_rank(&at);
-        tree_remove_at(&at);
-        more = ++removed != limit && (end == LEFT ? tree_at(elements, rank, &at)
-                                                  : rank > 0 && tree_at(elements, rank - 1, &at));
-    }
-    return (int64_t)removed;
+    uint64_t first =
+        end == RIGHT && limit > 0 ? find_last_occurrences(elements, element, limit) : 0;
+    return (int64_t)bulk_remove_if(elements, first, limit > 0 ? limit : UINT64_MAX, is_occurrence,
+                                   &element);
 }
 
 static void lrem(struct call *call)

@@ -3,6 +3,7 @@
 #include "base/integer.h"
 #include "core/command/collection_call.h"
 #include "core/command/slices.h"
+#include "core/tree/bulk.h"
 
 #include <stdlib.h>
 
@@ -329,8 +330,8 @@ static void store_result(struct call *call, set_operator *apply, enum event even
     if (open_operands(call, 2, call_count(call) - 2, &operation)) {
         apply(&operation);
         collection_open_new(call->txn, call_argument(call, 1), VALUE_SET, &destination);
-        for (size_t i = 0; i < operation.result.count; i++)
-            tree_put(&destination.trees[0], operation.result.items[i], slice_of(NULL, 0));
+        bulk_fill(&destination.trees[0], &(struct bulk){operation.result.count, bulk_slice_at, NULL,
+                                                        operation.result.items});
         call_finish_store(call, &destination, event);
     }
     close_operands(&operation);

@@ -95,10 +95,17 @@ static void store_range(struct call *call, struct tree *tree, struct rank_range 
 {
     struct collection result;
     struct tree_cursor at;
-    collection_open_new(call->txn, call_argument(call, 1), VALUE_SORTED_SET, &result);
+    struct buf members;
+    buf_init(&members, SIZE_MAX);
     bool has_more = ranks.count > 0 && tree_at(tree, ranks.first, &at);
-    for (; has_more; has_more = --ranks.count > 0 && tree_next(&at))
-        sorted_set_add(&result, sorted_set_member(&at), sorted_set_score(&at));
+    for (; has_more; has_more = --ranks.count > 0 && tree_next(&at)) {
+        struct scored_member member = {sorted_set_member(&at), sorted_set_score(&at)};
+        buf_append_slice(&members, slice_of(&member, sizeof member));
+    }
+    collection_open_new(call->txn, call_argument(call, 1), VALUE_SORTED_SET, &result);
+    sorted_set_fill(&result, (const void *)members.bytes,
+                    members.length / sizeof(struct scored_member));
+    buf_release(&members);
     call_finish_store(call, &result, EVENT_ZRANGESTORE);
 }
 

@@ -1,6 +1,7 @@
 // The union, intersection and difference of sorted sets. A plain set counts as a sorted set whose
 // scores are 1.
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/score.h"
 #include "core/command/families.h"
 #include "core/command/score_range.h"
@@ -23,12 +24,6 @@ struct input {
     size_t position;
 };
 
-struct scored {
-    struct slice member; // borrowed from an input
-    uint64_t score;
-    size_t input;
-};
-
 struct combination {
     struct call *call;
     enum operation_kind kind;
@@ -40,7 +35,7 @@ struct combination {
     struct input *inputs;
     size_t input_count;
     size_t steps;
-    struct scored *results;
+    struct scored_member *results;
     size_t result_count;
     size_t result_capacity;
 };
@@ -141,10 +136,10 @@ static bool take_step(struct combination *combination)
 }
 
 // Returns the member at a cursor, with its weighted score. Like Redis, it turns NaN into 0.
-static struct scored read_member(const struct input *input, const struct tree_cursor *at)
+static struct scored_member read_member(const struct input *input, const struct tree_cursor *at)
 {
     bool is_plain = input->set->type == VALUE_SET;
-    struct scored scored = {.member = is_plain ? tree_key(at) : sorted_set_member(at)};
+    struct scored_member scored = {.member = is_plain ? tree_key(at) : sorted_set_member(at)};
     (void)score_multiply(is_plain ? SCORE_ONE : sorted_set_score(at), input->weight, &scored.score);
     return scored;
 }
@@ -165,7 +160,7 @@ static void aggregate(enum aggregate how, uint64_t score, uint64_t *total)
         *total = score;
 }
 
-static void add_result(struct combination *combination, struct scored scored)
+static void add_result(struct combination *combination, struct scored_member scored)
 {
     if (combination->result_count == combination->result_capacity) {
         combination->result_capacity = 2 * combination->result_capacity + RESULTS_FIRST;
@@ -188,57 +183,54 @@ static int compare_sizes(const void *left, const void *right)
     return order != 0 ? order : compare_numbers(a->position, b->position);
 }
 
-static int compare_members(const void *left, const void *right)
-{
-    const struct scored *a = left;
-    const struct scored *b = right;
-    int order = slice_compare(a->member, b->member);
-    return order != 0 ? order : compare_numbers(a->input, b->input);
-}
+// A set of the members' positions in `results`, with linear probing. An entry holds the position
+// plus 1, or 0 if it is free.
+struct positions {
+    uint32_t *entries;
+    size_t size;
+    uint64_t seed;
+};
 
-static int compare_scores(const void *left, const void *right)
+static void add_to_union(struct combination *combination, const struct positions *positions,
+                         struct scored_member scored)
 {
-    const struct scored *a = left;
-    const struct scored *b = right;
-    return a->score != b->score ? compare_numbers(a->score, b->score)
-                                : slice_compare(a->member, b->member);
-}
-
-static void sort_results(struct combination *combination,
-                         int (*compare)(const void *, const void *))
-{
-    if (combination->result_count > 1 && combination->call->txn->error == ERR_OK)
-        qsort(combination->results, combination->result_count, sizeof *combination->results,
-              compare);
+    size_t i = hash64(scored.member, positions->seed) % positions->size;
+    for (; positions->entries[i] != 0; i = (i + 1) % positions->size) {
+        struct scored_member *known = &combination->results[positions->entries[i] - 1];
+        if (slice_equal(known->member, scored.member)) {
+            aggregate(combination->aggregate, scored.score, &known->score);
+            return;
+        }
+    }
+    add_result(combination, scored);
+    positions->entries[i] = (uint32_t)combination->result_count;
 }
 
 static void unite(struct combination *combination)
 {
+    struct txn *txn = combination->call->txn;
     struct tree_cursor at;
+    uint64_t total = 0;
+    for (size_t i = 0; i < combination->input_count && total <= STEPS_MAX; i++)
+        total += tree_count(&combination->inputs[i].set->trees[0]);
+    if (total > STEPS_MAX) {
+        txn_fail(txn, ERR_TOO_LARGE);
+        return;
+    }
+    struct positions positions = {.size = 2 * total + 1, .seed = rng_u64(txn->setting.rng)};
+    positions.entries = memory_zeroed(positions.size, sizeof *positions.entries);
     for (size_t i = 0; i < combination->input_count; i++) {
         const struct input *input = &combination->inputs[i];
-        bool has_more = tree_first(&input->set->trees[0], &at);
-        for (; has_more && take_step(combination); has_more = tree_next(&at)) {
-            struct scored scored = read_member(input, &at);
-            scored.input = i;
-            add_result(combination, scored);
-        }
+        for (bool has_more = tree_first(&input->set->trees[0], &at); has_more && total > 0;
+             has_more = tree_next(&at), total--)
+            add_to_union(combination, &positions, read_member(input, &at));
     }
-    sort_results(combination, compare_members);
-    struct scored *results = combination->results;
-    size_t count = 0;
-    for (size_t i = 0; i < combination->result_count; i++) {
-        if (count > 0 && slice_equal(results[count - 1].member, results[i].member))
-            aggregate(combination->aggregate, results[i].score, &results[count - 1].score);
-        else
-            results[count++] = results[i];
-    }
-    combination->result_count = count;
+    free(positions.entries);
 }
 
 // Returns whether a member of the first input is in the intersection or the difference, and
 // aggregates its score.
-static bool passes(struct combination *combination, struct scored *scored)
+static bool passes(struct combination *combination, struct scored_member *scored)
 {
     for (size_t i = 1; i < combination->input_count && take_step(combination); i++) {
         uint64_t score;
@@ -263,7 +255,7 @@ static void filter_first(struct combination *combination)
     struct tree_cursor at;
     bool has_more = tree_first(&first->set->trees[0], &at);
     for (; has_more && take_step(combination); has_more = tree_next(&at)) {
-        struct scored scored = read_member(first, &at);
+        struct scored_member scored = read_member(first, &at);
         if (!passes(combination, &scored))
             continue;
         add_result(combination, scored);
@@ -279,7 +271,7 @@ static void reply_results(const struct combination *combination)
     struct writer *out = combination->call->out;
     writer_members(out, combination->result_count, combination->has_scores);
     for (size_t i = 0; i < combination->result_count; i++) {
-        const struct scored *result = &combination->results[i];
+        const struct scored_member *result = &combination->results[i];
         if (combination->has_scores)
             writer_scored_member(out, result->member, result->score);
         else
@@ -295,8 +287,7 @@ static void store_results(const struct combination *combination)
     struct call *call = combination->call;
     struct collection set;
     collection_open_new(call->txn, call_argument(call, 1), VALUE_SORTED_SET, &set);
-    for (size_t i = 0; i < combination->result_count && call->txn->error == ERR_OK; i++)
-        sorted_set_add(&set, combination->results[i].member, combination->results[i].score);
+    sorted_set_fill(&set, combination->results, combination->result_count);
     call_finish_store(call, &set, events[combination->kind]);
 }
 
@@ -312,7 +303,7 @@ static void compute(struct combination *combination)
         writer_integer(combination->call->out, (int64_t)combination->result_count);
         return;
     }
-    sort_results(combination, compare_scores);
+    sorted_set_sort(combination->results, combination->result_count);
     (combination->output == OUTPUT_STORE ? store_results : reply_results)(combination);
 }
 

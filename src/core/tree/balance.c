@@ -23,7 +23,7 @@ static enum edge edge_of(const struct tree_cursor *cursor)
     return is_last ? EDGE_LAST : is_first ? EDGE_FIRST : EDGE_NONE;
 }
 
-static bool is_overfull(const struct pager *pager, const struct page *page)
+bool balance_is_overfull(const struct pager *pager, const struct page *page)
 {
     unsigned entries_max = pager->txn->page_entries_max;
     return page_size(page) > PAGE_SPLIT_BYTES || (entries_max != 0 && page->count > entries_max);
@@ -172,7 +172,7 @@ static bool merge(const struct update *update, const struct tree_step *above, un
     page_draft_copy(&merged, is_left ? page : &sibling, 0, is_left ? page->count : sibling.count);
     copy_rest(pager, is_left ? &sibling : page, 0, right.key, &merged);
     struct page result = page_draft_view(&merged);
-    if (is_overfull(pager, &result))
+    if (balance_is_overfull(pager, &result))
         return false;
     if (page->level == 0)
         pager_free_cell(pager, &right.key);
@@ -208,7 +208,7 @@ static bool store_child(const struct update *update, const struct tree_step *abo
     if (update->added < 0 && is_underfull(pager, &page) &&
         merge_with_sibling(update, above, &page, parent))
         return true;
-    if (is_overfull(pager, &page)) {
+    if (balance_is_overfull(pager, &page)) {
         page_draft_copy(parent, &above->page, 0, above->index);
         split(update, &page, reference, parent);
     } else {
@@ -248,7 +248,7 @@ static void store_root(const struct update *update, struct page_draft *draft,
 {
     struct pager *pager = update->pager;
     struct page page = page_draft_view(draft);
-    if (!update->tree->is_small && is_overfull(pager, &page)) {
+    if (!update->tree->is_small && balance_is_overfull(pager, &page)) {
         if (page.level + 1 == PAGE_LEVELS_MAX)
             txn_fail(pager->txn, ERR_TOO_LARGE);
         page_draft_init(spare, page.level + 1);

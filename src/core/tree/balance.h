@@ -14,6 +14,9 @@
 void balance_store(struct tree_cursor *cursor, unsigned depth, struct page_draft *draft,
                    int64_t added);
 
+// Returns whether balance_store would split the page.
+bool balance_is_overfull(const struct pager *pager, const struct page *page);
+
 // Builds a copy of `page` in `out` without the entries with first <= index < end. Frees the
 // separately stored large values (blobs) of those entries, but not their child pages.
 void balance_draft_without(struct pager *pager, const struct page *page, unsigned first,

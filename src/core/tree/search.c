@@ -10,6 +10,11 @@
 // the entry counts in the tree are corrupt.
 enum { SAMPLE_ATTEMPTS_MAX = 10000 };
 
+uint32_t search_hash(const struct tree *tree, struct slice key)
+{
+    return (uint32_t)hash64(key, tree->pager->seed);
+}
+
 void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key)
 {
     out->bytes = key;
@@ -21,7 +26,7 @@ void stored_key_init(struct stored_key *out, const struct tree *tree, struct sli
         out->allocated = memory_new(length);
     uint8_t *at = out->allocated != NULL ? out->allocated : out->local;
     out->bytes = slice_of(at, length);
-    put_be(at, TREE_HASH_BYTES, hash64(key, tree->pager->seed));
+    put_be(at, TREE_HASH_BYTES, search_hash(tree, key));
     at += TREE_HASH_BYTES;
     (void)slice_copy_to(&at, key);
 }

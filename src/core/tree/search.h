@@ -13,6 +13,9 @@ struct stored_key {
     uint8_t local[CELL_KEY_BYTES_MAX];
 };
 
+// Returns the hash by which a TREE_HASHED tree orders a key.
+uint32_t search_hash(const struct tree *tree, struct slice key);
+
 void stored_key_init(struct stored_key *out, const struct tree *tree, struct slice key);
 void stored_key_release(struct stored_key *key);
 
@@ -20,6 +23,13 @@ void stored_key_release(struct stored_key *key);
 // Otherwise the path leads to the place for the key, which can be the end of a leaf. After an error
 // the path is unusable.
 bool search_key(struct tree *tree, struct slice key, struct tree_cursor *out);
+
+// Returns how many entries a TREE_HASHED tree may keep in insertion order.
+static inline unsigned tree_small_entries_max(const struct tree *tree)
+{
+    unsigned entries_max = tree->pager->txn->page_entries_max;
+    return entries_max != 0 ? 2 * entries_max : TREE_SMALL_ENTRIES_MAX;
+}
 
 static inline struct tree_step *search_leaf(struct tree_cursor *cursor)
 {

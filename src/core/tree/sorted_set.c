@@ -1,5 +1,10 @@
 #include "core/tree/sorted_set.h"
 
+#include "base/check.h"
+#include "core/tree/bulk.h"
+
+#include <stdlib.h>
+
 enum { SCORE_BYTES = 8 };
 
 static struct tree *index_of(struct collection *set)
@@ -86,6 +91,56 @@ void sorted_set_add(struct collection *set, struct slice member, uint64_t score)
     buf_release(&key);
 }
 
+static int compare_members(const void *left, const void *right)
+{
+    const struct scored_member *a = left;
+    const struct scored_member *b = right;
+    return a->score != b->score ? (a->score > b->score) - (a->score < b->score)
+                                : slice_compare(a->member, b->member);
+}
+
+void sorted_set_sort(struct scored_member *members, size_t count)
+{
+    if (count > 1)
+        qsort(members, count, sizeof *members, compare_members);
+}
+
+struct filling {
+    const struct scored_member *members;
+    struct buf scratch;
+};
+
+static struct slice member_at(void *context, size_t index)
+{
+    return ((const struct filling *)context)->members[index].member;
+}
+
+static struct slice score_at(void *context, size_t index)
+{
+    struct filling *filling = context;
+    buf_clear(&filling->scratch);
+    buf_append_u64_be(&filling->scratch, filling->members[index].score);
+    return buf_slice(&filling->scratch);
+}
+
+static struct slice ordered_key_at(void *context, size_t index)
+{
+    struct filling *filling = context;
+    (void)score_at(filling, index);
+    buf_append_slice(&filling->scratch, member_at(filling, index));
+    return buf_slice(&filling->scratch);
+}
+
+void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count)
+{
+    struct filling filling = {.members = members};
+    buf_init(&filling.scratch, SIZE_MAX);
+    bulk_fill(sorted_set_tree(set), &(struct bulk){count, ordered_key_at, NULL, &filling});
+    if (sorted_set_tree(set)->root.level > 0)
+        bulk_fill(index_of(set), &(struct bulk){count, member_at, score_at, &filling});
+    buf_release(&filling.scratch);
+}
+
 static void remove_ordered(struct collection *set, struct slice member, uint64_t score)
 {
     struct buf key;
@@ -111,15 +166,28 @@ bool sorted_set_remove(struct collection *set, struct slice member)
     return true;
 }
 
-void sorted_set_remove_range(struct collection *set, uint64_t first, uint64_t count)
+static void unindex_range(struct collection *set, uint64_t first, uint64_t count)
 {
     struct tree_cursor cursor;
-    bool has_more = has_index(set) && tree_at(sorted_set_tree(set), first, &cursor);
-    for (uint64_t i = 0; has_more && i < count; i++) {
-        if (!tree_remove(index_of(set), sorted_set_member(&cursor)))
-            txn_fail(set->pager.txn, ERR_CORRUPT);
-        has_more = i + 1 < count && tree_next(&cursor);
+    struct slice *members = NULL;
+    size_t found = 0;
+    size_t capacity = 0;
+    for (bool has_more = count > 0 && tree_at(sorted_set_tree(set), first, &cursor); has_more;
+         has_more = found < count && tree_next(&cursor)) {
+        if (found == capacity) {
+            capacity = 2 * capacity + 1;
+            members = memory_resize(members, capacity * sizeof *members);
+        }
+        members[found++] = sorted_set_member(&cursor);
     }
+    bulk_remove_keys(index_of(set), &(struct bulk){found, bulk_slice_at, NULL, members});
+    free(members);
+}
+
+void sorted_set_remove_range(struct collection *set, uint64_t first, uint64_t count)
+{
+    if (has_index(set))
+        unindex_range(set, first, count);
     tree_remove_range(sorted_set_tree(set), first, count);
 }
 

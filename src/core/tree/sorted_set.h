@@ -28,6 +28,17 @@ uint64_t sorted_set_count_below(struct collection *set, uint64_t score, struct s
 // Adds a member that does not exist yet. Here and in the functions below, `member` must not point
 // into the set's own memory.
 void sorted_set_add(struct collection *set, struct slice member, uint64_t score);
+
+struct scored_member {
+    struct slice member;
+    uint64_t score;
+};
+
+// Sorts members in the order of a sorted set.
+void sorted_set_sort(struct scored_member *members, size_t count);
+// Fills an empty set with distinct members, which are in the order of a sorted set.
+void sorted_set_fill(struct collection *set, const struct scored_member *members, size_t count);
+
 // Changes the score of a member whose score is `old`.
 void sorted_set_update(struct collection *set, struct slice member, uint64_t old, uint64_t score);
 // Returns whether the member existed.

@@ -21,9 +21,7 @@ static void draft_leaf(struct tree_cursor *cursor, const struct entry *entry, un
 
 static bool fits_small(const struct tree *tree, const struct page *page)
 {
-    unsigned entries_max = tree->pager->txn->page_entries_max;
-    return page_size(page) <= PAGE_BYTES_MAX &&
-           page->count <= (entries_max != 0 ? 2 * entries_max : TREE_SMALL_ENTRIES_MAX);
+    return page_size(page) <= PAGE_BYTES_MAX && page->count <= tree_small_entries_max(tree);
 }
 
 // Converts a small tree, which is one page in insertion order, into a B+tree in hash order. `page`

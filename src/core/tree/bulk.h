@@ -1,0 +1,35 @@
+// Adds or removes many entries of a tree at once. These functions rewrite each leaf and its path to
+// the root once, whereas those of tree.h do so for every entry.
+#ifndef BRUSIO_CORE_TREE_BULK_H
+#define BRUSIO_CORE_TREE_BULK_H
+
+#include "core/tree/tree.h"
+
+// Describes entries by their index. The slices must not point into the tree that is changed, and
+// need to stay valid only until the next call of the same function.
+struct bulk {
+    size_t count;
+    struct slice (*key)(void *context, size_t index);   // NULL for a list
+    struct slice (*value)(void *context, size_t index); // NULL if all values are empty
+    void *context;
+};
+
+// A `key` or `value` function whose context is an array of slices.
+struct slice bulk_slice_at(void *slices, size_t index);
+
+// TREE_LIST: adds each value in turn before the first element, or after the last.
+void bulk_push(struct tree *tree, const struct bulk *values, bool is_at_start);
+
+// Fills an empty tree. The keys are distinct, and for TREE_SORTED in ascending order.
+void bulk_fill(struct tree *tree, const struct bulk *entries);
+
+// TREE_HASHED: removes distinct keys, which must all exist.
+void bulk_remove_keys(struct tree *tree, const struct bulk *keys);
+
+// TREE_LIST and TREE_SORTED: removes up to `limit` entries for which `is_unwanted` returns true,
+// from the rank `first` on. Returns their number.
+typedef bool bulk_test(void *context, const struct tree_cursor *at);
+uint64_t bulk_remove_if(struct tree *tree, uint64_t first, uint64_t limit, bulk_test *is_unwanted,
+                        void *context);
+
+#endif
