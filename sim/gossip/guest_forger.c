@@ -4,7 +4,7 @@
 #include "core/guest/guest_dots.h"
 #include "sim/gossip/guest_probe.h"
 
-enum { FORGED_NOTES = 4, FLOODS = 3, FUTURE = 1000, GARBAGE_BYTES = 48 };
+enum { FORGED_NOTES = 4, FLOODS = 3, FUTURE = 1000, GARBAGE_BYTES = 48, HOARD_BYTES = 4096 };
 
 struct act {
     struct guest_world *world;
@@ -167,16 +167,95 @@ static void strip_value(struct act *act)
                               act->target->endpoint.host);
 }
 
+// Copies a random stored operation of the member or of another guest, which may be an outdated
+// one. Returns false if there is none.
+static bool pick_genuine(struct act *act, struct operation *out, enum operation_form *form)
+{
+    const struct guest_world *world = act->world;
+    struct space *space =
+        guest_world_space(&world->machines[rng_below(act->rng, world->machine_count)]);
+    if (space == NULL || space->id != act->notes->space.id)
+        return false;
+    struct dot dot = last_dot(act, &space->known);
+    dot.sequence -= rng_below(act->rng, dot.sequence < 4 ? dot.sequence : 4);
+    return space_find_dot(space, dot, out, form) == ERR_OK && *form != OPERATION_BARE;
+}
+
+// Relays single operations out of order, and keeps one to replay it much later. By then its note
+// may have been deleted, and the tombstone garbage-collected.
+static void replay(struct act *act)
+{
+    struct buf *hoard = &act->world->hoard;
+    struct operation operation;
+    enum operation_form form;
+    if (pick_genuine(act, &operation, &form))
+        operation_encode(&act->operations, &operation, form);
+    size_t fresh_bytes = act->operations.length;
+    buf_append_slice(&act->operations, buf_slice(hoard));
+    if (rng_one_in(act->rng, 3) && hoard->length < HOARD_BYTES)
+        buf_append(hoard, act->operations.bytes, fresh_bytes);
+    push_notes(act);
+}
+
+// Relays another author's operation under that author's next dot, or turns it into a deletion. The
+// signature then no longer matches.
+static void alter(struct act *act)
+{
+    struct operation operation;
+    enum operation_form form;
+    if (!pick_genuine(act, &operation, &form))
+        return;
+    CHECK(context_raise(&operation.context, operation.dot) == ERR_OK);
+    operation.dot.sequence += FUTURE;
+    if (rng_one_in(act->rng, 2)) {
+        operation = (struct operation){.dot = operation.dot,
+                                       .counter = operation.counter,
+                                       .dead = true,
+                                       .context = operation.context,
+                                       .is_signed = true,
+                                       .author = operation.author,
+                                       .signature = operation.signature,
+                                       .key = operation.key};
+        form = OPERATION_DELETE;
+    }
+    operation_encode(&act->operations, &operation, form);
+    push_notes(act);
+}
+
+// Relays a correctly signed note of a person who is banned, or who has a revoked device.
+static void smuggle(struct act *act)
+{
+    uint32_t person = rng_one_in(act->rng, 2) ? GUEST_FORGER_BANNED : GUEST_FORGER_REVOKED;
+    struct dot dot = {.origin = origin_of_person(person, rng_u64(act->rng)), .sequence = 1};
+    add(act, note_of(act, person, dot), text(), person);
+    push_notes(act);
+    if (knowledge_has(&act->notes->space.known, dot))
+        guest_world_violation(act->world,
+                              "%s accepted a relayed note of person %u, who lost access",
+                              act->target->endpoint.host, person);
+}
+
+// Relays a note that an author with write access has signed under another writer's next dot.
+static void relay_stolen_dot(struct act *act)
+{
+    struct dot dot = last_dot(act, &act->source->space.known);
+    dot.sequence += 1 + rng_below(act->rng, 2);
+    add(act, note_of(act, GUEST_FORGER_ACCOMPLICE, dot), text(), GUEST_FORGER_ACCOMPLICE);
+    push_notes(act);
+}
+
+// Sends more notes than the quota allows, as an upload or as a relay.
 static void flood(struct act *act)
 {
+    uint32_t person = rng_one_in(act->rng, 2) ? act->person : GUEST_FORGER_ACCOMPLICE;
     const struct guest_limits *limits = &act->world->limits;
-    struct dot dot = {.origin = origin_of_person(act->person, rng_u64(act->rng))};
+    struct dot dot = {.origin = origin_of_person(person, rng_u64(act->rng))};
     for (unsigned i = 0; i < FLOODS && dot.sequence <= limits->operations; i++) {
         for (unsigned j = 0; j < GUEST_PUSH_OPERATIONS / 2; j++) {
             dot.sequence++;
-            struct operation operation = note_of(act, act->person, dot);
+            struct operation operation = note_of(act, person, dot);
             act->key[GUEST_AUTHOR_BYTES] = (uint8_t)dot.sequence;
-            add(act, operation, text(), act->person);
+            add(act, operation, text(), person);
         }
         push_notes(act);
     }
@@ -249,10 +328,26 @@ static void send_garbage(struct act *act)
     buf_release(&bytes);
 }
 
-static void (*const forgeries[])(struct act *) = {
-    send_own_twin,        steal_next_dot,     steal_stable_dot, invent_author, delete_foreign_note,
-    name_future_dot,      claim_dots,         strip_value,      strip_value,   flood,
-    forge_control_record, read_private_space, read_channel,     send_garbage};
+static void (*const forgeries[])(struct act *) = {send_own_twin,
+                                                  steal_next_dot,
+                                                  steal_stable_dot,
+                                                  invent_author,
+                                                  delete_foreign_note,
+                                                  name_future_dot,
+                                                  claim_dots,
+                                                  strip_value,
+                                                  strip_value,
+                                                  flood,
+                                                  forge_control_record,
+                                                  read_private_space,
+                                                  read_channel,
+                                                  send_garbage,
+                                                  replay,
+                                                  replay,
+                                                  replay,
+                                                  alter,
+                                                  smuggle,
+                                                  relay_stolen_dot};
 
 void guest_forger_act(struct guest_world *world, const struct guest_machine *forger,
                       struct guest_machine *target)
@@ -267,7 +362,8 @@ void guest_forger_act(struct guest_world *world, const struct guest_machine *for
         .target = target,
         .notes = guest_machine_replica(target, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL),
         .source = guest_machine_replica(source, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL)};
-    if (act.notes == NULL || act.source == NULL || target == forger)
+    if (act.notes == NULL || act.source == NULL || act.notes->space.id != act.source->space.id ||
+        target == forger)
         return;
     buf_init(&act.operations, GUEST_MESSAGE_BYTES_MAX);
     guest_probe_open(&act.probe, world, &forger->guest_config.self, target);

@@ -100,17 +100,23 @@ static void on_closed(void *context, uint64_t connection, const char *reason)
 
 // --- the process
 
+static void create_stores(struct guest_machine *machine)
+{
+    const struct delay sync = {.us_min = 100, .us_max = 5000};
+    machine->data = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+    machine->voter = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+}
+
 void guest_machine_init(struct guest_machine *machine, const char *name, struct net_sim *net,
                         struct guest_links *links, uint64_t seed)
 {
-    const struct delay sync = {.us_min = 100, .us_max = 5000};
     *machine = (struct guest_machine){.timeline = links->timeline, .net = net};
     rng_init(&machine->rng, seed);
     snprintf(machine->endpoint.host, sizeof machine->endpoint.host, "%s", name);
     snprintf(machine->peer_address, sizeof machine->peer_address, "private-%s:1", name);
     guest_links_add(links, &machine->endpoint);
-    machine->data = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
-    machine->voter = store_sim_new(machine->timeline, rng_u64(&machine->rng), &sync);
+    create_stores(machine);
+    guest_formers_init(&machine->formers, NULL);
     struct clock_sim_setting clock = {.start_us = CLOCK_START_US,
                                       .wall_start_ms = UTC_START_MS,
                                       .late_us_max = TURN_US,
@@ -121,6 +127,7 @@ void guest_machine_init(struct guest_machine *machine, const char *name, struct 
 void guest_machine_release(struct guest_machine *machine)
 {
     guest_machine_crash(machine);
+    guest_formers_release(&machine->formers);
     clock_sim_free(machine->clock);
     store_sim_free(machine->data);
     store_sim_free(machine->voter);
@@ -181,6 +188,33 @@ void guest_machine_crash(struct guest_machine *machine)
     machine->host = NULL;
     crash_store(machine, machine->data);
     crash_store(machine, machine->voter);
+}
+
+void guest_machine_wipe(struct guest_machine *machine)
+{
+    guest_machine_crash(machine);
+    store_sim_free(machine->data);
+    store_sim_free(machine->voter);
+    create_stores(machine);
+}
+
+static bool wants_all(void *context, uint64_t space)
+{
+    (void)context;
+    (void)space;
+    return true;
+}
+
+void guest_machine_set_aside(struct guest_machine *guest, const struct guest_recovery_rules *rules)
+{
+    guest_machine_crash(guest);
+    struct store former = store_sim_open(guest->data, on_data_done, guest);
+    guest->formers.rules = rules;
+    guest->guest_config.formers = &guest->formers;
+    CHECK(guest_formers_load(&guest->formers, &former, &guest->guest_config, wants_all, NULL) ==
+          ERR_OK);
+    store_sim_crash(guest->data, 0);
+    guest_machine_wipe(guest);
 }
 
 // --- requests

@@ -3,6 +3,7 @@
 #ifndef BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 #define BRUSIO_SIM_GOSSIP_GUEST_MACHINE_H
 
+#include "core/guest/guest_former.h"
 #include "host/guest_host.h"
 #include "sim/gossip/guest_links.h"
 #include "sim/ports/clock_sim.h"
@@ -19,6 +20,7 @@ struct guest_machine {
     struct guest_config guest_config;
     char peer_address[NET_SIM_ADDRESS_BYTES_MAX];
     struct guest_endpoint endpoint;
+    struct guest_formers formers; // in use once `guest_config.formers` points here
     struct store_sim *data;
     struct store_sim *voter;
     struct clock_sim *clock;
@@ -38,6 +40,11 @@ void guest_machine_release(struct guest_machine *machine);
 // Starting a running machine, or crashing a stopped one, does nothing.
 void guest_machine_start(struct guest_machine *machine);
 void guest_machine_crash(struct guest_machine *machine);
+
+// Crashes the machine and replaces its stores with empty ones.
+void guest_machine_wipe(struct guest_machine *machine);
+// Like guest_machine_wipe, but first reads the guest's channels for a recovery (guest_recovery.h).
+void guest_machine_set_aside(struct guest_machine *guest, const struct guest_recovery_rules *rules);
 
 // Sends a request and runs the simulation until the reply arrives. Returns the reply's error.
 // `on_reply` may be NULL.

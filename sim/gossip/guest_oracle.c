@@ -2,13 +2,7 @@
 
 #include "base/check.h"
 #include "core/causal/origin_range.h"
-
-static struct space *space_at(const struct guest_machine *machine)
-{
-    struct replica *replica =
-        guest_machine_replica(machine, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL);
-    return replica != NULL ? &replica->space : NULL;
-}
+#include "sim/gossip/guest_forger.h"
 
 static uint32_t bit_of(const struct guest_oracle *oracle, const struct guest_machine *machine)
 {
@@ -41,7 +35,7 @@ static bool is_live(const struct guest_oracle *oracle, struct space *space,
 void guest_oracle_write(struct guest_oracle *oracle, struct guest_machine *machine, uint32_t person,
                         uint8_t note, bool is_put)
 {
-    struct space *space = space_at(machine);
+    struct space *space = guest_world_space(machine);
     bool was_live[GUEST_ORACLE_WRITES_MAX];
     if (space == NULL || oracle->count == GUEST_ORACLE_WRITES_MAX)
         return;
@@ -75,7 +69,7 @@ void guest_oracle_on_crash(struct guest_oracle *oracle, const struct guest_machi
 bool guest_oracle_is_uploaded(const struct guest_oracle *oracle, const struct guest_machine *guest)
 {
     for (uint32_t member = 0; member < GUEST_WORLD_MEMBERS; member++) {
-        const struct space *space = space_at(&oracle->world->machines[member]);
+        const struct space *space = guest_world_space(&oracle->world->machines[member]);
         for (uint32_t i = 0; i < oracle->count; i++)
             if ((oracle->writes[i].kept_by & bit_of(oracle, guest)) != 0 &&
                 (space == NULL || !knowledge_has(&space->stable, oracle->writes[i].dot)))
@@ -138,6 +132,7 @@ static void check_inventions(struct guest_oracle *oracle, const struct guest_mac
     for (uint32_t i = 0; i < space->known.count; i++) {
         uint64_t origin = space->known.origins[i].origin;
         if (origin_person(origin) != oracle->faulty &&
+            origin_person(origin) != GUEST_FORGER_ACCOMPLICE &&
             knowledge_greatest(&space->known, origin) > greatest_written(oracle, origin))
             guest_world_violation(oracle->world, "%s knows a dot that was never written",
                                   member->endpoint.host);
@@ -152,7 +147,7 @@ void guest_oracle_check(struct guest_oracle *oracle)
 {
     for (uint32_t i = 0; i < oracle->world->machine_count; i++) {
         const struct guest_machine *machine = &oracle->world->machines[i];
-        struct space *space = space_at(machine);
+        struct space *space = guest_world_space(machine);
         if (space == NULL || machine->guest_config.person == oracle->faulty)
             continue;
         gossip_invariants(host_gossip(machine->host));
@@ -168,10 +163,10 @@ void guest_oracle_check(struct guest_oracle *oracle)
 
 const char *guest_oracle_pending(const struct guest_oracle *oracle)
 {
-    const struct space *first = space_at(oracle->world->machines);
+    const struct space *first = guest_world_space(oracle->world->machines);
     for (uint32_t i = 0; i < oracle->world->machine_count; i++) {
         const struct guest_machine *machine = &oracle->world->machines[i];
-        struct space *space = space_at(machine);
+        struct space *space = guest_world_space(machine);
         if (machine->guest_config.person == oracle->faulty)
             continue;
         if (space == NULL)

@@ -1,8 +1,8 @@
 #include "sim/gossip/guest_run.h"
 
 #include "base/check.h"
+#include "sim/gossip/guest_disaster.h"
 #include "sim/gossip/guest_forger.h"
-#include "sim/gossip/guest_oracle.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,6 +10,7 @@
 
 enum {
     ACTIONS = 200,
+    ACTIONS_BEFORE_RESTORE = 40,
     NOTES = 4,
     WRITERS = 3, // persons 1 to 3 write notes; person 1 has two guest devices
     READER = 4,
@@ -22,6 +23,7 @@ enum {
 struct run {
     struct guest_world world;
     struct guest_oracle oracle;
+    struct guest_disaster disaster;
     struct guest_machine *forger;
     struct guest_machine *copied; // the guest whose disk was copied to `data` and `voter`, or NULL
     struct pairs data[STORE_TABLE_COUNT];
@@ -122,6 +124,11 @@ static void toggle_ban(struct run *run, struct guest_machine *machine)
     (void)guest_world_set_ban(&run->world, GUEST_WORLD_CHANNEL, person, draw(run, 3) == 0);
 }
 
+static void back_up(struct run *run, struct guest_machine *machine)
+{
+    guest_disaster_back_up(&run->disaster, machine);
+}
+
 static void pause_for_long(struct run *run, struct guest_machine *machine)
 {
     (void)machine;
@@ -133,7 +140,8 @@ static const struct action {
     unsigned weight;
     void (*run)(struct run *run, struct guest_machine *machine);
 } actions[] = {{"write", 30, write_note},
-               {"forge", 34, forge},
+               {"forge", 31, forge},
+               {"back up", 3, back_up},
                {"partition", 9, partition},
                {"cut off the guests", 3, cut_off_guests},
                {"heal", 6, heal},
@@ -160,14 +168,23 @@ static void act(struct run *run)
 
 // --- phases
 
-static struct guest_machine *invite(struct guest_world *world, uint32_t person)
+// Publishes the access records. Those that deny access come first, so that no machine ever sees
+// the grant of the faulty guest's friends without them.
+static void grant_access(struct run *run)
 {
-    struct guest_machine *guest = guest_world_add_guest(world, person);
-    CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
-    if (person == 1)
-        CHECK(guest_world_set_device(world, GUEST_WORLD_PRIVATE_CHANNEL, guest, true));
-    guest_machine_start(guest);
-    return guest;
+    struct guest_world *world = &run->world;
+    CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, GUEST_FORGER_BANNED, true));
+    CHECK(guest_world_revoke_new_device(world, GUEST_WORLD_CHANNEL, GUEST_FORGER_REVOKED));
+    guest_world_run(world, 5 * GUEST_WORLD_SECOND_US);
+    for (uint32_t person = 1; person <= GUEST_WORLD_PERSONS; person++)
+        CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person,
+                                person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
+    for (uint32_t i = GUEST_WORLD_MEMBERS; i < world->machine_count; i++) {
+        const struct guest_machine *guest = &world->machines[i];
+        CHECK(guest_world_set_device(world, GUEST_WORLD_CHANNEL, guest, true));
+        if (guest->guest_config.person == 1)
+            CHECK(guest_world_set_device(world, GUEST_WORLD_PRIVATE_CHANNEL, guest, true));
+    }
 }
 
 static void set_up(struct run *run, uint64_t seed)
@@ -179,13 +196,23 @@ static void set_up(struct run *run, uint64_t seed)
     world->links.delay_us_max = draw(run, 2) == 0 ? 2000 : 100000;
     run->oracle.world = world;
     run->oracle.faulty = FAULTY;
-    for (uint32_t person = 1; person <= FAULTY; person++) {
-        CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, person,
-                                person == READER ? CHANNEL_ROLE_READ : CHANNEL_ROLE_WRITE));
-        run->forger = invite(world, person);
-    }
-    (void)invite(world, 1);
+    run->disaster.oracle = &run->oracle;
+    for (uint32_t person = 1; person <= FAULTY; person++)
+        run->forger = guest_world_add_guest(world, person);
+    (void)guest_world_add_guest(world, 1);
+    grant_access(run);
+    heal(run, NULL);
     guest_world_run(world, 3 * GUEST_WORLD_SECOND_US);
+}
+
+// Gives the faulty guest and its accomplice a role, and lifts the other persons' bans.
+static void set_faulty_role(struct run *run, enum channel_role role)
+{
+    struct guest_world *world = &run->world;
+    CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, FAULTY, role));
+    CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, GUEST_FORGER_ACCOMPLICE, role));
+    for (uint32_t person = 1; person <= FAULTY; person++)
+        CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, person, false));
 }
 
 static void settle(struct run *run)
@@ -194,9 +221,7 @@ static void settle(struct run *run)
     const char *pending = "";
     heal(run, NULL);
     guest_world_run(world, GUEST_WORLD_SECOND_US);
-    CHECK(guest_world_grant(world, GUEST_WORLD_CHANNEL, FAULTY, CHANNEL_ROLE_NONE));
-    for (uint32_t person = 1; person <= FAULTY; person++)
-        CHECK(guest_world_set_ban(world, GUEST_WORLD_CHANNEL, person, false));
+    set_faulty_role(run, CHANNEL_ROLE_NONE);
     for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL && world->violation[0] == '\0';
          i++) {
         if (i < NOTES)
@@ -209,6 +234,34 @@ static void settle(struct run *run)
         guest_world_violation(world, "the machines did not converge: %s", pending);
 }
 
+// Loses the cluster in the middle of further faults, and restores the last backup while the guests
+// return one by one.
+static void lose_and_restore(struct run *run)
+{
+    struct guest_world *world = &run->world;
+    const char *pending = "";
+    set_faulty_role(run, CHANNEL_ROLE_WRITE);
+    for (unsigned i = 0; i < ACTIONS_BEFORE_RESTORE && world->violation[0] == '\0'; i++)
+        act(run);
+    guest_disaster_strike(&run->disaster);
+    grant_access(run);
+    while (guest_disaster_restore_next(&run->disaster)) {
+        struct guest_machine *machine = &world->machines[draw(run, world->machine_count)];
+        guest_machine_start(machine);
+        guest_world_set_side(world, machine, 0);
+        guest_disaster_run(&run->disaster, draw(run, 3 * GUEST_WORLD_SECOND_US));
+        forge(run, &world->machines[draw(run, world->machine_count)]);
+    }
+    heal(run, NULL);
+    set_faulty_role(run, CHANNEL_ROLE_NONE);
+    for (unsigned i = 0; i < SETTLING_S / 5 && pending != NULL; i++) {
+        guest_disaster_run(&run->disaster, 5 * GUEST_WORLD_SECOND_US);
+        pending = guest_disaster_pending(&run->disaster);
+    }
+    if (pending != NULL)
+        guest_world_violation(world, "%s", pending);
+}
+
 void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
 {
     struct run *run = memory_zeroed(1, sizeof *run);
@@ -217,6 +270,8 @@ void guest_run(uint64_t seed, bool trace, struct guest_run_result *out)
     for (unsigned i = 0; i < ACTIONS && run->world.violation[0] == '\0'; i++)
         act(run);
     settle(run);
+    if (run->world.violation[0] == '\0')
+        lose_and_restore(run);
     *out = (struct guest_run_result){.writes = run->oracle.count,
                                      .forgeries = run->forgeries,
                                      .events = timeline_steps(run->world.timeline)};

@@ -75,6 +75,13 @@ void guest_world_set_side(struct guest_world *world, struct guest_machine *machi
     }
 }
 
+struct space *guest_world_space(const struct guest_machine *machine)
+{
+    struct replica *replica =
+        guest_machine_replica(machine, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL);
+    return replica != NULL ? &replica->space : NULL;
+}
+
 // --- writes
 
 struct slice guest_world_key(const struct guest_world *world, uint32_t person, uint8_t note,
@@ -151,6 +158,13 @@ bool guest_world_set_device(struct guest_world *world, const char *channel,
     return publish(world, channel, &record);
 }
 
+bool guest_world_revoke_new_device(struct guest_world *world, const char *channel, uint32_t person)
+{
+    struct control_record record = control_record_of_device(rng_u64(&world->rng));
+    memcpy(record.author, world->persons[person].author, sizeof record.author);
+    return publish(world, channel, &record);
+}
+
 bool guest_world_set_ban(struct guest_world *world, const char *channel, uint32_t person,
                          bool active)
 {
@@ -205,8 +219,8 @@ struct guest_machine *guest_world_add_guest(struct guest_world *world, uint32_t 
 
 static bool members_are_ready(const struct guest_world *world)
 {
-    for (uint32_t i = 0; i < world->machine_count; i++)
-        if (!host_is_serving(world->machines[i].host))
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        if (world->machines[i].host != NULL && !host_is_serving(world->machines[i].host))
             return false;
     return true;
 }
@@ -215,7 +229,6 @@ static void add_member(struct guest_world *world)
 {
     struct guest_machine *member = add_machine(world, "member");
     struct guest_config *config = &member->guest_config;
-    member->node_config.init = member == world->machines;
     member->node_config.join_address =
         member != world->machines ? world->machines[0].peer_address : NULL;
     config->self.role = GUEST_ROLE_MEMBER;
@@ -223,6 +236,11 @@ static void add_member(struct guest_world *world)
     config->control_secret = world->control;
     snprintf(config->address, sizeof config->address, "%s:%u", member->endpoint.host,
              GUEST_ENDPOINT_PORT);
+}
+
+static void start_new_member(struct guest_world *world, struct guest_machine *member)
+{
+    member->node_config.init = member == world->machines;
     guest_machine_start(member);
     for (unsigned step = 0; !members_are_ready(world); step++) {
         CHECK(step < SETUP_STEPS_MAX);
@@ -289,6 +307,26 @@ static void plant_secrets(struct guest_world *world)
     spaces[GUEST_PRIVATE_CATALOG] = space_of(world, KEYSPACE_CONTROL, CONTROL_CATALOG);
 }
 
+static void create_cluster(struct guest_world *world)
+{
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        start_new_member(world, &world->machines[i]);
+    create_keyspace(world, GUEST_WORLD_PRIVATE_KEYSPACE, false);
+    create_keyspace(world, KEYSPACE_ANNOTATIONS, true);
+    create_keyspace(world, KEYSPACE_CONTROL, true);
+    plant_secrets(world);
+}
+
+void guest_world_replace_members(struct guest_world *world)
+{
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        guest_machine_wipe(&world->machines[i]);
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        guest_world_set_side(world, &world->machines[i], 0);
+    buf_clear(&world->hoard);
+    create_cluster(world);
+}
+
 void guest_world_init(struct guest_world *world, uint64_t seed, const struct guest_limits *limits)
 {
     const struct net_sim_faults faults = {.delay = {.us_min = 50, .us_max = 5000}};
@@ -296,6 +334,7 @@ void guest_world_init(struct guest_world *world, uint64_t seed, const struct gue
     log_set_level(LOG_ERROR);
     rng_init(&world->rng, seed);
     world->limits = *limits;
+    buf_init(&world->hoard, GUEST_MESSAGE_BYTES_MAX);
     world->timeline = timeline_new();
     world->net = net_sim_new(world->timeline, rng_u64(&world->rng), &faults);
     guest_links_init(&world->links, world->timeline, rng_u64(&world->rng));
@@ -312,16 +351,14 @@ void guest_world_init(struct guest_world *world, uint64_t seed, const struct gue
     }
     for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
         add_member(world);
-    create_keyspace(world, GUEST_WORLD_PRIVATE_KEYSPACE, false);
-    create_keyspace(world, KEYSPACE_ANNOTATIONS, true);
-    create_keyspace(world, KEYSPACE_CONTROL, true);
-    plant_secrets(world);
+    create_cluster(world);
 }
 
 void guest_world_release(struct guest_world *world)
 {
     for (uint32_t i = 0; i < world->machine_count; i++)
         guest_machine_release(&world->machines[i]);
+    buf_release(&world->hoard);
     guest_links_release(&world->links);
     net_sim_free(world->net);
     timeline_free(world->timeline);

@@ -14,7 +14,7 @@
 
 #define GUEST_WORLD_MEMBERS 3u
 #define GUEST_WORLD_MACHINES_MAX 10u
-#define GUEST_WORLD_PERSONS 6u
+#define GUEST_WORLD_PERSONS 8u
 #define GUEST_WORLD_SECRET "private"
 #define GUEST_WORLD_CHANNEL "films"
 // Only the guests of person 1 have access to this channel. No other guest may learn that it exists.
@@ -52,12 +52,19 @@ struct guest_world {
     uint64_t private_spaces[GUEST_PRIVATE_COUNT];
     // The network endpoint of the test client that sends arbitrary messages (guest_probe.h).
     struct guest_endpoint probe;
+    struct buf hoard;    // genuine operations that the faulty guest keeps for replaying
     char violation[256]; // describes the first failed check; empty if none has failed
 };
 
 // Starts the members and creates the keyspaces and the private data.
 void guest_world_init(struct guest_world *world, uint64_t seed, const struct guest_limits *limits);
 void guest_world_release(struct guest_world *world);
+
+// Destroys the members' data and creates a new cluster with the same keys and addresses.
+void guest_world_replace_members(struct guest_world *world);
+
+// Returns the machine's replica of GUEST_WORLD_CHANNEL, or NULL. See guest_machine_replica.
+struct space *guest_world_space(const struct guest_machine *machine);
 
 void guest_world_run(struct guest_world *world, uint64_t duration_us);
 void guest_world_violation(struct guest_world *world, const char *format, ...)
@@ -76,6 +83,7 @@ bool guest_world_grant(struct guest_world *world, const char *channel, uint32_t 
                        enum channel_role role);
 bool guest_world_set_device(struct guest_world *world, const char *channel,
                             const struct guest_machine *guest, bool active);
+bool guest_world_revoke_new_device(struct guest_world *world, const char *channel, uint32_t person);
 bool guest_world_set_ban(struct guest_world *world, const char *channel, uint32_t person,
                          bool active);
 

@@ -163,8 +163,7 @@ static void perform(const struct guest_net *net, const struct guest_action *acti
         break;
     case GUEST_REPORT_NO_ACCESS:
         log_line(LOG_WARNING,
-                 "the member at %s grants this device no channel; if its access was revoked, ask "
-                 "for a new invitation",
+                 "the member at %s grants this device no channel; `brusio join` prints the reason",
                  action->bytes);
         break;
     case GUEST_REPORT_OVER_QUOTA:

@@ -396,6 +396,17 @@ enum err change_moderate(struct draft *draft, void *argument, struct errmsg *det
     return ERR_OK;
 }
 
+enum err change_decide(struct draft *draft, void *argument, struct errmsg *detail)
+{
+    struct decision *decision = argument;
+    struct moderation original = decision->moderation;
+    enum err error = change_moderate(draft, &decision->moderation, detail);
+    if (error != ERR_OK || !decision->has_original)
+        return error;
+    memcpy(original.record.subject, decision->original, sizeof decision->original);
+    return change_moderate(draft, &original, detail);
+}
+
 enum err change_delete_channel(struct draft *draft, void *argument, struct errmsg *detail)
 {
     struct channel_name *channel = argument;

@@ -82,6 +82,16 @@ registry_change change_redeem;
 // channel's generation (deletion count) and the record's sequence number.
 registry_change change_moderate;
 
+// A moderator's decision. A note that was restored from a backup is also hidden under its ID in the
+// source cluster, which stays the same in every later restore.
+struct decision {
+    struct moderation moderation;
+    bool has_original;
+    uint8_t original[CONTROL_NOTE_BYTES];
+};
+// Stores a `struct decision` with change_moderate.
+registry_change change_decide;
+
 // Deletes the channel in the `struct channel_name` argument by incrementing its generation
 // (deletion count). Stores the new generation in the argument.
 registry_change change_delete_channel;

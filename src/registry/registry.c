@@ -59,6 +59,7 @@ struct registry {
     uint64_t resume_us; // when the current job retries after a pause; 0 if it is not paused
     uint64_t publish_deadline_us;
     struct publisher publisher;
+    struct registry_remote remote; // all zero except on a guest
     bool is_closed;
 };
 
@@ -638,8 +639,25 @@ struct registry *registry_open(struct host *host, struct clock clock)
     return registry;
 }
 
+void registry_set_remote(struct registry *registry, struct registry_remote remote)
+{
+    registry->remote = remote;
+}
+
+void registry_decide(struct registry *registry, struct decision *decision, registry_done *done,
+                     void *context)
+{
+    const struct registry_remote *remote = &registry->remote;
+    if (remote->self != NULL)
+        remote->submit(remote->self, decision, done, context);
+    else
+        CHECK(registry_submit(registry, change_decide, decision, done, context) == ERR_OK);
+}
+
 void registry_close(struct registry *registry)
 {
+    if (registry->remote.self != NULL)
+        registry->remote.cancel(registry->remote.self);
     registry->is_closed = true;
     while (registry->job_count > 0)
         finish(registry, ERR_UNKNOWN, NULL);

@@ -72,6 +72,21 @@ bool registry_is_full(const struct registry *registry);
 WARN_UNUSED enum err registry_submit(struct registry *registry, registry_change *change,
                                      void *argument, registry_done *done, void *context);
 
+// Queues change_decide, or on a guest passes the decision to a member. The queue must not be full.
+// On a guest, `done` can also get ERR_NETWORK, and can be called before this function returns.
+void registry_decide(struct registry *registry, struct decision *decision, registry_done *done,
+                     void *context);
+
+// How a guest, which has no copy of the registry, reaches a member's.
+struct registry_remote {
+    // Behaves as registry_decide.
+    void (*submit)(void *self, const struct decision *decision, registry_done *done, void *context);
+    // Fails all pending decisions. registry_close calls it.
+    void (*cancel)(void *self);
+    void *self; // borrowed until registry_close
+};
+void registry_set_remote(struct registry *registry, struct registry_remote remote);
+
 // Queues the redemption of an invitation (change_redeem). First generates the signing key that is
 // used if the redemption creates a new person.
 WARN_UNUSED enum err registry_redeem(struct registry *registry, struct redemption *redemption,

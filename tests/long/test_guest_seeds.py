@@ -5,7 +5,8 @@ import unittest
 import seeds
 
 SEEDS = 40
-RULES = ("grant", "revocation", "author", "origin", "context", "claim", "bare", "repair", "keep-unknown", "quota")
+RULES = ("grant", "revocation", "author", "origin", "context", "claim", "bare", "repair", "keep-unknown", "quota",
+         "relay-origin", "relay-ban", "relay-device", "recover", "recover-obsolete")
 
 
 class Guests(seeds.SeedsTest):

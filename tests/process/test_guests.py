@@ -130,23 +130,37 @@ class Story(GuestTest):
         for secret in secrets:
             self.assertFalse(secret in stored, secret)
 
-    def test_a_guest_continues_with_a_cluster_that_was_restored_from_a_backup(self) -> None:
+    def test_a_guest_repeats_its_notes_edits_and_deletions_in_a_restored_cluster(self) -> None:
         old = self.new_cluster(1)
         anna = self.new_guest().join(guests.invite(old, "films"), "--name", "Anna")
-        people.write(anna.own(), "films", "before the backup")
-        people.await_texts(old.client(1), "films", "before the backup")
+        paths = {text: f"/v1/annotations/{people.write(anna.own(), 'films', text)['id']}?channel=films"
+                 for text in ("kept", "to edit", "to delete", "to delete later")}
+        people.await_texts(old.client(1), "films", *paths)
         backup = os.path.join(old.scratch, "backup")
         old.succeed("backup", backup)
+        people.write(anna.own(), "films", "uploaded")
+        people.ask(anna.own(), "DELETE", paths["to delete"], status=204)
+        people.await_texts(old.client(1), "films", "kept", "to edit", "to delete later", "uploaded")
         old.stop()
+        people.ask(anna.own(), "PATCH", paths["to edit"], {"text": "edited"})
+        unsent = people.write(anna.own(), "films", "unsent")
         new = self.new_cluster(1)
         new.succeed("restore", backup)
         anna.join(guests.invite(new, "films"))
-        cluster.wait_for("the guest has started over", lambda: "restored from a backup" in anna.log(1))
-        anna.join()
-        people.await_texts(anna.own(), "films", "before the backup")
-        people.write(anna.own(), "films", "after the restore")
-        people.await_texts(new.client(1), "films", "before the backup", "after the restore")
-        self.assertEqual({note["author_name"] for note in people.notes(new.client(1), "films").values()}, {"Anna"})
+        people.await_texts(new.client(1), "films", "kept", "edited", "to delete later", "uploaded", "unsent")
+        cluster.wait_for("the recovery is recorded", lambda: "recovered 4 of your notes" in anna.log(1))
+        recovered = people.notes(new.client(1), "films")
+        self.assertEqual(recovered["unsent"]["id"], unsent["id"])
+        self.assertEqual({note["author_name"] for note in recovered.values()}, {"Anna"})
+
+        # In a second restore of the same backup, the first directory must not bring anything back.
+        people.ask(anna.own(), "DELETE", paths["to delete later"], status=204)
+        people.ask(anna.own(), "DELETE", f"/v1/annotations/{unsent['id']}?channel=films", status=204)
+        new.stop()
+        third = self.new_cluster(1)
+        third.succeed("restore", backup)
+        anna.join(guests.invite(third, "films"))
+        people.await_texts(third.client(1), "films", "kept", "edited", "uploaded")
 
 
 class OneMember(GuestTest):

@@ -24,7 +24,7 @@ class PeopleCommands(people.PeopleTest):
                                    "--expires", "2h", "--name", "Eve")
         port = self.cluster.http_port(1)
         self.assertRegex(ran.output, rf"\Ahttp://127.0.0.1:{port}/#invite=[0-9a-f]{{64}}&\S+\n\Z")
-        self.assertIn("BRUSIOD_GUEST_LISTEN", ran.errors)
+        self.assertIn("cluster restart --host HOST", ran.errors)
         self.assertRegex(self.cluster.succeed("invitations").output, r"Eve +plays,poems +read")
         self.cluster.succeed("invitations", "revoke", "eve")
         ask(self.cluster.client(1), "POST", "/v1/invitation", {"secret": people.secret_of(ran.output.strip())}, 404)

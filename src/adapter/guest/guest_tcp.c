@@ -13,6 +13,14 @@
 #include <uv.h>
 
 enum { RECORDS_PER_TURN = 16, ACCEPTS_PER_TURN = 16, BACKLOG = 128, SWEEP_MS = 1000 };
+enum {
+    // How long a connection attempt waits for one address of a host that has further ones.
+    ADDRESS_MS = 2500,
+    // The kernel closes an outgoing connection if sent data stays unacknowledged for this long, and
+    // probes one that has been silent for KEEPALIVE_S. The probes cost about 1 MB a day.
+    UNACKNOWLEDGED_MS = 5000,
+    KEEPALIVE_S = 10
+};
 
 enum stage {
     STAGE_RESOLVING,
@@ -36,6 +44,8 @@ struct connection {
     uint16_t port;
     int socket;
     uv_getaddrinfo_t lookup;
+    struct addrinfo *addresses;     // owned; the result of `lookup`
+    const struct addrinfo *untried; // the next of `addresses` to connect to, or NULL
     uv_poll_t poll;
     struct guest_stream stream;
 };
@@ -70,6 +80,7 @@ static void discard(struct connection *connection)
     enum stage stage = connection->stage;
     list_remove(&connection->link);
     connection->stage = STAGE_CLOSED;
+    uv_freeaddrinfo(connection->addresses);
     if (stage == STAGE_INVALID)
         free(connection);
     else if (stage == STAGE_RESOLVING)
@@ -78,8 +89,16 @@ static void discard(struct connection *connection)
         uv_close((uv_handle_t *)&connection->poll, on_connection_closed);
 }
 
+static void dial_next(struct connection *failed, const char *reason);
+
+// Closes a connection and reports it, unless it has not opened yet and its host has another
+// address.
 static void fail(struct connection *connection, const char *reason)
 {
+    if (connection->untried != NULL && !connection->is_abandoned) {
+        dial_next(connection, reason);
+        return;
+    }
     const struct guest_net_events *events = &connection->tcp->events;
     uint64_t id = connection->id;
     bool is_reported =
@@ -87,6 +106,38 @@ static void fail(struct connection *connection, const char *reason)
     discard(connection);
     if (is_reported)
         events->closed(events->context, id, reason);
+}
+
+// Returns whether this computer would now reach the other end from a different address, or not at
+// all. It has then changed networks, and the connection's packets no longer arrive.
+static bool has_moved(const struct connection *connection)
+{
+    struct sockaddr_storage remote = {0}, local = {0}, routed = {0};
+    socklen_t lengths[] = {sizeof remote, sizeof local, sizeof routed};
+    if (getpeername(connection->socket, (struct sockaddr *)&remote, &lengths[0]) != 0 ||
+        getsockname(connection->socket, (struct sockaddr *)&local, &lengths[1]) != 0)
+        return false;
+    // Connecting a datagram socket sends nothing. It only selects the route and the source address.
+    int probe = socket(remote.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (probe < 0)
+        return false;
+    bool is_routed = connect(probe, (struct sockaddr *)&remote, lengths[0]) == 0 &&
+                     getsockname(probe, (struct sockaddr *)&routed, &lengths[2]) == 0;
+    close(probe);
+    // The port has the same offset in both address families.
+    ((struct sockaddr_in *)&local)->sin_port = ((struct sockaddr_in *)&routed)->sin_port = 0;
+    return !is_routed || memcmp(&local, &routed, sizeof local) != 0;
+}
+
+static void expire_moved(const struct guest_tcp *tcp)
+{
+    for (struct list *at = tcp->connections.next; at != &tcp->connections; at = at->next) {
+        struct connection *connection = LIST_ITEM(at, struct connection, link);
+        if (connection->is_outgoing && connection->stage == STAGE_OPEN && has_moved(connection)) {
+            connection->deadline_ms = 0;
+            connection->failure = "this computer's network has changed";
+        }
+    }
 }
 
 static struct connection *find_overdue(const struct guest_tcp *tcp)
@@ -107,6 +158,7 @@ static void on_sweep(uv_timer_t *handle)
     struct connection *overdue;
     if (tcp->listener >= 0 && !uv_is_active((uv_handle_t *)&tcp->listener_poll))
         uv_poll_start(&tcp->listener_poll, UV_READABLE, on_listener);
+    expire_moved(tcp);
     while ((overdue = find_overdue(tcp)) != NULL)
         fail(overdue, overdue->failure);
 }
@@ -177,6 +229,16 @@ static void format_host(int socket, char out[NET_ADDRESS_TEXT_BYTES])
         *colon = '\0';
 }
 
+static void watch_liveness(int socket)
+{
+    const int one = 1, timeout_ms = UNACKNOWLEDGED_MS, idle_s = KEEPALIVE_S;
+    const int interval_s = UNACKNOWLEDGED_MS / 1000;
+    (void)setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+    (void)setsockopt(socket, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof idle_s);
+    (void)setsockopt(socket, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
+    (void)setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
+}
+
 static void shake_hands(struct connection *connection)
 {
     struct guest_stream *stream = &connection->stream;
@@ -193,6 +255,9 @@ static void shake_hands(struct connection *connection)
         return;
     }
     connection->stage = STAGE_OPEN;
+    connection->untried = NULL;
+    if (connection->is_outgoing)
+        watch_liveness(connection->socket);
     connection->deadline_ms = stream->peer.role == GUEST_ROLE_ANONYMOUS
                                   ? uv_now(tcp->loop) + GUEST_ANONYMOUS_MS_MAX
                                   : UINT64_MAX;
@@ -207,6 +272,7 @@ static void begin_handshake(struct connection *connection)
     int one = 1;
     (void)setsockopt(connection->socket, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
     connection->stage = STAGE_HANDSHAKE;
+    connection->deadline_ms = uv_now(tcp->loop) + GUEST_CONNECT_MS_MAX;
     if (guest_stream_init(&connection->stream, connection->socket, connection->is_outgoing,
                           tcp->credentials, &tcp->authority) == ERR_OK)
         shake_hands(connection);
@@ -254,12 +320,11 @@ static void attach(struct connection *connection, int socket)
     connection->poll.data = connection;
 }
 
-// Returns a socket that is connecting to one of the addresses, or -1 with errno set.
+// Returns a socket that is connecting to the first of the addresses, or -1 with errno set.
 static int dial(const struct connection *connection, const struct addrinfo *found)
 {
     struct sockaddr_storage address;
-    // Successive attempts use different addresses of a host name.
-    net_address_choose(found, (unsigned)connection->id, connection->port, &address);
+    net_address_choose(found, 0, connection->port, &address);
     int descriptor = socket(address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (descriptor < 0 || connect(descriptor, (struct sockaddr *)&address, sizeof address) == 0 ||
         errno == EINPROGRESS)
@@ -270,23 +335,49 @@ static int dial(const struct connection *connection, const struct addrinfo *foun
     return -1;
 }
 
+// Connects to the first untried address that has a route. `reason` is the failure to report if
+// there is no such address.
+static void dial_untried(struct connection *connection, const char *reason)
+{
+    int socket = -1;
+    for (; socket < 0 && connection->untried != NULL;
+         connection->untried = connection->untried->ai_next) {
+        socket = dial(connection, connection->untried);
+        reason = reason != NULL || socket >= 0 ? reason : strerror(errno);
+    }
+    if (socket < 0) {
+        connection->stage = STAGE_INVALID;
+        fail(connection, reason);
+        return;
+    }
+    if (connection->untried != NULL)
+        connection->deadline_ms = uv_now(connection->tcp->loop) + ADDRESS_MS;
+    attach(connection, socket);
+    await(connection, UV_WRITABLE);
+}
+
+// Replaces a failed connection attempt with one to the host's next address, under the same ID.
+static void dial_next(struct connection *failed, const char *reason)
+{
+    struct connection *next = add_connection(failed->tcp, failed->id);
+    next->port = failed->port;
+    next->addresses = failed->addresses;
+    next->untried = failed->untried;
+    failed->addresses = NULL;
+    discard(failed);
+    dial_untried(next, reason);
+}
+
 static void on_resolved(uv_getaddrinfo_t *lookup, int status, struct addrinfo *found)
 {
     struct connection *connection = lookup->data;
-    bool is_wanted = connection->stage == STAGE_RESOLVING;
-    int socket = is_wanted && status == 0 ? dial(connection, found) : -1;
-    const char *reason = status != 0 ? "the host name cannot be resolved" : strerror(errno);
-    uv_freeaddrinfo(found);
-    if (socket >= 0) {
-        attach(connection, socket);
-        await(connection, UV_WRITABLE);
+    if (connection->stage != STAGE_RESOLVING) {
+        uv_freeaddrinfo(found);
+        free(connection);
         return;
     }
-    connection->stage = STAGE_INVALID;
-    if (is_wanted)
-        fail(connection, reason);
-    else
-        free(connection);
+    connection->untried = connection->addresses = found;
+    dial_untried(connection, status != 0 ? "the host name cannot be resolved" : NULL);
 }
 
 static bool is_unverified(const struct connection *connection)

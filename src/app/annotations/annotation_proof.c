@@ -1,7 +1,6 @@
 #include "app/annotations/annotation_proof.h"
 
 #include "app/annotations/annotation.h"
-#include "core/causal/operation.h"
 
 _Static_assert(OPERATION_HEADER_BYTES_MAX + ANNOTATION_VIA_BYTES_MAX + ANNOTATION_KEY_BYTES + 32 <=
                    ANNOTATION_PROOF_OVERHEAD_BYTES_MAX,
@@ -17,6 +16,12 @@ static bool read_operation(struct slice bytes, struct operation *out)
     return cursor_finish(&in) == ERR_OK && form == OPERATION_PUT && out->is_signed;
 }
 
+void annotation_proof_append(struct buf *out, const struct operation *put)
+{
+    buf_append_u64_be(out, put->space);
+    operation_encode(out, put, OPERATION_PUT);
+}
+
 enum err annotation_proof_read(struct slice bytes, struct annotation_proof *out)
 {
     struct operation operation;
@@ -27,6 +32,7 @@ enum err annotation_proof_read(struct slice bytes, struct annotation_proof *out)
     if (!annotation_id_equal(&own, &out->id))
         return ERR_INVALID;
     out->space = operation.space;
+    out->dot = operation.dot;
     out->value = operation.value;
     return ERR_OK;
 }

@@ -14,12 +14,17 @@
 #define BRUSIO_APP_ANNOTATIONS_ANNOTATION_PROOF_H
 
 #include "app/annotations/annotation_id.h"
+#include "core/causal/operation.h"
 
 struct annotation_proof {
     uint64_t space;          // numeric id of the channel in which the annotation was written
+    struct dot dot;          // the operation's id in that channel
     struct annotation_id id; // the annotation's id in the channel `space`
     struct slice value;      // the encoded annotation; points into the proof's bytes
 };
+
+// Appends the proof of a signed put.
+void annotation_proof_append(struct buf *out, const struct operation *put);
 
 // Decodes a proof of authorship. Returns ERR_INVALID unless it holds a put operation whose key is
 // an annotation id of the operation's own author. Decode `out->value` with annotation_decode.

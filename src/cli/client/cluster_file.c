@@ -58,6 +58,10 @@ json_t *cluster_file_encode(const struct cluster_file *file)
         "durability", file->durability, "redis_port", (int)file->redis_port, "nodes", nodes);
     if (file->is_guest)
         json_object_set_new(object, "guest", json_true());
+    if (file->host[0] != '\0')
+        json_object_set_new(object, "host", json_string(file->host));
+    if (file->guest_listen[0] != '\0')
+        json_object_set_new(object, "guest_listen", json_string(file->guest_listen));
     return object;
 }
 
@@ -155,6 +159,8 @@ enum err cluster_file_decode(struct cluster_file *file, const json_t *object, st
         return errmsg_set(detail, ERR_CORRUPT, "its settings are invalid");
     file->complete = json_is_true(json_object_get(object, "complete"));
     file->is_guest = json_is_true(json_object_get(object, "guest"));
+    (void)get_text(object, "host", file->host, sizeof file->host);
+    (void)get_text(object, "guest_listen", file->guest_listen, sizeof file->guest_listen);
     file->node_count = json_array_size(nodes);
     for (size_t i = 0; i < file->node_count; i++) {
         unsigned least = i > 0 ? file->nodes[i - 1].number + 1 : 1;

@@ -19,7 +19,7 @@
 
 #include <jansson.h>
 
-enum { CHOICE_BYTES = 16 };
+enum { CHOICE_BYTES = 16, CLUSTER_HOST_BYTES = 256 };
 
 // As last recorded: running (it may have died since), stopped in order, killed on request, or being
 // removed from the cluster, whether it runs or not.
@@ -42,6 +42,10 @@ struct cluster_file {
     uint64_t replication_factor; // 0 when none was asked for
     char durability[CHOICE_BYTES];
     unsigned redis_port; // the least that a node takes for Redis clients; 0: none takes any
+    // The address at which other computers reach the nodes, in brackets if it is IPv6, and the
+    // saved value of BRUSIOD_GUEST_LISTEN. Either may be empty.
+    char host[CLUSTER_HOST_BYTES];
+    char guest_listen[CLUSTER_HOST_BYTES];
     size_t node_count;
     struct cluster_file_node nodes[CLUSTER_NODES_MAX];
 };

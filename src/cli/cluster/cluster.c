@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "cli/cluster/cluster_ports.h"
+#include "cli/cluster/cluster_sharing.h"
 #include "cli/util/interrupt.h"
 
 #include <errno.h>
@@ -18,7 +19,7 @@ enum {
     LOCK_MS = CLUSTER_STOP_MS + 5000,
     POLL_MS = 100,
     ADDRESS_BYTES = 32,
-    ARGUMENTS_MAX = 24,
+    ARGUMENTS_MAX = 28,
 };
 
 // brusiod is what BRUSIOD names, or stands beside this program.
@@ -102,12 +103,13 @@ struct command_line {
     char log[FILE_PATH_BYTES_MAX];
     char token[FILE_PATH_BYTES_MAX];
     char key[FILE_PATH_BYTES_MAX];
-    char http[ADDRESS_BYTES];
+    struct cluster_addresses addresses;
     char peer[ADDRESS_BYTES];
     char join[ADDRESS_BYTES];
     char redis[ADDRESS_BYTES];
     char redis_cluster[ADDRESS_BYTES];
     char *arguments[ARGUMENTS_MAX];
+    size_t count;
 };
 
 // The node through which node `at` joins: one that runs and stays, if there is any.
@@ -127,7 +129,6 @@ static enum err command_line_fill(struct command_line *line, const struct cluste
 {
     const struct cluster_file_node *node = &cluster->file.nodes[at];
     const char *directory = cluster->directory;
-    snprintf(line->http, ADDRESS_BYTES, "127.0.0.1:%u", node->http_port);
     snprintf(line->peer, ADDRESS_BYTES, "127.0.0.1:%u", node->peer_port);
     snprintf(line->redis, ADDRESS_BYTES, "127.0.0.1:%u", node->redis_port);
     snprintf(line->redis_cluster, ADDRESS_BYTES, "127.0.0.1:%u", node->redis_cluster_port);
@@ -141,6 +142,37 @@ static enum err command_line_fill(struct command_line *line, const struct cluste
     if (e == ERR_OK)
         e = file_path(line->key, detail, "%s/key", directory);
     return e;
+}
+
+static void add_option(struct command_line *line, char *name, char *value)
+{
+    CHECK(line->count + 2 < ARGUMENTS_MAX);
+    line->arguments[line->count++] = name;
+    line->arguments[line->count++] = value;
+}
+
+static void command_line_compose(struct command_line *line, struct cluster *cluster,
+                                 const struct cluster_file_node *node, enum cluster_role role)
+{
+    line->arguments[line->count++] = cluster->daemon;
+    add_option(line, "--data", line->data);
+    add_option(line, "--http", line->addresses.http);
+    add_option(line, "--listen", line->peer);
+    add_option(line, "--token-file", line->token);
+    add_option(line, "--key-file", line->key);
+    add_option(line, "--durability", cluster->file.durability);
+    if (role == CLUSTER_FIRST)
+        line->arguments[line->count++] = "--init";
+    else if (role == CLUSTER_JOINS)
+        add_option(line, "--join", line->join);
+    if (cluster->file.redis_port > 0)
+        add_option(line, "--redis", line->redis);
+    if (node->redis_cluster_port > 0)
+        add_option(line, "--redis-cluster", line->redis_cluster);
+    if (line->addresses.advertised_http[0] != '\0')
+        add_option(line, "--advertise-http", line->addresses.advertised_http);
+    if (line->addresses.guest_listen[0] != '\0')
+        add_option(line, "--guest-listen", line->addresses.guest_listen);
 }
 
 static enum err make_data_directory(const struct cluster *cluster, const char *data,
@@ -172,6 +204,7 @@ enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role rol
         return advice_set(detail, ERR_ILLEGAL, cluster->directory, "join",
                           "%.200s holds a guest peer; to start it, run", cluster->directory);
     struct command_line *line = memory_zeroed(1, sizeof *line);
+    cluster_sharing_addresses(&cluster->file, at, &line->addresses);
     enum err e = cluster_ports_give_redis(&cluster->file, at, detail);
     if (e == ERR_OK)
         e = command_line_fill(line, cluster, at, detail);
@@ -179,36 +212,7 @@ enum err cluster_spawn(struct cluster *cluster, size_t at, enum cluster_role rol
         e = make_data_directory(cluster, line->data, detail);
     if (e != ERR_OK)
         goto done;
-    char *const common[] = {cluster->daemon,
-                            "--data",
-                            line->data,
-                            "--http",
-                            line->http,
-                            "--listen",
-                            line->peer,
-                            "--token-file",
-                            line->token,
-                            "--key-file",
-                            line->key,
-                            "--durability",
-                            cluster->file.durability};
-    memcpy(line->arguments, common, sizeof common);
-    size_t count = sizeof common / sizeof *common;
-    if (role == CLUSTER_FIRST) {
-        line->arguments[count++] = "--init";
-    } else if (role == CLUSTER_JOINS) {
-        line->arguments[count++] = "--join";
-        line->arguments[count++] = line->join;
-    }
-    if (cluster->file.redis_port > 0) {
-        line->arguments[count++] = "--redis";
-        line->arguments[count++] = line->redis;
-    }
-    if (node->redis_cluster_port > 0) {
-        line->arguments[count++] = "--redis-cluster";
-        line->arguments[count++] = line->redis_cluster;
-    }
-    CHECK(count < ARGUMENTS_MAX);
+    command_line_compose(line, cluster, node, role);
     e = process_spawn(&node->process, line->arguments, line->log, detail);
     if (e != ERR_OK)
         goto done;

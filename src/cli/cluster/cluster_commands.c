@@ -3,6 +3,7 @@
 #include "base/number.h"
 #include "base/check.h"
 #include "cli/cluster/cluster_return.h"
+#include "cli/cluster/cluster_sharing.h"
 #include "cli/util/interrupt.h"
 #include "cli/commands/node_commands.h"
 
@@ -308,10 +309,13 @@ enum exit_code cluster_restart_command(struct session *session)
     interrupt_init();
     struct errmsg detail = {0};
     // One whose first start did not finish is left as it is, and refused.
-    enum err e =
-        cluster->file.complete ? cluster_stop_nodes(cluster, chosen, NULL, &detail) : ERR_OK;
+    enum err e = cluster_sharing_choose(&cluster->file, &session->options, &detail);
+    if (e == ERR_OK && cluster->file.complete)
+        e = cluster_stop_nodes(cluster, chosen, NULL, &detail);
     code =
         e == ERR_OK ? cluster_return(session, cluster, chosen) : session_fail(session, e, &detail);
+    if (code == EXIT_CODE_OK && !session->output.json)
+        cluster_sharing_print(&cluster->file);
     if (code == EXIT_CODE_OK && !one)
         cluster_commands_print(session, cluster);
     else if (code == EXIT_CODE_OK && session->output.json)

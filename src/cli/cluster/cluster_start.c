@@ -5,6 +5,8 @@
 #include "base/text.h"
 #include "cli/cluster/cluster_await.h"
 #include "cli/cluster/cluster_ports.h"
+#include "cli/cluster/cluster_sharing.h"
+#include "cli/util/advice.h"
 #include "cli/util/interrupt.h"
 #include "cli/client/keyspace_list.h"
 
@@ -52,6 +54,8 @@ static enum err fill_file(struct cluster_file *file, const struct options *optio
     snprintf(file->strategy, CHOICE_BYTES, "%s", text_or(options, OPTION_STRATEGY, "full"));
     snprintf(file->durability, CHOICE_BYTES, "%s", text_or(options, OPTION_DURABILITY, "commit"));
     file->redis_port = (unsigned)number_or(options, OPTION_REDIS_PORT, 0);
+    if (cluster_sharing_choose(file, options, detail) != ERR_OK)
+        return ERR_INVALID;
     bool full = strcmp(file->strategy, "full") == 0;
     file->replication_factor = number_or(options, OPTION_REPLICATION_FACTOR, 0);
     if (full && file->replication_factor > 0)
@@ -351,13 +355,35 @@ static enum err compare_token(const struct cluster *cluster, const struct option
                             "the given token differs from this cluster's token in %.300s", path);
 }
 
+static enum err change_host(struct cluster *cluster, const struct options *options,
+                            struct errmsg *detail)
+{
+    struct cluster_file *file = &cluster->file;
+    char before[CLUSTER_HOST_BYTES];
+    char command[2 * CLUSTER_HOST_BYTES];
+    memcpy(before, file->host, sizeof before);
+    if (cluster_sharing_choose(file, options, detail) != ERR_OK)
+        return ERR_MISMATCH;
+    for (size_t i = 0; i < file->node_count && strcmp(before, file->host) != 0; i++) {
+        if (!process_running(&file->nodes[i].process))
+            continue;
+        snprintf(command, sizeof command, "cluster restart --host %s", options->text[OPTION_HOST]);
+        return advice_set(detail, ERR_ILLEGAL, cluster->directory, command,
+                          "the running nodes must restart to change --host; run");
+    }
+    return ERR_OK;
+}
+
 enum err cluster_start_change(struct cluster *cluster, const struct options *options,
                               struct errmsg *detail)
 {
     struct cluster_file *file = &cluster->file;
+    enum err e = change_host(cluster, options, detail);
+    if (e != ERR_OK)
+        return e;
     const char *wanted = text_or(options, OPTION_DURABILITY, file->durability);
     if (strcmp(wanted, file->durability) == 0)
-        return ERR_OK;
+        return options_have(options, OPTION_HOST) ? cluster_save(cluster, detail) : ERR_OK;
     for (size_t i = 0; i < file->node_count; i++) {
         if (process_running(&file->nodes[i].process))
             return errmsg_set(

@@ -3,6 +3,7 @@
 #include "cli/util/advice.h"
 #include "cli/cluster/cluster_commands.h"
 #include "cli/cluster/cluster_return.h"
+#include "cli/cluster/cluster_sharing.h"
 #include "cli/cluster/cluster_start.h"
 #include "cli/cluster/cluster_watch.h"
 #include "cli/util/interrupt.h"
@@ -41,6 +42,7 @@ static void print_page(const struct session *session, const struct cluster *clus
            part.length > 0 ? "#token=" : "", (int)part.length,
            part.length > 0 ? (const char *)part.bytes : "");
     buf_release(&part);
+    cluster_sharing_print(&cluster->file);
 }
 
 static void print_redis(const struct cluster *cluster)

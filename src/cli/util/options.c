@@ -81,6 +81,12 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_NO_WAIT] = SPEC_FLAG("no-wait", "return instead of waiting"),
     [OPTION_DRY_RUN] = SPEC_FLAG("dry-run", "report what would be done, and change nothing"),
     [OPTION_NAME] = SPEC_TEXT("name", "NAME", "the person's display name"),
+    [OPTION_HOST] = SPEC_TEXT("host", "ADDRESS",
+                              "also serve friends' browsers and guest peers,\n"
+                              "who reach this machine at ADDRESS; the setting\n"
+                              "is saved, and 127.0.0.1 ends it"),
+    [OPTION_AUTOSTART] =
+        SPEC_CHOICE("autostart", "on|off", "start the peer at login, with systemd"),
     [OPTION_NEW_NODES] =
         SPEC_NUMBER("count", "COUNT", 1, CLUSTER_NODES_MAX, "number of nodes to add (default 1)"),
     [OPTION_DESTROYED] = SPEC_TEXT("destroyed", "NODE,...", "nodes whose data is permanently lost"),

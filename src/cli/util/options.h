@@ -82,6 +82,8 @@ enum option_id {
     OPTION_REPLACE,
     OPTION_DRY_RUN,
     OPTION_NAME,
+    OPTION_HOST,
+    OPTION_AUTOSTART,
     OPTION_COUNT
 };
 

@@ -113,6 +113,7 @@ struct replica {
     struct stamp unpublished_number;
     uint64_t unpublished_token;
     uint64_t clean_audit_us;       // when the last audit began that found nothing; 0: none yet
+    uint64_t check_began_us;       // when the running check of all slots began; 0: none yet
     struct replica_gift given;     // to anybody
     struct replica_gift entrusted; // to a member, which never leaves the keyspace
 };

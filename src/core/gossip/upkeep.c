@@ -115,6 +115,17 @@ static void label(struct gossip *gossip, struct effects *effects, struct replica
                                  : pace_jittered_us(gossip, LABEL_MS);
 }
 
+// The only member of a cluster may have no peer to audit with. A check of all its slots that finds
+// no damage then counts as a clean audit, so that its horizon can advance (rule R15).
+static void begin_check(const struct gossip *gossip, struct replica *replica)
+{
+    const struct cluster_map *map = replica->primary.map;
+    if (map != NULL && map->node_count == 1 && !replica->space.damaged &&
+        replica->check_began_us > replica->clean_audit_us)
+        replica->clean_audit_us = replica->check_began_us;
+    replica->check_began_us = gossip->now_us;
+}
+
 // All slots once in the time of an audit, which mends what is found.
 static void check_slots(struct gossip *gossip, struct effects *effects, struct replica *replica)
 {
@@ -123,6 +134,8 @@ static void check_slots(struct gossip *gossip, struct effects *effects, struct r
     if (gossip->now_us < replica->next_check_us)
         return;
     for (unsigned i = 0; i < CHECK_SLOTS; i++) {
+        if (replica->next_checked == 0)
+            begin_check(gossip, replica);
         enum err error = space_check_slot(&replica->space, effects, replica->next_checked, &equal);
         if (error != ERR_OK)
             break;

@@ -1,6 +1,8 @@
 #include "core/guest/guest_batch.h"
 
+#include "base/check.h"
 #include "core/guest/guest_dots.h"
+#include "core/guest/guest_relay.h"
 
 // Limits the store scans per batch. Each range of operation IDs costs one scan, even if the range
 // contains no stored operation.
@@ -86,32 +88,62 @@ static enum err walk_set(struct walk *walk, const struct knowledge *set, struct 
     return error;
 }
 
-// Removes from `set` the IDs of operations that the receiver would refuse from this guest (rules
-// R23 and R25). A member accepts only the guest's own operations. Another guest also accepts
-// operations that the keyspace's primary has confirmed (stable ones).
-static void restrict_to_acceptable(const struct guest_local *local,
-                                   const struct guest_access *receiver, struct knowledge *set)
+// Removes from `set` the IDs that cannot be in a guest's batch for a member. A guest does not relay
+// confirmed operations, because members get those from each other.
+static void restrict_to_scope(const struct guest_local *local, const struct space *space,
+                              enum guest_batch_scope scope, struct knowledge *set)
 {
-    struct knowledge own = {0};
-    struct knowledge refused = {0};
-    guest_dots_of_person(set, local->config.person, &own);
-    knowledge_missing(set, &own, &refused);
-    if (!receiver->is_member)
-        knowledge_missing(&refused, &receiver->replica->space.stable, &refused);
-    knowledge_missing(set, &refused, set);
-    knowledge_release(&own);
-    knowledge_release(&refused);
+    struct knowledge part = {0};
+    guest_dots_of_person(set, local->config.person, &part);
+    if (scope == GUEST_BATCH_OWN) {
+        knowledge_swap(set, &part);
+    } else {
+        knowledge_missing(set, &part, set);
+        knowledge_missing(set, &space->stable, set);
+        guest_dots_of_person(set, 0, &part);
+        knowledge_missing(set, &part, set);
+    }
+    knowledge_release(&part);
 }
 
-enum err guest_batch_collect(const struct guest_local *local, const struct guest_access *receiver,
-                             const struct guest_progress *have, uint32_t operations_max,
-                             struct guest_batch *out)
+// Returns whether the receiver would accept the operation from this guest (rules R23 and R25).
+static bool is_acceptable(struct guest_local *local, const struct guest_access *receiver,
+                          const struct operation *operation)
+{
+    if (origin_person(operation->dot.origin) == local->config.person ||
+        (!receiver->is_member && knowledge_has(&receiver->replica->space.stable, operation->dot)))
+        return true;
+    struct control_access author = guest_relay_author(local, receiver->replica, operation);
+    return guest_relay_is_allowed(local, receiver->replica, &author);
+}
+
+// Filters a finished batch. The access records cannot be read while the store is being scanned.
+static void keep_acceptable(struct guest_local *local, const struct guest_access *receiver,
+                            struct buf *operations)
+{
+    struct buf kept;
+    buf_init(&kept, GUEST_MESSAGE_BYTES_MAX);
+    for (struct cursor in = cursor_of(buf_slice(operations)); cursor_left(&in) > 0;) {
+        struct operation operation;
+        enum operation_form form;
+        operation_decode(&in, receiver->replica->space.id, &operation, &form);
+        CHECK(!in.failed);
+        if (is_acceptable(local, receiver, &operation))
+            operation_encode(&kept, &operation, form);
+    }
+    buf_release(operations);
+    *operations = kept;
+}
+
+enum err guest_batch_collect(struct guest_local *local, const struct guest_access *receiver,
+                             const struct guest_progress *have, enum guest_batch_scope scope,
+                             uint32_t operations_max, struct guest_batch *out)
 {
     struct space *space = &receiver->replica->space;
     struct guest_progress wanted = {0};
     struct walk walk = {.space = space,
                         .out = &out->operations,
-                        .sends_bare = guest_local_is_member(local) || receiver->is_member,
+                        .sends_bare = guest_local_is_member(local) || scope == GUEST_BATCH_OWN,
                         .operations_left = operations_max,
                         .scans_left = SCANS_MAX};
     *out = (struct guest_batch){.is_last = false};
@@ -121,16 +153,19 @@ enum err guest_batch_collect(const struct guest_local *local, const struct guest
         knowledge_missing(&space->strays, &have->known, &wanted.strays);
         knowledge_missing(&wanted.strays, &have->strays, &wanted.strays);
     }
-    // A guest sends only operations that the receiver would accept. Access records (control
-    // channels) are signed by the cluster, so a guest may send all of them to another guest.
-    if (!guest_local_is_member(local) && (receiver->is_member || !receiver->is_control)) {
-        restrict_to_acceptable(local, receiver, &wanted.known);
-        restrict_to_acceptable(local, receiver, &wanted.strays);
+    if (scope != GUEST_BATCH_ALL) {
+        restrict_to_scope(local, space, scope, &wanted.known);
+        restrict_to_scope(local, space, scope, &wanted.strays);
     }
     enum err error = walk_set(&walk, &wanted.known, &out->covered.known);
     if (error == ERR_OK)
         error = walk_set(&walk, &wanted.strays, &out->covered.strays);
     out->is_last = !walk.is_full;
     guest_progress_release(&wanted);
-    return error == ERR_OK && out->operations.overflown ? ERR_TOO_LARGE : error;
+    if (error != ERR_OK || out->operations.overflown)
+        return error != ERR_OK ? error : ERR_TOO_LARGE;
+    // Access records are signed by the cluster, so a guest may send all of them to another guest.
+    if (!guest_local_is_member(local) && !receiver->is_control)
+        keep_acceptable(local, receiver, &out->operations);
+    return ERR_OK;
 }

@@ -34,11 +34,16 @@ struct guest_batch {
     bool is_last;
 };
 
+// A guest uploads to a member in two rounds, so that a refusal of another person's operation does
+// not count against its own upload. All other transfers have one round.
+enum guest_batch_scope { GUEST_BATCH_ALL, GUEST_BATCH_OWN, GUEST_BATCH_RELAYED };
+
 // Collects the next batch of operations that `receiver` may get from this node. `have` lists the
 // operations that it already has. The caller must release `out` even if this function fails.
-WARN_UNUSED enum err guest_batch_collect(const struct guest_local *local,
+WARN_UNUSED enum err guest_batch_collect(struct guest_local *local,
                                          const struct guest_access *receiver,
-                                         const struct guest_progress *have, uint32_t operations_max,
+                                         const struct guest_progress *have,
+                                         enum guest_batch_scope scope, uint32_t operations_max,
                                          struct guest_batch *out);
 void guest_batch_release(struct guest_batch *batch);
 

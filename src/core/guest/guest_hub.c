@@ -1,6 +1,7 @@
 #include "core/guest/guest_hub.h"
 
 #include "core/guest/guest_directory.h"
+#include "core/guest/guest_recovery.h"
 
 void guest_hub_init(struct guest_hub *hub, const struct guest_config *config)
 {
@@ -73,6 +74,7 @@ void guest_hub_step(struct guest_hub *hub, const struct node_parts *node,
         on_inbound(&hub->inbound, event);
     if (!is_member) {
         wake_at(hub, guest_outbound_tick(&hub->outbound));
+        wake_at(hub, guest_recovery_tick(local));
         guest_local_save(local);
         peering_set_guest_link(node->peering, hub->outbound.state == GUEST_LINK_UP);
     }

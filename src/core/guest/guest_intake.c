@@ -2,6 +2,7 @@
 
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
+#include "core/guest/guest_relay.h"
 
 // Returns whether the person with this grant may write and owns both the operation's key and its
 // writer ID (origin). The signature is not checked here: space_apply later verifies that the author
@@ -15,13 +16,13 @@ static bool is_own(const struct control_access *grant, const struct operation *o
 
 // Returns false if the causal context names another writer's operation that, as far as this node
 // knows, has not been written yet. That writer would conclude that it has been cloned, abandon its
-// writer ID (origin) and reissue its writes (rule R1). The sender's own writer IDs are not checked.
+// writer ID (origin) and reissue its writes (rule R1). The author's own writer IDs are not checked.
 static bool context_is_plausible(const struct space *space, const struct context *context,
-                                 uint32_t sender)
+                                 uint32_t author)
 {
     for (uint32_t i = 0; i < context->count && RULE(GUEST_CONTEXT); i++) {
         struct dot dot = context->entries[i];
-        if (origin_person(dot.origin) != sender &&
+        if (origin_person(dot.origin) != author &&
             dot.sequence > knowledge_greatest(&space->known, dot.origin) &&
             dot.sequence > knowledge_greatest(&space->stable, dot.origin))
             return false;
@@ -29,42 +30,81 @@ static bool context_is_plausible(const struct space *space, const struct context
     return true;
 }
 
-// Returns whether this guest accepts a third person's operation that another guest forwards. The
-// operation's ID (dot) must be one that the keyspace's primary has confirmed.
-//
-// A guest cannot check that the ID belongs to the operation's author, so a forgery can take the
-// place of the real operation until the next repair. An ID of this guest's own person is accepted
-// only with that person's key, because this guest may later report such IDs to a member as
-// superseded.
-static bool is_relayed(const struct guest_local *local, const struct guest_access *sender,
-                       const struct operation *operation)
+// Charges an operation to the quota of `person`. `quota` carries the usage from one operation of a
+// batch to the next.
+static enum guest_outcome charge(struct guest_local *local, struct space *space, uint32_t person,
+                                 struct guest_quota *quota, const struct operation *operation,
+                                 enum operation_form form)
 {
-    const struct guest_config *self = &local->config;
-    uint32_t person = origin_person(operation->dot.origin);
-    return !guest_local_is_member(local) && person != sender->grant.number &&
+    if (quota->space == NULL || quota->usage->person != person)
+        *quota = guest_quota_begin(&local->quotas, space, person, local->effects->now_us);
+    return guest_quota_charge(quota, operation, form) ? GUEST_ACCEPTED : GUEST_OVER_QUOTA;
+}
+
+// Returns whether this guest accepts an operation from another guest because the keyspace's primary
+// has confirmed its ID (dot).
+//
+// The origin of a member does not identify an author, so a forgery can take the place of a note
+// that was written at a member until the next repair.
+static bool is_confirmed(const struct guest_local *local, const struct guest_access *sender,
+                         const struct control_access *author, const struct operation *operation)
+{
+    return !guest_local_is_member(local) &&
            knowledge_has(&sender->replica->space.stable, operation->dot) &&
-           (person != self->person ||
-            slice_begins(operation->key, slice_of(self->self.author, sizeof self->self.author)));
+           (origin_person(operation->dot.origin) == 0 || author->number != 0);
+}
+
+static bool is_signed_by(const struct operation *operation, enum operation_form form,
+                         const struct control_access *author)
+{
+    uint8_t signer[CONTROL_AUTHOR_BYTES];
+    space_fingerprint(&operation->author, signer);
+    return memcmp(signer, author->author, sizeof signer) == 0 &&
+           operation_signature_is_good(operation) &&
+           (form != OPERATION_PUT || operation_value_is_good(operation));
+}
+
+// Decides whether to accept an operation that the sender did not write (rule R25).
+static enum guest_outcome judge_relayed(struct guest_local *local,
+                                        const struct guest_access *sender,
+                                        struct guest_quota *quota,
+                                        const struct operation *operation, enum operation_form form)
+{
+    struct replica *notes = sender->replica;
+    struct control_access author = guest_relay_author(local, notes, operation);
+    if (!context_is_plausible(&notes->space, &operation->context,
+                              author.number != 0 ? author.number : sender->grant.number))
+        return GUEST_REFUSED;
+    if (is_confirmed(local, sender, &author, operation))
+        return GUEST_ACCEPTED;
+    if (!guest_relay_is_allowed(local, notes, &author))
+        return GUEST_REFUSED;
+    // The signature is checked before the quota, so that a relay cannot spend the author's quota on
+    // forgeries.
+    if (!is_signed_by(operation, form, &author))
+        return GUEST_MALFORMED;
+    return charge(local, &notes->space, author.number, quota, operation, form);
 }
 
 // Decides whether to accept an operation that a guest has sent and this node does not have yet.
-static enum guest_outcome judge(const struct guest_local *local, const struct guest_access *sender,
+static enum guest_outcome judge(struct guest_local *local, const struct guest_access *sender,
                                 struct guest_quota *quota, const struct operation *operation,
                                 enum operation_form form)
 {
-    const struct space *space = &sender->replica->space;
+    struct space *space = &sender->replica->space;
     bool is_member = guest_local_is_member(local);
-    // A guest refuses a superseded operation without its value (a bare header) from another guest.
-    // The header would hide the note that it supersedes without delivering a replacement.
-    if (form == OPERATION_BARE && !is_member && RULE(GUEST_BARE))
+    bool is_upload = !sender->is_control && is_own(&sender->grant, operation);
+    // A superseded operation without its value (a bare header) would hide the note that it
+    // supersedes without delivering a replacement. Only a member accepts one, from its author.
+    if (form == OPERATION_BARE && !(is_member && is_upload) && RULE(GUEST_BARE))
         return GUEST_REFUSED;
     if (sender->is_control)
         return is_member ? GUEST_DENIED : GUEST_ACCEPTED;
+    if (!is_upload)
+        return judge_relayed(local, sender, quota, operation, form);
     if (!context_is_plausible(space, &operation->context, sender->grant.number))
         return GUEST_REFUSED;
-    if (is_own(&sender->grant, operation))
-        return guest_quota_charge(quota, operation, form) ? GUEST_ACCEPTED : GUEST_OVER_QUOTA;
-    return is_relayed(local, sender, operation) ? GUEST_ACCEPTED : GUEST_REFUSED;
+    return charge(local, space, sender->grant.number, quota, operation, form);
 }
 
 static enum guest_outcome apply(struct guest_local *local, struct replica *replica,
@@ -92,9 +132,6 @@ enum guest_outcome guest_intake_operations(struct guest_local *local,
     struct cursor in = cursor_of(operations);
     struct guest_quota quota = {.space = NULL};
     enum guest_outcome worst = GUEST_ACCEPTED;
-    if (!sender->is_member && !sender->is_control && operations.length > 0)
-        quota =
-            guest_quota_begin(&local->quotas, space, sender->grant.number, local->effects->now_us);
     for (uint32_t count = 0; cursor_left(&in) > 0 && worst != GUEST_MALFORMED; count++) {
         struct operation operation;
         enum operation_form form;

@@ -4,7 +4,8 @@
 
 #include <stdlib.h>
 
-static const char view_key[] = "guest/view";
+enum { REVOKED_BYTES_MAX = 16 << 20 };
+
 static const char contacts_key[] = "guest/contacts";
 
 void guest_local_init(struct guest_local *local, const struct guest_config *config)
@@ -15,11 +16,13 @@ void guest_local_init(struct guest_local *local, const struct guest_config *conf
     local->quotas.limits = config->limits;
     local->quotas.hash_seed = rng_u64(&local->rng);
     buf_init(&local->view, GUEST_VIEW_BYTES_MAX);
+    buf_init(&local->revoked.authors, REVOKED_BYTES_MAX);
 }
 
 void guest_local_release(struct guest_local *local)
 {
     buf_release(&local->view);
+    buf_release(&local->revoked.authors);
 }
 
 const struct optimistic_keyspace *guest_local_family(const struct guest_local *local,
@@ -87,8 +90,8 @@ bool guest_local_adopt_view(struct guest_local *local, struct slice view, enum g
     bool is_valid = guest_view_decode(view, &local->config.authority, map) == ERR_OK;
     if (is_valid && is_newer(local, map, sender)) {
         install_view(local, view, map);
-        overlay_put(&local->gossip->overlay, local->effects, STORE_META, slice_of_text(view_key),
-                    buf_slice(&local->view));
+        overlay_put(&local->gossip->overlay, local->effects, STORE_META,
+                    slice_of_text(GUEST_VIEW_KEY), buf_slice(&local->view));
     }
     cluster_map_release(map);
     free(map);
@@ -105,7 +108,7 @@ void guest_local_load(struct guest_local *local)
     struct cluster_map *map = memory_zeroed(1, sizeof *map);
     struct guest_contact contact;
     struct slice bytes;
-    if (overlay_get(store, STORE_META, slice_of_text(view_key), &bytes) == ERR_OK &&
+    if (overlay_get(store, STORE_META, slice_of_text(GUEST_VIEW_KEY), &bytes) == ERR_OK &&
         guest_view_decode(bytes, &local->config.authority, map) == ERR_OK)
         install_view(local, bytes, map);
     free(map);

@@ -8,6 +8,11 @@
 #include "core/node/peering.h"
 #include "port/guest_net.h"
 
+// The key in STORE_META of the guest's view of the cluster.
+#define GUEST_VIEW_KEY "guest/view"
+
+struct guest_formers;
+
 struct guest_config {
     struct guest_identity self;
     struct signing_key authority;
@@ -21,14 +26,24 @@ struct guest_config {
     // On a guest, the comma-separated addresses of members from its invitation. The caller owns the
     // bytes.
     struct slice seeds;
+    // On a guest, its channels from before a restore (guest_recovery.h). Borrowed; may be NULL.
+    struct guest_formers *formers;
     struct guest_limits limits;
     uint64_t seed; // random, and different at every start
+};
+
+// A cache of the authors who have a revoked device in one control channel (guest_relay.h).
+struct guest_revoked {
+    uint64_t space;
+    uint64_t revision;
+    struct buf authors;
 };
 
 struct guest_local {
     struct guest_config config;
     struct rng rng;
     struct guest_quotas quotas;
+    struct guest_revoked revoked;
     struct buf view; // the newest signed cluster description for guests (guest_view.h), or empty
     uint64_t view_epoch;
     // The addresses at which members accept guests. A member puts them into the next cluster

@@ -9,7 +9,8 @@ enum {
     RETRY_US_MIN = 250 * 1000,
     GRACE_US = SECOND_US, // how long a guest tries members before it connects to other guests
     GREETING_US = 20 * SECOND_US,
-    REPLY_US = 60 * SECOND_US
+    REPLY_US = 60 * SECOND_US,
+    SPREADING_US = 5 * SECOND_US // how long an upload may take to reach the other members
 };
 
 #define REVISIT_US (UINT64_C(3600) * SECOND_US)
@@ -105,6 +106,7 @@ static void hang_up(struct guest_outbound *outbound, struct guest_target *target
     if (outbound->home != target)
         return;
     outbound->home = NULL;
+    outbound->spread_us = 0;
     outbound->cut_off_us = now_of(outbound) + GRACE_US;
     hurry(outbound, RETRY_US_MIN);
 }
@@ -258,6 +260,7 @@ static void on_greeted(struct guest_outbound *outbound, struct guest_target *tar
     target->failing_since_us = 0;
     if (!is_member(target))
         return;
+    memcpy(outbound->member_address, target->address, sizeof target->address);
     report(outbound, GUEST_LINK_UP, GUEST_REPORT_CONNECTED, target->address);
     if (outbound->home == NULL && visit->may_stay)
         outbound->home = target;
@@ -337,14 +340,17 @@ static void advance(struct guest_outbound *outbound, struct guest_target *target
         guest_visit_poll(visit);
         target->next_us = jittered_us(outbound, GUEST_POLL_US);
     }
-    // Skip synchronizing with this member while a request to another member is pending, so that no
-    // data is sent twice. The HELLO exchange has already told this member the guest's address.
+    // Skip synchronizing with this member while a request to another member is pending, or just
+    // after an upload, so that no data is sent twice. The HELLO exchange has already told this
+    // member the guest's address.
     bool is_redundant = is_member(target) && target != outbound->home && visit->is_greeted &&
-                        is_any_waiting(outbound, true);
+                        (is_any_waiting(outbound, true) || now_of(outbound) < outbound->spread_us);
     buf_init(&request, GUEST_MESSAGE_BYTES_MAX);
     if (!is_redundant && guest_visit_next(visit, outbound->local, &request)) {
         emit(outbound, GUEST_ACTION_SEND, target->connection, buf_slice(&request));
         target->next_us = now_of(outbound) + (visit->asked == GUEST_HELLO ? GREETING_US : REPLY_US);
+        if (target == outbound->home && visit->asked == GUEST_PUSH)
+            outbound->spread_us = now_of(outbound) + SPREADING_US;
     } else if (is_member(target) && target != outbound->home) {
         hang_up(outbound, target, outbound->home != NULL ? REVISIT_US : GUEST_POLL_US);
     }

@@ -25,6 +25,8 @@ struct guest_outbound {
     struct guest_outbox *outbox; // borrowed
     struct list targets;
     struct guest_target *home; // the member that this guest stays connected to, or NULL
+    char member_address[ADDRESS_BYTES_MAX + 1]; // of the member that last answered a HELLO
+    uint64_t spread_us; // until this time, the other members may lack the last upload to `home`
     uint64_t last_connection;
     uint64_t cut_off_us;        // from this time on, the guest regards all members as unreachable
     uint64_t contacts_revision; // the revision of the guests' address list that `targets` reflects

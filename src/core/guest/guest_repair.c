@@ -3,6 +3,7 @@
 #include "base/rule.h"
 #include "core/gossip/session_talk.h"
 #include "core/guest/guest_batch.h"
+#include "core/guest/guest_recovery.h"
 #include "core/space/space_revert.h"
 
 #include <stdlib.h>
@@ -270,6 +271,7 @@ static bool on_versions(struct guest_repair *repair, struct guest_local *local,
     if (reply->count == 0 || reply->count > repair->wanted.count - repair->fetched)
         return false;
     repair->fetched += (uint32_t)reply->count;
+    guest_recovery_on_fetched(local, replica);
     // Check again that the repair is safe, because this guest may have garbage-collected more
     // tombstones since the repair began.
     repair->has_failed = !guest_repair_is_safe(space, repair->known);

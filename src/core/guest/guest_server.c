@@ -1,6 +1,7 @@
 #include "core/guest/guest_server.h"
 
 #include "base/check.h"
+#include "core/gossip/presence.h"
 #include "core/guest/guest_batch.h"
 #include "core/guest/guest_deletion.h"
 #include "core/guest/guest_dots.h"
@@ -213,6 +214,10 @@ static bool on_hello(struct guest_server *server, struct guest_local *local,
     // guests, so a client could otherwise keep them busy.
     if (!client->is_greeted)
         note_address(server, local, client, hello->port);
+    if (guest_local_is_member(local) && client->channel_count > 0 &&
+        cluster_map_speaks(&local->node.agreement->map, LEVEL_0_2))
+        presence_record(local->gossip, local->effects, &local->config.control_secret,
+                        client->identity.device);
     welcome(server, local, client, hello->view_hash, reply);
     client->is_greeted = true;
     client->told_mark = guest_server_mark(server, local, client);
@@ -290,7 +295,8 @@ static bool on_pull(struct guest_local *local, const struct guest_access *access
     struct guest_batch batch = {0};
     bool ok = guest_dots_decode(request->have, &have.known) &&
               guest_dots_decode(request->have_strays, &have.strays) &&
-              guest_batch_collect(local, access, &have, GUEST_PULL_OPERATIONS, &batch) == ERR_OK;
+              guest_batch_collect(local, access, &have, GUEST_BATCH_ALL, GUEST_PULL_OPERATIONS,
+                                  &batch) == ERR_OK;
     if (ok)
         encode_batch(local, access->replica, &batch, request->stability, reply);
     guest_batch_release(&batch);

@@ -3,6 +3,7 @@
 #include "base/rule.h"
 #include "core/guest/guest_dots.h"
 #include "core/guest/guest_intake.h"
+#include "core/guest/guest_recovery.h"
 #include "core/space/space_revert.h"
 
 void guest_sync_release(struct guest_sync *sync)
@@ -72,6 +73,7 @@ static bool end_pull(struct guest_sync *sync, struct guest_local *local,
     if (sync->may_merge)
         publishing_retry(local->effects, server->replica);
     sync->stage = GUEST_SYNC_PUSH;
+    sync->scope = server->is_member ? GUEST_BATCH_OWN : GUEST_BATCH_ALL;
     sync->stability = batch->stability;
     knowledge_copy(&sync->have.known, &sync->known);
     knowledge_clear(&sync->have.strays);
@@ -127,7 +129,7 @@ static bool encode_push(struct guest_sync *sync, const struct guest_local *local
     struct guest_message message = {
         .kind = GUEST_PUSH,
         .push = {.space = sync->space, .operations = buf_slice(&batch->operations)}};
-    if (server->is_member && batch->is_last)
+    if (sync->scope == GUEST_BATCH_OWN && batch->is_last)
         select_claim(sync, local, &replica->space, &dots);
     struct buf claim = guest_dots_encode(&dots);
     if (!knowledge_is_empty(&dots))
@@ -150,11 +152,12 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
     bool has_request = false;
     while (!has_request && !sync->is_last_push) {
         struct guest_batch batch;
-        bool ok = guest_batch_collect(local, server, &sync->have, GUEST_PUSH_OPERATIONS, &batch) ==
-                      ERR_OK &&
+        bool ok = guest_batch_collect(local, server, &sync->have, sync->scope,
+                                      GUEST_PUSH_OPERATIONS, &batch) == ERR_OK &&
                   guest_progress_add(&sync->have, &batch.covered);
         sync->is_last_push = batch.is_last || !ok;
-        sync->pushed_revision = server->replica->space.revision;
+        if (sync->scope != GUEST_BATCH_RELAYED)
+            sync->pushed_revision = server->replica->space.revision;
         if (ok)
             has_request = encode_push(sync, local, server, &batch, request);
         else
@@ -166,13 +169,30 @@ static bool ask_push(struct guest_sync *sync, struct guest_local *local,
 
 // --- advancing through the stages: pull, push and repair
 
-static void end_push(struct guest_sync *sync, struct guest_local *local, struct space *space)
+// Starts the second round of an upload to a member. Returns false if there is none.
+static bool begin_relaying(struct guest_sync *sync, const struct guest_access *server)
 {
+    if (sync->scope != GUEST_BATCH_OWN || server->is_control)
+        return false;
+    sync->scope = GUEST_BATCH_RELAYED;
+    sync->is_last_push = false;
+    return true;
+}
+
+static void mark_verified(struct guest_local *local, struct replica *replica)
+{
+    space_mark_repaired(&replica->space, local->effects);
+    guest_recovery_on_downloaded(local, replica);
+}
+
+static void end_push(struct guest_sync *sync, struct guest_local *local, struct replica *replica)
+{
+    struct space *space = &replica->space;
     sync->stage = GUEST_SYNC_DONE;
     if (!sync->may_merge || !RULE(GUEST_REPAIR))
         return;
     if (digest_equal(&space->digests.total, &sync->live)) {
-        space_mark_repaired(space, local->effects);
+        mark_verified(local, replica);
     } else if (guest_repair_is_safe(space, &sync->known)) {
         guest_repair_begin(&sync->repair, &sync->known, rng_u64(&local->rng));
         sync->stage = GUEST_SYNC_REPAIR;
@@ -190,7 +210,9 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
     if (sync->stage == GUEST_SYNC_PUSH) {
         if (ask_push(sync, local, server, request))
             return true;
-        end_push(sync, local, space);
+        if (begin_relaying(sync, server) && ask_push(sync, local, server, request))
+            return true;
+        end_push(sync, local, server->replica);
     }
     if (sync->stage != GUEST_SYNC_REPAIR)
         return false;
@@ -199,7 +221,7 @@ bool guest_sync_next(struct guest_sync *sync, struct guest_local *local,
     if (sync->repair.has_failed)
         note_outcome(sync, GUEST_REFUSED);
     else
-        space_mark_repaired(space, local->effects);
+        mark_verified(local, server->replica);
     sync->stage = GUEST_SYNC_DONE;
     return false;
 }
@@ -209,7 +231,11 @@ bool guest_sync_on_reply(struct guest_sync *sync, struct guest_local *local,
 {
     if (reply->kind == GUEST_DONE && reply->done.outcome < GUEST_MALFORMED) {
         enum guest_outcome outcome = (enum guest_outcome)reply->done.outcome;
-        note_outcome(sync, outcome);
+        // A relayed operation that a member refuses is offered again when the channel changes, and
+        // not at every poll, so that it costs an idle guest no traffic.
+        if (sync->stage != GUEST_SYNC_PUSH || sync->scope != GUEST_BATCH_RELAYED ||
+            outcome == GUEST_DENIED)
+            note_outcome(sync, outcome);
         // A refusal ends a download or a repair. An upload continues unless access is denied,
         // because later batches may be accepted.
         if (sync->stage != GUEST_SYNC_PUSH || outcome == GUEST_DENIED)

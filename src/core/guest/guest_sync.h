@@ -21,9 +21,10 @@ struct guest_sync {
     uint32_t batches;           // the number of batches downloaded so far
     uint64_t restored;          // the server's count of repairs, from the first batch
     bool may_merge; // the download is complete so far, so the server's version vector may be merged
-    struct stamp stability; // version of the server's list of confirmed operations
-    struct knowledge known; // the server's version vector, from the last batch
-    struct digest live;     // digest of the server's current versions, from the last batch
+    struct stamp stability;       // version of the server's list of confirmed operations
+    struct knowledge known;       // the server's version vector, from the last batch
+    struct digest live;           // digest of the server's current versions, from the last batch
+    enum guest_batch_scope scope; // of the pushes
     bool is_last_push;
     uint64_t pushed_revision; // the replica's revision when the last push was collected
     enum guest_outcome outcome;

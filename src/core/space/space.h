@@ -222,7 +222,8 @@ struct space_write {
     struct slice key;
     struct slice value;
     bool dead;
-    uint64_t expiry_ms; // of a put: UTC, 0 for never
+    bool deletes_absent; // a delete leaves a tombstone even if the key has no live version
+    uint64_t expiry_ms;  // of a put: UTC, 0 for never
     enum condition condition;
     struct stamp expected;
     const struct signing_secret *author; // in a signed space; borrowed

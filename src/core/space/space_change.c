@@ -422,7 +422,7 @@ static enum err check_versions(const struct space *space, const struct space_wri
     out->existed = winner != NULL;
     if (error == ERR_MISMATCH && winner != NULL)
         out->stamp = operation_stamp(&winner->header);
-    if (error == ERR_OK && write->dead && winner == NULL)
+    if (error == ERR_OK && write->dead && winner == NULL && !write->deletes_absent)
         error = ERR_NOT_FOUND;
     return error;
 }

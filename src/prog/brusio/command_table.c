@@ -576,7 +576,8 @@ static const struct command local_cluster[] = {
                 OPTION_BIT(OPTION_REDIS_PORT) | OPTION_BIT(OPTION_PEER_PORT) |
                 OPTION_BIT(OPTION_TOKEN) | OPTION_BIT(OPTION_TOKEN_FILE) |
                 OPTION_BIT(OPTION_STRATEGY) | OPTION_BIT(OPTION_REPLICATION_FACTOR) |
-                OPTION_BIT(OPTION_DURABILITY) | OPTION_BIT(OPTION_FOREGROUND),
+                OPTION_BIT(OPTION_DURABILITY) | OPTION_BIT(OPTION_FOREGROUND) |
+                OPTION_BIT(OPTION_HOST),
      .run = cluster_start_command},
     {.name = "cluster status",
      .alias = "cluster list",
@@ -628,8 +629,9 @@ static const struct command local_cluster[] = {
      .detail = "Without NODE, stops all nodes at once and then starts them. Returns when the\n"
                "restarted node serves requests, or when it cannot serve until other stopped\n"
                "nodes are started. Nodes can be started in any order.",
-     .examples = "brusio cluster restart --dir run 2",
-     .options = OPTION_BIT(OPTION_DIR),
+     .examples = "brusio cluster restart --dir run 2\n"
+                 "brusio cluster restart --dir run --host 192.168.1.20",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_HOST),
      .words_max = 1,
      .run = cluster_restart_command},
 };
@@ -642,10 +644,12 @@ static const struct command guests[] = {
                "it in the background, and prints the address of its web page. Put LINK in\n"
                "quotes, or use - to read it from standard input. The default directory is in\n"
                "~/.local/share/brusio. A further invitation to the same cluster adds its\n"
-               "channels to the peer. Without LINK, starts the peer in --dir again.",
+               "channels to the peer. Without LINK, starts the only peer there, or the one in\n"
+               "--dir, and reports any channel to which it has lost access.",
      .examples = "brusio join 'https://example.org/#invite=...' --name Anna\n"
-                 "brusio join --dir films",
-     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_HTTP_PORT),
+                 "brusio join --autostart on",
+     .options = OPTION_BIT(OPTION_DIR) | OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_HTTP_PORT) |
+                OPTION_BIT(OPTION_AUTOSTART),
      .words_max = 1,
      .run = join_command},
 };

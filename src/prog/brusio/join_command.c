@@ -6,11 +6,12 @@
 #include "cli/cluster/cluster_ports.h"
 #include "cli/util/advice.h"
 #include "cli/util/interrupt.h"
+#include "prog/brusio/join_access.h"
+#include "prog/brusio/join_autostart.h"
+#include "prog/brusio/join_directory.h"
 #include "prog/brusio/join_enrollment.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 enum {
@@ -19,7 +20,8 @@ enum {
     NAME_BYTES_MAX = 64,
     POLL_MS = 50,
     START_MS = 60000,
-    FIRST_SYNC_MS = 10000
+    FIRST_SYNC_MS = 10000,
+    GREETING_MS = 2000 // how long a peer that has its channels waits for a member's answer
 };
 
 struct join {
@@ -32,6 +34,8 @@ struct join {
     char log[FILE_PATH_BYTES_MAX];
     bool is_loopback;
     json_t *channels; // the names of the channels that the peer has
+    struct join_access access;
+    char unit[FILE_PATH_BYTES_MAX]; // the path of the systemd unit, if --autostart is given
 };
 
 // --- the directory
@@ -52,40 +56,14 @@ static enum err read_link(struct join *join, const char *word, struct errmsg *de
     return e;
 }
 
-static const char *environment(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
-// By default, each cluster gets its own directory, which is named after its certificate authority.
 static enum err choose_directory(const struct join *join, char out[FILE_PATH_BYTES_MAX],
                                  struct errmsg *detail)
 {
     const char *named = session_directory(join->session);
-    const char *data_home = environment("XDG_DATA_HOME");
-    const char *home = data_home != NULL ? data_home : environment("HOME");
-    const uint8_t *id = join->link.authority.bytes;
     if (named != NULL)
         return file_path(out, detail, "%s", named);
-    if (!join->has_link || home == NULL)
-        return errmsg_set(detail, ERR_INVALID, "specify %sthe peer's directory with --dir DIR",
-                          join->has_link ? "" : "an invitation link, or ");
-    return file_path(out, detail, "%s%s/brusio/guest-%02x%02x%02x%02x", home,
-                     data_home != NULL ? "" : "/.local/share", id[0], id[1], id[2], id[3]);
-}
-
-static enum err make_directories(char *path, struct errmsg *detail)
-{
-    for (char *end = strchr(path + 1, '/'); end != NULL; end = strchr(end + 1, '/')) {
-        *end = '\0';
-        (void)mkdir(path, 0700);
-        *end = '/';
-    }
-    return mkdir(path, 0700) == 0 || errno == EEXIST
-               ? ERR_OK
-               : errmsg_set(detail, ERR_IO, "cannot create the directory %.300s: %s", path,
-                            strerror(errno));
+    return join->has_link ? join_directory_default(&join->link.authority, out, detail)
+                          : join_directory_find(out, detail);
 }
 
 static enum err open_directory(struct join *join, struct errmsg *detail)
@@ -94,7 +72,7 @@ static enum err open_directory(struct join *join, struct errmsg *detail)
     char directory[FILE_PATH_BYTES_MAX];
     enum err e = choose_directory(join, directory, detail);
     if (e == ERR_OK && join->has_link)
-        e = make_directories(directory, detail);
+        e = join_directory_make(directory, detail);
     if (e == ERR_OK)
         e = cluster_init(cluster, directory, detail);
     if (e == ERR_OK)
@@ -124,7 +102,7 @@ static enum err enroll(struct join *join, struct errmsg *detail)
         if (text.length > NAME_BYTES_MAX)
             return errmsg_set(detail, ERR_INVALID, "--name is longer than %d bytes",
                               NAME_BYTES_MAX);
-        e = make_directories(join->data, detail);
+        e = join_directory_make(join->data, detail);
         if (e == ERR_OK)
             e = join_enroll(join->data, &join->link, text, detail);
         if (e != ERR_OK)
@@ -235,7 +213,7 @@ static enum err list_channels(struct join *join, struct client *client)
 }
 
 // Waits until the newly started guest node answers requests. It then waits briefly for the node's
-// first channel to arrive from the cluster.
+// first channel to arrive from the cluster, and for a member's word on its access.
 static enum err await_peer(struct join *join, struct errmsg *detail)
 {
     const struct process *process = &join->cluster.file.nodes[0].process;
@@ -248,9 +226,13 @@ static enum err await_peer(struct join *join, struct errmsg *detail)
     while (process_running(process) && interrupt_now_ms() < end_ms) {
         if (list_channels(join, &client) == ERR_OK && !has_answered) {
             has_answered = true;
-            end_ms = interrupt_now_ms() + FIRST_SYNC_MS;
+            end_ms = interrupt_now_ms() + (join->has_link ? FIRST_SYNC_MS : GREETING_MS);
         }
-        if (json_array_size(join->channels) > 0)
+        if (has_answered)
+            join_access_fetch(&join->access, &client);
+        // A member may not have heard yet of an invitation that another one has just redeemed.
+        if ((json_array_size(join->channels) > 0 && join->access.is_connected) ||
+            (join->access.is_denied && !join->has_link))
             break;
         interrupt_sleep(POLL_MS);
     }
@@ -283,6 +265,11 @@ static enum err start_peer(struct join *join, struct errmsg *detail)
     return e;
 }
 
+static bool starts_at_login(const struct join *join)
+{
+    return strcmp(join->session->options.text[OPTION_AUTOSTART], "on") == 0;
+}
+
 // --- output
 
 // Prints the result of `brusio join`. The printed URL includes the sign-in token only if the output
@@ -299,8 +286,16 @@ static void print_text(const struct join *join, const char *url)
         buf_append_format(&text, "%s%s", i > 0 ? ", " : "Your peer is running. Its channels: ",
                           json_string_value(json_array_get(join->channels, i)));
     if (text.length == 0)
-        buf_append_format(&text, "Your peer is running, but has not reached a member yet");
-    buf_append_format(&text, ".\n\nOpen this in a browser:  %s%s%s\n\nThe page's token is in ", url,
+        buf_append_format(&text, "Your peer is running, but has no channel%s",
+                          join->access.is_denied ? "" : " yet: it has not reached the cluster");
+    buf_append_format(&text, ".\n");
+    join_access_explain(&join->access, &text);
+    if (join->unit[0] != '\0')
+        buf_append_format(&text,
+                          starts_at_login(join) ? "It starts at login, through %s.\n"
+                                                : "It does not start at login; removed %s.\n",
+                          join->unit);
+    buf_append_format(&text, "\nOpen this in a browser:  %s%s%s\n\nThe page's token is in ", url,
                       token[0] != '\0' ? "#token=" : "", token);
     advice_quote(&text, join->token);
     buf_append_format(&text, ".\nTo stop the peer, and to start it again:\n");
@@ -319,7 +314,8 @@ static void print_result(const struct join *join)
         print_text(join, url);
         return;
     }
-    json_t *result = json_pack("{ss,sO}", "url", url, "channels", join->channels);
+    json_t *result =
+        json_pack("{ss,sO,sO}", "url", url, "channels", join->channels, "lost", join->access.lost);
     output_json_bytes(result, "directory", slice_of_text(join->cluster.directory));
     output_json(result);
 }
@@ -331,6 +327,7 @@ enum exit_code join_command(struct session *session)
     join->session = session;
     join->cluster.lock = -1;
     join->channels = json_array();
+    join->access.lost = json_array();
     enum err e = session->word_count > 0 ? read_link(join, session->words[0], &detail) : ERR_OK;
     if (e == ERR_OK)
         e = open_directory(join, &detail);
@@ -338,10 +335,13 @@ enum exit_code join_command(struct session *session)
         e = enroll(join, &detail);
     if (e == ERR_OK)
         e = start_peer(join, &detail);
+    if (e == ERR_OK && options_have(&session->options, OPTION_AUTOSTART))
+        e = join_autostart_set(join->cluster.directory, starts_at_login(join), join->unit, &detail);
     if (e == ERR_OK)
         print_result(join);
     cluster_unlock(&join->cluster);
     json_decref(join->channels);
+    json_decref(join->access.lost);
     free(join);
     if (e == ERR_INVALID)
         return session_usage(session, "%s", detail.text);

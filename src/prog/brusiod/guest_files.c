@@ -70,6 +70,17 @@ void guest_files_write_port(const char *directory, uint16_t port)
     buf_release(&text);
 }
 
+void guest_files_write_marker(const char *directory, const char *name)
+{
+    struct buf text;
+    buf_init(&text, 1);
+    buf_append_u8(&text, '\n');
+    enum err error = transfer(directory, name, &text);
+    if (error != ERR_OK)
+        log_line(LOG_WARNING, "cannot write %s/%s: %s", directory, name, err_sentence(error));
+    buf_release(&text);
+}
+
 enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail)
 {
     // The store "voter" holds the ID of the old cluster. It is moved last, so that after an
@@ -78,7 +89,7 @@ enum err guest_files_set_stores_aside(const char *directory, struct errmsg *deta
     char aside[PATH_MAX];
     char from[PATH_MAX];
     char to[2 * PATH_MAX];
-    snprintf(aside, sizeof aside, "%s/before-restore-XXXXXX", directory);
+    snprintf(aside, sizeof aside, "%s/" GUEST_FORMER_PREFIX "XXXXXX", directory);
     if (mkdtemp(aside) == NULL)
         return errmsg_set(detail, ERR_IO, "cannot create a directory in %s: %s", directory,
                           strerror(errno));
@@ -89,8 +100,8 @@ enum err guest_files_set_stores_aside(const char *directory, struct errmsg *deta
             return errmsg_set(detail, ERR_IO, "cannot move %.400s: %s", from, strerror(errno));
     }
     log_line(LOG_WARNING,
-             "the cluster was restored from a backup, so this guest downloads its channels again; "
-             "its previous data, including notes that the backup lacks, is in %s",
+             "the cluster was restored from a backup, so this guest downloads its channels again "
+             "and then uploads your notes that the backup lacks; its previous data is in %s",
              aside);
     return ERR_OK;
 }

@@ -16,6 +16,12 @@ WARN_UNUSED enum err guest_files_read_credentials(const char *directory, struct 
 uint16_t guest_files_read_port(const char *directory);
 void guest_files_write_port(const char *directory, uint16_t port);
 
+// Durably creates a file whose existence is its only content. A failure is logged.
+void guest_files_write_marker(const char *directory, const char *name);
+
+// The start of the name of a subdirectory with stores from before a restore.
+#define GUEST_FORMER_PREFIX "before-restore-"
+
 // Moves the node's data stores, which must be closed, into a new subdirectory. The next start then
 // creates empty stores.
 WARN_UNUSED enum err guest_files_set_stores_aside(const char *directory, struct errmsg *detail);

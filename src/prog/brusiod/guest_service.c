@@ -8,8 +8,10 @@
 #include "host/guest_host.h"
 #include "prog/brusiod/daemon_addresses.h"
 #include "prog/brusiod/guest_admission.h"
+#include "prog/brusiod/guest_changes.h"
 #include "prog/brusiod/guest_files.h"
-#include "prog/brusiod/guest_renaming.h"
+#include "prog/brusiod/guest_moderator.h"
+#include "prog/brusiod/guest_restore.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,10 +33,12 @@ struct guest_service {
     // The contents of a guest's credentials file; the decoded credentials point into it.
     struct buf file;
     struct guest_credentials credentials;
+    struct guest_restore restore;
     // Handles requests to redeem invitations; used only on a cluster member.
     struct guest_admissions admissions;
-    // Handles guests' display name changes; used only on a cluster member.
-    struct guest_renamings renamings;
+    // Handles guests' changes to the registry; used only on a cluster member.
+    struct guest_changes changes;
+    struct guest_moderator moderator; // used only on a guest
     struct guest_tcp *tcp;
     struct guest_host *guests; // NULL until the port is open
     struct guest_net_events events;
@@ -68,7 +72,8 @@ static void on_opened(void *context, uint64_t connection, const struct guest_ide
                       const char *host)
 {
     struct guest_service *service = context;
-    if (!can_apply(service, identity))
+    if (!can_apply(service, identity) &&
+        !guest_moderator_on_opened(&service->moderator, connection, identity))
         service->events.opened(service->guests, connection, identity, host);
 }
 
@@ -78,15 +83,17 @@ static void on_message(void *context, uint64_t connection, const struct guest_id
     struct guest_service *service = context;
     if (can_apply(service, identity))
         guest_admissions_take(&service->admissions, connection, message);
-    else if (service->options->is_guest ||
-             !guest_renamings_take(&service->renamings, connection, identity, message))
+    else if (service->options->is_guest
+                 ? !guest_moderator_on_message(&service->moderator, connection, message)
+                 : !guest_changes_take(&service->changes, connection, identity, message))
         service->events.message(service->guests, connection, identity, message);
 }
 
 static void on_closed(void *context, uint64_t connection, const char *reason)
 {
     struct guest_service *service = context;
-    service->events.closed(service->guests, connection, reason);
+    if (!guest_moderator_on_closed(&service->moderator, connection, reason))
+        service->events.closed(service->guests, connection, reason);
 }
 
 static void on_beacon(void *context, uint64_t device, const char *address)
@@ -164,7 +171,7 @@ static enum err open_port(struct guest_service *service, const struct signing_se
     if (!service->options->is_guest)
         set_advertised(service, &address);
     service->config.port = address.port;
-    service->admissions.net = service->renamings.net = guest_tcp_port(service->tcp);
+    service->admissions.net = service->changes.net = guest_tcp_port(service->tcp);
     service->guests = guest_host_new(service->host, &service->config);
     service->events = guest_host_events(service->guests);
     guest_host_connect(service->guests, &service->admissions.net);
@@ -245,6 +252,7 @@ enum err guest_service_new(const struct daemon_options *options, struct uv_loop_
     config->limits = guest_limits_default();
     registry_random(&config->seed, sizeof config->seed);
     buf_init(&service->file, GUEST_CREDENTIALS_BYTES_MAX);
+    guest_restore_init(&service->restore);
     if (!options->is_guest)
         return ERR_OK;
     enum err error =
@@ -259,6 +267,7 @@ enum err guest_service_new(const struct daemon_options *options, struct uv_loop_
     config->authority = credentials->authority;
     config->person = credentials->admission.person;
     config->seeds = credentials->addresses;
+    config->formers = &service->restore.formers;
     return ERR_OK;
 }
 
@@ -274,12 +283,18 @@ enum err guest_service_start(struct guest_service *service, struct host *host,
                              struct registry *registry, struct errmsg *detail)
 {
     const struct guest_credentials *credentials = &service->credentials;
-    service->host = host;
-    service->admissions.registry = service->renamings.registry = registry;
+    service->host = service->changes.host = host;
+    service->admissions.registry = service->changes.registry = registry;
     if (!service->options->is_guest)
         return ERR_OK;
+    guest_restore_load(&service->restore, service->options, &service->config);
     enum err error = open_port(service, &credentials->device, credentials->admission.chain, detail);
-    return error == ERR_OK ? open_beacon(service, detail) : error;
+    if (error != ERR_OK)
+        return error;
+    service->moderator.outbound = &guest_host_hub(service->guests)->outbound;
+    service->moderator.net = guest_tcp_port(service->tcp);
+    registry_set_remote(registry, guest_moderator_remote(&service->moderator));
+    return open_beacon(service, detail);
 }
 
 void guest_service_close(struct guest_service *service)
@@ -296,6 +311,7 @@ void guest_service_free(struct guest_service *service)
     if (service == NULL)
         return;
     guest_host_free(service->guests);
+    guest_restore_release(&service->restore);
     buf_release(&service->file);
     free(service);
 }
@@ -311,6 +327,7 @@ void guest_service_turn(struct guest_service *service)
     if (service->guests == NULL)
         return;
     uint64_t wake_us = guest_host_turn(service->guests, now);
+    guest_restore_record_finished(&service->restore, host_gossip(service->host));
     if (wake_us < service->wake_us) {
         service->wake_us = wake_us;
         timer.ops->wake_at(timer.self, wake_us);
@@ -334,6 +351,40 @@ void guest_service_append_addresses(struct guest_service *service, struct buf *o
     }
 }
 
+// Returns why this guest's device can no longer use a channel, or NULL if it can.
+static const char *reason_for_loss(struct replica *control, const struct guest_identity *self)
+{
+    const struct control_record device = control_record_of_device(self->device);
+    struct control_access access = control_access_of_device(control, self->device);
+    if (access.number == 0 || access.role != CHANNEL_ROLE_NONE)
+        return NULL;
+    if (!control_is_active(control, CONTROL_DEVICE, control_record_subject(&device)))
+        return "revoked";
+    return control_is_active(control, CONTROL_BAN, slice_of(self->author, sizeof self->author))
+               ? "banned"
+               : "removed";
+}
+
+static void append_lost_channels(const struct guest_service *service, struct buf *out)
+{
+    const struct gossip *gossip = host_gossip(service->host);
+    struct exposition family;
+    exposition_begin(&family, out, "brusio_guest_channel_lost", EXPOSITION_GAUGE,
+                     "On a guest, 1 for each channel to which it has lost access.");
+    if (!service->options->is_guest || gossip == NULL)
+        return;
+    for (struct list *at = gossip->replicas.next; at != &gossip->replicas; at = at->next) {
+        struct replica *replica = LIST_ITEM(at, struct replica, link);
+        const char *reason = replica->space.setting.has_owner && !replica->leaving
+                                 ? reason_for_loss(replica, &service->config.self)
+                                 : NULL;
+        const struct exposition_label labels[] = {{"channel", replica->channel},
+                                                  {"reason", reason}};
+        if (reason != NULL)
+            exposition_value(&family, labels, 2, 1);
+    }
+}
+
 void guest_service_append_metrics(const struct guest_service *service, struct buf *out)
 {
     const struct guest_hub *hub = service->guests != NULL ? guest_host_hub(service->guests) : NULL;
@@ -349,6 +400,7 @@ void guest_service_append_metrics(const struct guest_service *service, struct bu
     exposition_add(out, "brusio_guest_access_denied", EXPOSITION_GAUGE,
                    "On a guest, 1 if the cluster grants it no channel, otherwise 0.",
                    hub != NULL && hub->outbound.state == GUEST_LINK_DENIED);
+    append_lost_channels(service, out);
 }
 
 bool guest_service_is_idle(const struct guest_service *service)

@@ -48,7 +48,7 @@ struct guest_machine *guest_bench_invite(struct guest_world *world, uint32_t per
     guest_bench_run(world, 3);
     guest_machine_start(guest);
     guest_bench_run(world, 3);
-    assert_non_null(guest_bench_space(guest));
+    assert_non_null(guest_world_space(guest));
     return guest;
 }
 
@@ -58,13 +58,6 @@ void guest_bench_write(struct guest_world *world, struct guest_machine *machine,
     assert_int_equal(
         guest_world_write(world, machine, GUEST_WORLD_CHANNEL, person, note, slice_of_text(text)),
         ERR_OK);
-}
-
-struct space *guest_bench_space(const struct guest_machine *machine)
-{
-    struct replica *replica =
-        guest_machine_replica(machine, KEYSPACE_ANNOTATIONS, GUEST_WORLD_CHANNEL);
-    return replica != NULL ? &replica->space : NULL;
 }
 
 struct reading {
@@ -85,7 +78,7 @@ bool guest_bench_shows(const struct guest_world *world, const struct guest_machi
     uint8_t key[GUEST_WORLD_KEY_BYTES];
     struct reading reading = {.expected = slice_of_text(text)};
     enum err error =
-        space_read(guest_bench_space(machine), guest_world_key(world, person, note, key),
+        space_read(guest_world_space(machine), guest_world_key(world, person, note, key),
                    SPACE_LATEST, compare, &reading);
     return error == ERR_NOT_FOUND ? text[0] == '\0' : reading.matches;
 }

@@ -25,6 +25,4 @@ void guest_bench_write(struct guest_world *world, struct guest_machine *machine,
 bool guest_bench_shows(const struct guest_world *world, const struct guest_machine *machine,
                        uint32_t person, uint8_t note, const char *text);
 
-struct space *guest_bench_space(const struct guest_machine *machine);
-
 #endif

@@ -46,6 +46,7 @@ static const struct row {
     [GUEST_FETCH] = {{GUEST_VERSIONS, GUEST_DONE}, true},
     [GUEST_INQUIRE] = {{GUEST_DONE, GUEST_DONE}, true},
     [GUEST_RENAME] = {{CLOSED, CLOSED}, false}, // a member's daemon answers it; see test_guests.py
+    [GUEST_MODERATE] = {{CLOSED, CLOSED}, false}, // likewise
     [GUEST_WELCOME] = {{CLOSED, CLOSED}, false},
     [GUEST_DONE] = {{CLOSED, CLOSED}, false},
     [GUEST_BATCH] = {{CLOSED, CLOSED}, false},
@@ -131,7 +132,7 @@ static const struct guest_identity *friend(void)
 
 static uint64_t shared_space(void)
 {
-    return guest_bench_space(scene.servers[0])->id;
+    return guest_world_space(scene.servers[0])->id;
 }
 
 static void assert_denied(const struct guest_identity *identity, uint64_t space)

@@ -22,7 +22,7 @@ static struct scene open_scene(struct guest_limits limits)
 static uint64_t send_push(const struct scene *scene, struct slice operations, struct slice claim)
 {
     struct guest_message request = {.kind = GUEST_PUSH,
-                                    .push = {.space = guest_bench_space(scene->member)->id,
+                                    .push = {.space = guest_world_space(scene->member)->id,
                                              .operations = operations,
                                              .claim = claim}};
     struct guest_message reply;
@@ -39,7 +39,7 @@ static uint64_t upload(const struct scene *scene, uint64_t origin, uint64_t sequ
 {
     uint8_t key[GUEST_WORLD_KEY_BYTES];
     struct buf bytes;
-    struct operation operation = {.space = guest_bench_space(scene->member)->id,
+    struct operation operation = {.space = guest_world_space(scene->member)->id,
                                   .dot = {origin_of_person(PERSON, origin), sequence},
                                   .key = guest_world_key(scene->world, PERSON, note, key)};
     if (replaced != 0)

@@ -63,7 +63,7 @@ TEST_IN_WORLD(test_guest_sync__edits_at_members_and_offline_devices_leave_no_gap
     }
     guest_bench_run(world, 200);
     for (uint32_t i = 0; i < world->machine_count; i++) {
-        const struct space *space = guest_bench_space(&world->machines[i]);
+        const struct space *space = guest_world_space(&world->machines[i]);
         assert_int_equal(knowledge_dots(&space->known), 8);
         assert_int_equal(space->digests.total.count + space->certificates + space->covered, 0);
     }
@@ -79,7 +79,7 @@ TEST_IN_WORLD(test_guest_sync__a_guest_that_missed_a_collected_tombstone_drops_t
     guest_bench_write(world, anna, ANNA, 1, "written offline");
     guest_bench_write(world, world->machines, ANNA, 0, "");
     guest_bench_run(world, 200);
-    assert_int_equal(guest_bench_space(world->machines)->certificates, 0);
+    assert_int_equal(guest_world_space(world->machines)->certificates, 0);
     guest_world_set_side(world, anna, 0);
     guest_bench_run(world, 90);
     for (uint32_t i = 0; i < world->machine_count; i++) {
@@ -121,8 +121,8 @@ TEST_IN_WORLD(test_guest_sync__a_channel_of_many_batches_is_copied_in_both_direc
     guest_world_set_side(world, anna, 0);
     guest_bench_run(world, 5);
     struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_READ);
-    assert_int_equal(guest_bench_space(ben)->digests.total.count, NOTES);
-    assert_true(world->links.bytes < 3 * NOTES * NOTE_BYTES);
+    assert_int_equal(guest_world_space(ben)->digests.total.count, NOTES);
+    assert_in_range(world->links.bytes, 0, 3 * NOTES * NOTE_BYTES);
 }
 
 TEST_IN_WORLD(test_guest_sync__an_idle_guest_is_quiet_and_still_gets_a_note_at_once)
@@ -139,4 +139,50 @@ TEST_IN_WORLD(test_guest_sync__an_idle_guest_is_quiet_and_still_gets_a_note_at_o
     guest_bench_write(world, world->machines, BEN, 0, "news");
     guest_bench_run(world, 1);
     assert_true(guest_bench_shows(world, anna, BEN, 0, "news"));
+}
+
+// Anna and Ben meet without the cluster, and Anna goes offline. Her note is then only on Ben's
+// peer.
+static struct guest_machine *carry_note_of_anna(struct guest_world *world,
+                                                struct guest_machine *anna)
+{
+    struct guest_machine *ben = guest_bench_invite(world, BEN, CHANNEL_ROLE_READ);
+    guest_world_set_side(world, anna, 1);
+    guest_world_set_side(world, ben, 1);
+    guest_bench_write(world, anna, ANNA, 0, "draft");
+    guest_bench_write(world, anna, ANNA, 0, "carried");
+    guest_bench_run(world, 10);
+    guest_machine_crash(anna);
+    assert_true(guest_bench_shows(world, ben, ANNA, 0, "carried"));
+    return ben;
+}
+
+TEST_IN_WORLD(test_guest_sync__a_note_travels_through_two_guests_to_the_members)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    struct guest_machine *cleo = guest_bench_invite(world, CLEO, CHANNEL_ROLE_WRITE);
+    struct guest_machine *ben = carry_note_of_anna(world, anna);
+    guest_world_set_side(world, cleo, 1);
+    guest_bench_run(world, 10);
+    guest_machine_crash(ben);
+    guest_world_set_side(world, cleo, 0);
+    guest_bench_run(world, 20);
+    for (uint32_t i = 0; i < GUEST_WORLD_MEMBERS; i++)
+        assert_true(guest_bench_shows(world, &world->machines[i], ANNA, 0, "carried"));
+}
+
+TEST_IN_WORLD(test_guest_sync__the_note_of_a_revoked_device_is_not_relayed_and_costs_no_traffic)
+{
+    struct guest_world *world = *state;
+    struct guest_machine *anna = guest_bench_invite(world, ANNA, CHANNEL_ROLE_WRITE);
+    struct guest_machine *ben = carry_note_of_anna(world, anna);
+    assert_true(guest_world_set_device(world, GUEST_WORLD_CHANNEL, anna, false));
+    guest_bench_run(world, 3);
+    guest_world_set_side(world, ben, 0);
+    guest_bench_run(world, 120);
+    assert_true(guest_bench_shows(world, world->machines, ANNA, 0, ""));
+    uint64_t bytes = world->links.bytes;
+    guest_bench_run(world, 300);
+    assert_in_range(world->links.bytes - bytes, 1, 1500);
 }

@@ -2,6 +2,7 @@
 #include "app/annotations/cli/annotate_commands.h"
 #include "app/annotations/cli/naming.h"
 #include "app/annotations/cli/sharing.h"
+#include "cli/util/advice.h"
 #include "json/members.h"
 
 enum { CHANNELS_TEXT_BYTES_MAX = 2048 };
@@ -23,21 +24,26 @@ static void print_loopback_hint(const struct session *session, const json_t *ans
 {
     bool in_join = json_is_true(json_object_get(answer, "guest_loopback"));
     bool in_browser = json_is_true(json_object_get(answer, "loopback"));
-    bool is_local = session_directory(session) != NULL;
+    const char *directory = session_directory(session);
     if (!in_join && !in_browser)
         return;
     fprintf(stderr,
             "\nThe link contains a loopback address, which works only on this machine. To invite\n"
             "someone elsewhere, restart the node as follows and create a new invitation. HOST is\n"
             "an address of this machine that they can reach.\n");
+    if (directory != NULL) {
+        struct buf command;
+        buf_init(&command, ADVICE_BYTES_MAX);
+        advice_add(&command, directory, "cluster restart --host HOST");
+        fprintf(stderr, "  %.*s\n", (int)command.length, (const char *)command.bytes);
+        buf_release(&command);
+        return;
+    }
     if (in_join)
-        fprintf(stderr, "  for 'brusio join':  %s\n",
-                is_local ? "BRUSIOD_GUEST_LISTEN=HOST:0 brusio cluster restart"
-                         : "brusiod --guest-listen HOST:5200");
+        fprintf(stderr, "  for 'brusio join', with the setting:  guest-listen = HOST:5200\n");
     if (in_browser)
-        fprintf(stderr, "  for a browser:      %s\n",
-                is_local ? "brusiod --http HOST:5000 (in place of 'brusio cluster start')"
-                         : "brusiod --http HOST:5000, or set --advertise-http");
+        fprintf(stderr, "  for a browser, with the settings:     http = 0.0.0.0:5000\n"
+                        "                                        advertise-http = HOST:5000\n");
 }
 
 // Prints only the link to standard output, so that a script can capture it.

@@ -44,9 +44,33 @@ static void add_channels(struct grid *grid, const json_t *person)
     buf_release(&text);
 }
 
+// Adds the time at which each of the person's devices last synchronized.
+static void add_last_syncs(struct grid *grid, const json_t *person)
+{
+    enum { DAY_BYTES = 10, MINUTE_BYTES = 5 };
+    const json_t *credentials = json_object_get(person, "credentials");
+    struct buf text;
+    buf_init(&text, CHANNELS_TEXT_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(credentials); i++) {
+        const json_t *credential = json_array_get(credentials, i);
+        struct slice time = members_slice(credential, "last_synced");
+        if (!slice_equal(members_slice(credential, "kind"), slice_of_text("device")))
+            continue;
+        buf_append_slice(&text, slice_of_text(text.length > 0 ? ", " : ""));
+        if (time.length > DAY_BYTES + MINUTE_BYTES)
+            buf_append_format(&text, "%.*s %.*s", DAY_BYTES, (const char *)time.bytes, MINUTE_BYTES,
+                              (const char *)time.bytes + DAY_BYTES + 1);
+        else
+            buf_append_slice(&text, slice_of_text("unknown"));
+    }
+    sharing_add_text(grid, buf_slice(&text));
+    buf_release(&text);
+}
+
 static void print_table(const struct session *session, const json_t *const *people, size_t count)
 {
-    static const char *const titles[] = {"ID", "NAME", ">TOKENS", ">DEVICES", "ADDED", "CHANNELS"};
+    static const char *const titles[] = {"ID",    "NAME",     ">TOKENS",    ">DEVICES",
+                                         "ADDED", "CHANNELS", "LAST SYNCED"};
     struct grid grid;
     grid_init(&grid, sizeof titles / sizeof *titles, titles);
     for (size_t i = 0; i < count && i < GRID_CELLS_MAX / GRID_COLUMNS_MAX; i++) {
@@ -59,6 +83,7 @@ static void print_table(const struct session *session, const json_t *const *peop
         grid_add(&grid, COLOR_NONE, "%ld", count_credentials(people[i], "device"));
         sharing_add_time(&grid, people[i], "created");
         add_channels(&grid, people[i]);
+        add_last_syncs(&grid, people[i]);
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);
@@ -72,7 +97,7 @@ static void print_person(const struct session *session, const json_t *answer)
 
 static void print_details(const struct session *session, const json_t *answer)
 {
-    static const char *const titles[] = {"CREDENTIAL", "KIND", "ADDED"};
+    static const char *const titles[] = {"CREDENTIAL", "KIND", "ADDED", "LAST SYNCED"};
     const json_t *credentials = json_object_get(json_object_get(answer, "person"), "credentials");
     struct grid grid;
     print_person(session, answer);
@@ -86,6 +111,7 @@ static void print_details(const struct session *session, const json_t *answer)
         sharing_add_text(&grid, members_slice(credential, "id"));
         sharing_add_text(&grid, members_slice(credential, "kind"));
         sharing_add_time(&grid, credential, "created");
+        sharing_add_time(&grid, credential, "last_synced");
     }
     grid_print(&grid, &session->output);
     grid_release(&grid);

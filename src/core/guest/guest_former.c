@@ -1,0 +1,178 @@
+#include "core/guest/guest_former.h"
+
+#include "base/check.h"
+#include "core/space/space_store.h"
+
+#include <stdlib.h>
+
+void guest_formers_init(struct guest_formers *formers, const struct guest_recovery_rules *rules)
+{
+    formers->rules = rules;
+    list_init(&formers->channels);
+}
+
+static void free_former(struct guest_former *former)
+{
+    for (size_t i = 0; i < former->version_count; i++)
+        free(former->versions[i].operation);
+    free(former->versions);
+    knowledge_release(&former->horizon);
+    knowledge_release(&former->seen);
+    free(former);
+}
+
+void guest_formers_release(struct guest_formers *formers)
+{
+    while (!list_empty(&formers->channels))
+        free_former(LIST_ITEM(list_take_first(&formers->channels), struct guest_former, link));
+}
+
+size_t guest_former_find(const struct guest_former *former, const uint8_t key[CONTROL_NOTE_BYTES])
+{
+    size_t low = 0;
+    for (size_t high = former->version_count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (memcmp(former->versions[middle].key, key, CONTROL_NOTE_BYTES) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+// --- loading
+
+struct loader {
+    struct guest_formers *formers;
+    const struct guest_config *config;
+    struct overlay store;
+    struct cluster_id cluster;
+    uint32_t family;
+    struct signing_key control_key;
+    struct guest_former *former; // the channel that is being read
+    size_t capacity;             // of its versions
+    bool is_control;             // it holds access records, not notes
+};
+
+static enum err load_view(struct loader *loader)
+{
+    struct cluster_map *map = memory_zeroed(1, sizeof *map);
+    struct slice bytes;
+    enum err error = overlay_get(&loader->store, STORE_META, slice_of_text(GUEST_VIEW_KEY), &bytes);
+    if (error == ERR_OK)
+        error = guest_view_decode(bytes, &loader->config->authority, map);
+    loader->cluster = map->cluster;
+    for (unsigned i = 0; i < map->optimistic_count; i++) {
+        if (map->optimistic[i].has_owner)
+            loader->control_key = map->optimistic[i].owner;
+        else
+            loader->family = map->optimistic[i].id;
+    }
+    cluster_map_release(map);
+    free(map);
+    return error;
+}
+
+static bool add_version(void *context, const struct operation *operation, enum operation_form form,
+                        uint64_t id_head)
+{
+    struct loader *loader = context;
+    struct guest_former *former = loader->former;
+    (void)id_head;
+    loader->is_control |= memcmp(&operation->author, &loader->control_key, SIGNING_KEY_BYTES) == 0;
+    if (form == OPERATION_BARE || operation->key.length != CONTROL_NOTE_BYTES ||
+        memcmp(operation->key.bytes, loader->config->self.author, GUEST_AUTHOR_BYTES) != 0)
+        return !loader->is_control;
+    if (former->version_count == loader->capacity) {
+        loader->capacity = 2 * loader->capacity + 1;
+        former->versions =
+            memory_resize(former->versions, loader->capacity * sizeof *former->versions);
+    }
+    struct buf bytes;
+    buf_init(&bytes, OPERATION_BYTES_MAX);
+    operation_encode(&bytes, operation, form);
+    struct guest_former_version *version = &former->versions[former->version_count++];
+    *version = (struct guest_former_version){.dot = operation->dot,
+                                             .is_put = form == OPERATION_PUT,
+                                             .operation = memory_copy(bytes.bytes, bytes.length),
+                                             .operation_bytes = bytes.length};
+    memcpy(version->key, operation->key.bytes, CONTROL_NOTE_BYTES);
+    buf_release(&bytes);
+    return true;
+}
+
+static int compare_versions(const void *left, const void *right)
+{
+    const struct guest_former_version *a = left;
+    const struct guest_former_version *b = right;
+    int order = memcmp(a->key, b->key, sizeof a->key);
+    return order != 0 ? order : memcmp(&a->dot, &b->dot, sizeof a->dot);
+}
+
+static enum err load_channel(struct loader *loader, uint64_t id)
+{
+    const struct interval all = {.first = 1, .last = KNOWLEDGE_SEQUENCE_MAX};
+    struct space space;
+    enum err error =
+        space_open(&space, id, &(struct space_setting){.is_signed = true}, &loader->store, 0);
+    if (error != ERR_OK)
+        return error;
+    struct guest_former *former = loader->former = memory_new(sizeof *former);
+    *former =
+        (struct guest_former){.cluster = loader->cluster, .family = loader->family, .space = id};
+    loader->capacity = 0;
+    loader->is_control = false;
+    knowledge_copy(&former->horizon, &space.horizon);
+    bool is_empty = knowledge_is_empty(&space.known);
+    for (uint32_t i = 0; i < space.known.count && error == ERR_OK; i++)
+        error = space_walk_origin(&space, space.known.origins[i].origin, all, add_version, loader);
+    space_release(&space);
+    if (error != ERR_OK || loader->is_control || is_empty) {
+        free_former(former);
+        return error;
+    }
+    if (former->version_count > 0)
+        qsort(former->versions, former->version_count, sizeof *former->versions, compare_versions);
+    list_append(&loader->formers->channels, &former->link);
+    return ERR_OK;
+}
+
+static bool read_space_id(void *id, struct slice key, struct slice value)
+{
+    struct cursor in = cursor_of(key);
+    (void)value;
+    *(uint64_t *)id = cursor_u64_be(&in);
+    return false;
+}
+
+static enum err load_channels(struct loader *loader, guest_former_filter *is_wanted, void *context)
+{
+    enum err first_error = ERR_OK;
+    for (uint64_t previous = 0, id = 0; previous < UINT64_MAX; previous = id) {
+        struct space_key first, end;
+        space_key_range(&first, &end, previous + 1);
+        enum err error = overlay_scan(&loader->store, STORE_SPACES, space_key_slice(&first),
+                                      slice_of(NULL, 0), read_space_id, &id);
+        if (error == ERR_OK && id > previous && is_wanted(context, id))
+            error = load_channel(loader, id);
+        if (first_error == ERR_OK)
+            first_error = error;
+        if (id <= previous)
+            break;
+    }
+    return first_error;
+}
+
+enum err guest_formers_load(struct guest_formers *formers, const struct store *store,
+                            const struct guest_config *config, guest_former_filter *is_wanted,
+                            void *context)
+{
+    struct loader loader = {.formers = formers, .config = config};
+    overlay_init(&loader.store, store);
+    enum err error = load_view(&loader);
+    if (error == ERR_OK)
+        error = load_channels(&loader, is_wanted, context);
+    overlay_release(&loader.store);
+    // A store without a view has never received a channel.
+    return error == ERR_NOT_FOUND ? ERR_OK : error;
+}

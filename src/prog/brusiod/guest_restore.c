@@ -1,0 +1,152 @@
+#include "prog/brusiod/guest_restore.h"
+
+#include "app/annotations/annotation.h"
+#include "app/annotations/annotation_proof.h"
+#include "base/log.h"
+#include "prog/brusiod/guest_files.h"
+#include "store/engine/store_logged.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define MARKER_FORMAT "recovered-%016" PRIx64
+
+// --- annotations as recovered values
+
+static bool find_source(struct slice value, uint64_t *space, struct dot *dot)
+{
+    struct annotation_proof proof;
+    if (annotation_proof_read(annotation_value_proof(value), &proof) != ERR_OK)
+        return false;
+    *space = proof.space;
+    *dot = proof.dot;
+    return true;
+}
+
+static bool decode(struct slice key, struct slice value, struct annotation *out)
+{
+    struct annotation_id id;
+    return annotation_key_decode(key, &id) == ERR_OK &&
+           annotation_decode(&id, value, out) == ERR_OK;
+}
+
+// A recovered note carries the proof of its original write, exactly like a restored one.
+static void append_recovered(struct buf *out, const struct operation *former)
+{
+    struct annotation note;
+    uint8_t via[ANNOTATION_VIA_BYTES_MAX];
+    struct buf proof;
+    if (!decode(former->key, former->value, &note) || note.proof.length > 0) {
+        buf_append_slice(out, former->value);
+        return;
+    }
+    buf_init(&proof, sizeof former->space + OPERATION_BYTES_MAX);
+    annotation_proof_append(&proof, former);
+    note.via = annotation_said_by(&note, via);
+    note.proof = buf_slice(&proof);
+    annotation_encode(out, &note);
+    buf_release(&proof);
+}
+
+static uint64_t modified_ms(struct slice key, struct slice value)
+{
+    struct annotation note;
+    return decode(key, value, &note) ? note.modified_ms : 0;
+}
+
+static const struct guest_recovery_rules rules = {
+    .find_source = find_source, .append_recovered = append_recovered, .modified_ms = modified_ms};
+
+// --- the stores that were set aside
+
+void guest_restore_init(struct guest_restore *restore)
+{
+    restore->directories = (glob_t){.gl_pathc = 0};
+    guest_formers_init(&restore->formers, &rules);
+}
+
+void guest_restore_release(struct guest_restore *restore)
+{
+    guest_formers_release(&restore->formers);
+    globfree(&restore->directories);
+}
+
+static bool is_unrecovered(void *directory, uint64_t space)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" MARKER_FORMAT, (const char *)directory, space);
+    return access(path, F_OK) != 0;
+}
+
+// Nothing is written to a former store, so it has no completions to report.
+static void ignore_notification(void *context)
+{
+    (void)context;
+}
+
+static void ignore_completion(void *context, uint64_t batch, enum err error)
+{
+    (void)context;
+    (void)batch;
+    (void)error;
+}
+
+static void load_directory(struct guest_restore *restore, char *directory,
+                           const struct daemon_options *options, const struct guest_config *config)
+{
+    char path[PATH_MAX];
+    struct errmsg detail = {""};
+    struct store_logged *store = NULL;
+    struct store_logged_config store_config = {.directory = path,
+                                               .size_bytes_max = options->store_bytes_max,
+                                               .durability = options->durability,
+                                               .notify = ignore_notification,
+                                               .done = ignore_completion};
+    snprintf(path, sizeof path, "%s/data", directory);
+    if (access(path, F_OK) != 0)
+        return;
+    enum err error = store_logged_open(&store_config, &store, &detail);
+    if (error == ERR_OK) {
+        struct store port = store_logged_port(store);
+        error = guest_formers_load(&restore->formers, &port, config, is_unrecovered, directory);
+        store_logged_close(store);
+    }
+    if (error != ERR_OK)
+        log_line(LOG_WARNING, "cannot recover all notes from %s: %s; the next start tries again",
+                 directory, detail.text[0] != '\0' ? detail.text : err_sentence(error));
+}
+
+void guest_restore_load(struct guest_restore *restore, const struct daemon_options *options,
+                        const struct guest_config *config)
+{
+    struct buf pattern;
+    buf_init(&pattern, 3 * PATH_MAX);
+    for (const char *at = options->data_directory; *at != '\0'; at++)
+        buf_append_format(&pattern, "%s%c", strchr("\\*?[", *at) != NULL ? "\\" : "", *at);
+    buf_append_format(&pattern, "/" GUEST_FORMER_PREFIX "*%c", '\0');
+    if (!pattern.overflown)
+        (void)glob((const char *)pattern.bytes, GLOB_ONLYDIR, NULL, &restore->directories);
+    buf_release(&pattern);
+    for (size_t i = 0; i < restore->directories.gl_pathc; i++)
+        load_directory(restore, restore->directories.gl_pathv[i], options, config);
+}
+
+void guest_restore_record_finished(struct guest_restore *restore, const struct gossip *gossip)
+{
+    const struct guest_former *former;
+    while (gossip != NULL && (former = guest_recovery_take_finished(
+                                  &restore->formers, gossip->overlay.durable)) != NULL) {
+        const struct replica *notes = replica_find(gossip, former->successor);
+        char name[sizeof "recovered-" + 16];
+        snprintf(name, sizeof name, MARKER_FORMAT, former->space);
+        // A channel's ID is unique, so the marker can go into every directory.
+        for (size_t i = 0; i < restore->directories.gl_pathc; i++)
+            guest_files_write_marker(restore->directories.gl_pathv[i], name);
+        if (notes != NULL)
+            log_line(LOG_INFO,
+                     "recovered %" PRIu64 " of your notes, edits and deletions in channel \"%s\"",
+                     former->rewritten, notes->channel);
+    }
+}
