@@ -372,6 +372,7 @@ static void on_connected(uv_connect_t *request, int status)
     struct net_connection *connection = request->data;
     if (connection->closing)
         return;
+    connection->dial_status = status;
     if (status != 0)
         net_connection_lose_by_status(connection, status);
     else if (begin(connection, NET_INITIATOR, connection->handshake.expected) != ERR_OK)

@@ -49,7 +49,7 @@ struct net_connection {
     unsigned held; // by handles
     unsigned attempt;
     enum net_lane lane; // an acceptor learns it in the handshake
-    int dial_status;    // of libuv, when connecting failed on the spot
+    int dial_status;    // of libuv, when connecting failed
     bool writing;
     bool closing;
     struct net_handshake handshake;

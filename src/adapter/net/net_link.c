@@ -147,6 +147,7 @@ static void on_lost(void *owner, enum err error, const char *detail)
     uint64_t other = error == ERR_FOREIGN ? link->connection->handshake.other.store_id : 0;
     struct net_address place = *place_of(link);
     char text[NET_ADDRESS_TEXT_BYTES];
+    link->was_refused = link->connection->dial_status == UV_ECONNREFUSED;
     leave_connection(link);
     link->failures++;
     net_address_write(&place, text);
@@ -189,6 +190,7 @@ static void on_ready(void *owner)
     CHECK(link->state == NET_LINK_CONNECTING);
     link->state = NET_LINK_READY;
     link->failures = 0;
+    link->was_refused = false;
     link->wanted = false;
     link->context->counters.connected++;
     report(link, ERR_OK, "connected");

@@ -206,6 +206,12 @@ struct net net_tcp_port_ops(struct net_tcp *net)
     return (struct net){.ops = &net_tcp_ops, .self = net};
 }
 
+bool net_tcp_was_refused(const struct net_tcp *net, uint64_t peer)
+{
+    const struct net_route *route = find_route(net, peer);
+    return route != NULL && route->links[NET_LANE_URGENT]->was_refused;
+}
+
 uint16_t net_tcp_port(const struct net_tcp *net)
 {
     return net->port;

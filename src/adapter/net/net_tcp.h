@@ -116,6 +116,10 @@ struct net net_tcp_port_ops(struct net_tcp *net);
 // From now on whoever does not know this level is refused in the handshake (base/level.h).
 void net_tcp_speak(struct net_tcp *net, uint32_t level);
 
+// Whether the last attempt to connect to the peer was refused, so that its machine is reachable but
+// its process does not run.
+bool net_tcp_was_refused(const struct net_tcp *net, uint64_t peer);
+
 // The port that it listens on.
 uint16_t net_tcp_port(const struct net_tcp *net);
 
