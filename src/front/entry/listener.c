@@ -110,6 +110,23 @@ enum err listener_open(const char *address, int *fd, uint16_t *port, struct errm
     return error;
 }
 
+void listener_suspend(int fd)
+{
+    (void)shutdown(fd, SHUT_RD);
+}
+
+bool listener_resume(int fd)
+{
+    struct sockaddr_storage place = {0};
+    socklen_t length = sizeof place;
+    if (getsockname(fd, (struct sockaddr *)&place, &length) != 0)
+        return false;
+    // A suspended socket has lost its port if the system had picked it. Otherwise it is still
+    // bound, and bind fails with EINVAL.
+    return (bind(fd, (struct sockaddr *)&place, length) == 0 || errno == EINVAL) &&
+           listen(fd, BACKLOG) == 0;
+}
+
 unsigned listener_unaccepted(int fd)
 {
     struct tcp_info info = {0};

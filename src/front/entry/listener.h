@@ -4,6 +4,7 @@
 
 #include "base/err.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 // "host:port", "[IPv6 address]:port" or ":port" for all addresses; port 0 picks a free one. Gives a
@@ -11,6 +12,11 @@
 // or ERR_NETWORK.
 WARN_UNUSED enum err listener_open(const char *address, int *fd, uint16_t *port,
                                    struct errmsg *detail);
+
+// Makes the listener refuse connections, and resets those that nobody has accepted yet.
+void listener_suspend(int fd);
+// Listens again on the same port. Returns false and sets errno if that fails.
+WARN_UNUSED bool listener_resume(int fd);
 
 // Connections that the system has made for it and that nobody has accepted yet.
 unsigned listener_unaccepted(int fd);

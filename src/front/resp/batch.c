@@ -1,7 +1,6 @@
 #include "front/resp/batch.h"
 
 #include "base/check.h"
-#include "front/resp/pubsub.h"
 #include "front/resp/remote.h"
 
 #include <stdlib.h>
@@ -299,24 +298,20 @@ static void prepare_wait(struct client *client, struct request *request)
     request->run.wait_ms =
         batch->deadline_us == 0 || left_ms > RUN_WAIT_MS_MAX ? RUN_WAIT_MS_MAX : (uint32_t)left_ms;
     request->run.wait_since_ms = batch->blocked_ms;
-    request->run.tag = client->id;
     batch->polled_us = now_us;
 }
 
 void batch_continue(struct client *client)
 {
     struct batch *batch = &client->batch;
-    if (batch->messages.length > 0) {
-        pubsub_publish_for_script(client, buf_slice(&batch->messages));
-        buf_release(&batch->messages);
-        return;
-    }
     if (batch->needs_rewrite)
         rewrite_program(client);
     if (batch->program.overflown || batch->attachments.overflown) {
         fail_all(client, ERR_TOO_LARGE);
         return;
     }
+    if (!batch->is_blocked)
+        tracking_add_transactions(client, transactions_of(batch));
     if (batch->kind == BATCH_REMOTE) {
         remote_run(client, batch->keyspace, buf_slice(&batch->program), buf_slice(&batch->resolved),
                    respond);
@@ -328,6 +323,7 @@ void batch_continue(struct client *client)
                               .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
                               .run.resolved = buf_slice(&batch->resolved),
                               .value = buf_slice(&batch->program)};
+    request.run.tag = client->id;
     if (batch->is_blocked)
         prepare_wait(client, &request);
     client_ask(client, 0, &request, respond);
@@ -335,10 +331,31 @@ void batch_continue(struct client *client)
 
 void batch_cancel(struct client *client)
 {
-    if (client->batch.is_blocked && client->asked > 0)
+    if ((client->batch.is_blocked || client->dismissed_us != 0) && client->asked > 0)
         resp_send(client->resp, &(struct request){.kind = REQUEST_CANCEL,
                                                   .keyspace = client->batch.keyspace,
                                                   .run.tag = client->id});
+}
+
+static void ignore_reply(struct client *client, unsigned place, const struct reply *reply)
+{
+    (void)client;
+    (void)place;
+    (void)reply;
+}
+
+void batch_abandon(struct client *client)
+{
+    struct batch *batch = &client->batch;
+    if (batch->count == 0)
+        return;
+    client->respond = ignore_reply;
+    client->ends = true;
+    batch_cancel(client);
+    // A Celery worker exits if BRPOP or EXEC returns an error, but reconnects after a close.
+    if ((batch->flags & BLOCKS) != 0 || batch->finish != NULL)
+        return;
+    fail_all(client, client->is_writing ? ERR_UNKNOWN : ERR_CUT_OFF);
 }
 
 bool batch_unblock(struct client *client, bool with_error)

@@ -54,8 +54,7 @@ struct batch {
     uint64_t deadline_us; // when the blocked command times out; 0 if it has no timeout
     uint64_t polled_us;   // when the blocked command was last submitted
 
-    // The fields below hold follow-up work from the last reply, which batch_continue still has to
-    // do.
+    // The fields below hold follow-up work from the last reply, which is still to be done.
     struct buf replacement; // the command to submit instead of the blocked one
     // The name of the data, such as a script's body, that the primary has asked for.
     struct buf missing;
@@ -86,11 +85,6 @@ static inline bool batch_has_room(const struct batch *batch)
            batch->program.length < BATCH_BYTES_MAX;
 }
 
-static inline bool batch_is_pending(const struct batch *batch)
-{
-    return batch->count > 0 || batch->messages.length > 0;
-}
-
 // Submits the client's batched commands that have no reply yet. Call it only when no request is
 // outstanding and the primary is not waiting for a script (`missing` is empty).
 void batch_continue(struct client *client);
@@ -99,8 +93,14 @@ void batch_continue(struct client *client);
 // empty value means that the data was not found.
 void batch_attach(struct batch *batch, struct slice value);
 
-// Cancels the outstanding request of a blocking command, such as BLPOP.
+// Cancels the outstanding request of a blocking command, such as BLPOP, or any request of a
+// client that a withdrawn node has dismissed.
 void batch_cancel(struct client *client);
+
+// Fails the batch's commands without waiting for an outstanding request, and then closes the
+// connection. A transaction, or a batch with a blocking command, gets no further reply. Does
+// nothing if the batch is empty.
+void batch_abandon(struct client *client);
 
 // Implements CLIENT UNBLOCK: ends the wait of a blocking command as if it had timed out, or with an
 // error. If the primary has already produced a result, the client gets that result instead. Returns

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "core/command/glob.h"
-#include "front/resp/client.h"
+#include "front/resp/client_filter.h"
 
 #include <stdlib.h>
 
@@ -12,38 +12,32 @@ enum {
     // and the other nodes' receive buffers (posts.h) from overflowing.
     IN_FLIGHT_MAX = 512,
     IN_FLIGHT_BYTES_MAX = 8 << 20,
-    NAMES_BYTES_MAX = 256 << 20,
+    TEXT_BYTES_MAX = 256 << 20,
 };
 
-// --- messages to other members
-
-struct mail {
-    node_set to;
-    struct message message;
+static const struct {
+    enum topic_kind topics;
+    bool answers_with_text;
+} kinds[QUERY_KINDS] = {
+    [QUERY_PUBLISH] = {TOPIC_CHANNEL, false},
+    [QUERY_NUMSUB] = {TOPIC_CHANNEL, false},
+    [QUERY_CHANNELS] = {TOPIC_CHANNEL, true},
+    [QUERY_PATTERNS] = {TOPIC_PATTERN, true},
+    [QUERY_SHARD_PUBLISH] = {TOPIC_SHARD_CHANNEL, false},
+    [QUERY_SHARD_NUMSUB] = {TOPIC_SHARD_CHANNEL, false},
+    [QUERY_SHARD_CHANNELS] = {TOPIC_SHARD_CHANNEL, true},
+    [QUERY_CLIENT_LIST] = {.answers_with_text = true},
 };
 
-static void send_in_step(void *context, const struct node_parts *parts)
+static node_set other_members(const struct resp *resp)
 {
-    struct mail *mail = context;
-    agreement_send_all(parts->agreement, parts->effects, mail->to, &mail->message);
+    const struct map_node *self = resp_own_member(resp);
+    return self == NULL ? 0 : cluster_map_members(host_map(resp->host)) & ~node_bit(self->id);
 }
 
-static const struct map_node *own_member(const struct resp *resp)
+static node_set live_among(const struct resp *resp, node_set nodes)
 {
-    const struct cluster_map *map = host_map(resp->host);
-    return map == NULL ? NULL : cluster_map_node_of_store(map, host_store_id(resp->host));
-}
-
-bool broker_reaches_members(const struct resp *resp)
-{
-    return own_member(resp) != NULL;
-}
-
-static node_set other_live_members(const struct resp *resp)
-{
-    if (!broker_reaches_members(resp))
-        return 0;
-    return cluster_map_live(host_map(resp->host)) & ~node_bit(own_member(resp)->id);
+    return nodes == 0 ? 0 : nodes & cluster_map_live(host_map(resp->host));
 }
 
 // --- answering queries
@@ -58,38 +52,49 @@ static void append_names(const struct table *topics, struct slice pattern, struc
     }
 }
 
-// Executes a PUBLISH or PUBSUB request against this node's own subscribers. The caller releases the
-// returned buffer.
-static struct buf execute(const struct topics *topics, struct slice body)
+static void execute_item(struct resp *resp, enum query_kind kind, struct cursor *in,
+                         struct buf *answer)
+{
+    const struct topics *topics = &resp->topics;
+    enum topic_kind topic_kind = kinds[kind].topics;
+    struct slice name = cursor_counted(in);
+    struct slice text = query_kind_publishes(kind) ? cursor_counted(in) : slice_of(NULL, 0);
+    if (in->failed)
+        return;
+    if (query_kind_publishes(kind))
+        buf_append_varint(answer, topics_publish(topics, topic_kind, name, text));
+    else if (kind == QUERY_CLIENT_LIST || kind == QUERY_CLIENT_CONTROL)
+        client_filter_apply(resp, name, answer);
+    else if (kinds[kind].answers_with_text)
+        append_names(&topics->tables[topic_kind], name, answer);
+    else
+        buf_append_varint(answer, topics_count_subscribers(topics, topic_kind, name));
+}
+
+// Executes a query against this node's own connections. The caller releases the returned buffer.
+static struct buf execute(struct resp *resp, struct slice body)
 {
     struct cursor in = cursor_of(body);
     uint8_t kind = cursor_u8(&in);
     struct buf answer;
-    buf_init(&answer, NAMES_BYTES_MAX);
-    while (cursor_left(&in) > 0) {
-        struct slice name = cursor_counted(&in);
-        struct slice text = kind == QUERY_PUBLISH ? cursor_counted(&in) : slice_of(NULL, 0);
-        if (in.failed)
-            break;
-        if (kind == QUERY_PUBLISH)
-            buf_append_varint(&answer, topics_publish(topics, name, text));
-        else if (kind == QUERY_NUMSUB)
-            buf_append_varint(&answer, topics_count_subscribers(topics, name));
-        else if (kind == QUERY_CHANNELS)
-            append_names(&topics->tables[TOPIC_CHANNEL], name, &answer);
-        else if (kind == QUERY_PATTERNS)
-            append_names(&topics->tables[TOPIC_PATTERN], name, &answer);
-    }
+    buf_init(&answer, TEXT_BYTES_MAX);
+    while (kind < QUERY_ANNOUNCEMENT && cursor_left(&in) > 0)
+        execute_item(resp, kind, &in, &answer);
     return answer;
 }
 
 static void answer_member(struct resp *resp, const struct post *post)
 {
-    struct buf answer = execute(&resp->topics, post->text);
-    struct mail mail = {.to = node_bit(post->from),
-                        .message = {.kind = MESSAGE_PUBSUB_ANSWER,
-                                    .pubsub_answer = {.id = post->id, .body = buf_slice(&answer)}}};
-    (void)host_call(resp->host, send_in_step, &mail);
+    struct cursor in = cursor_of(post->text);
+    if (cursor_u8(&in) == QUERY_ANNOUNCEMENT) {
+        announcements_receive(resp, post->from, &in);
+        return;
+    }
+    struct buf answer = execute(resp, post->text);
+    (void)resp_send_to_members(
+        resp, node_bit(post->from),
+        &(struct message){.kind = MESSAGE_PUBSUB_ANSWER,
+                          .pubsub_answer = {.id = post->id, .body = buf_slice(&answer)}});
     buf_release(&answer);
 }
 
@@ -98,8 +103,8 @@ static void answer_member(struct resp *resp, const struct post *post)
 static void add_answer(struct query *query, struct slice answer)
 {
     struct cursor in = cursor_of(answer);
-    if (query->kind == QUERY_CHANNELS || query->kind == QUERY_PATTERNS)
-        buf_append_slice(&query->names, answer);
+    if (kinds[query->kind].answers_with_text)
+        buf_append_slice(&query->text, answer);
     else
         for (size_t i = 0; i < query->item_count && cursor_left(&in) > 0; i++)
             query->counts[i] += cursor_varint(&in);
@@ -110,13 +115,16 @@ static void take_answer(struct broker *broker, const struct post *post)
     broker->unresponsive &= ~node_bit(post->from);
     for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = at->next) {
         struct query *query = LIST_ITEM(at, struct query, link);
-        if (query->id != post->id || !node_set_has(query->awaited, post->from))
+        if (query->id != post->id || !node_set_has(query->unconfirmed, post->from))
             continue;
+        query->unconfirmed &= ~node_bit(post->from);
+        query->awaited &= ~node_bit(post->from);
+        if (query->client == NULL)
+            return;
         // Ignore the other nodes' answers for a Redis Cluster client. Such a client expects the
         // counts of one node only, and adds them up itself.
         if (!query->client->finds_nodes)
             add_answer(query, post->text);
-        query->awaited &= ~node_bit(post->from);
         if (query->awaited == 0)
             client_resume(query->client);
         return;
@@ -130,9 +138,11 @@ void broker_run(struct resp *resp)
     struct post post;
     if (posts == NULL)
         return;
+    if (!recent_is_followed(posts))
+        host_follow_posts(resp->host);
     topics_run(resp);
     if (broker->last_post < posts->forgotten) {
-        topics_disconnect_all(&resp->topics);
+        topics_disconnect_subscribed_before(&resp->topics, UINT64_MAX);
         broker->last_post = posts->forgotten;
     }
     while (posts_after(posts, broker->last_post, &post) == ERR_OK) {
@@ -142,14 +152,15 @@ void broker_run(struct resp *resp)
         else if (post.kind == POST_ANSWER)
             take_answer(broker, &post);
         else
-            (void)topics_publish(&resp->topics, post.channel, post.text);
+            (void)topics_publish(&resp->topics, TOPIC_CHANNEL, post.channel, post.text);
     }
 }
 
 bool broker_has_work(const struct resp *resp)
 {
     const struct recent *posts = host_posts(resp->host);
-    return posts != NULL && (resp->broker.last_post < posts->last || topics_have_news(resp));
+    return posts != NULL && (!recent_is_followed(posts) || resp->broker.last_post < posts->last ||
+                             topics_have_news(resp));
 }
 
 // --- a client's query
@@ -159,10 +170,13 @@ void query_begin(struct client *client, enum query_kind kind, query_finish *fini
     CHECK(client->query == NULL);
     struct query *query = memory_new(sizeof *query);
     *query = (struct query){.client = client, .kind = kind, .finish = finish};
+    // A Redis Cluster client asks each node itself.
+    query->is_local = (client->finds_nodes && !query_kind_publishes(kind)) ||
+                      (kind > QUERY_PATTERNS && !resp_has_level(client->resp, LEVEL_0_2));
     list_init(&query->link);
     // Large enough for all messages that one script can publish.
     buf_init(&query->body, RUN_REPLY_BYTES_MAX + 1);
-    buf_init(&query->names, NAMES_BYTES_MAX);
+    buf_init(&query->text, TEXT_BYTES_MAX);
     buf_append_u8(&query->body, (uint8_t)kind);
     client->query = query;
 }
@@ -184,29 +198,36 @@ bool query_has_room(const struct query *query)
     return query->item_count < BATCH_COMMANDS_MAX && query->body.length < BATCH_BYTES_MAX;
 }
 
-void query_end(struct client *client)
+static void free_query(struct broker *broker, struct query *query)
 {
-    struct query *query = client->query;
-    if (query == NULL)
-        return;
     if (query->id != 0) {
-        client->resp->broker.in_flight_count--;
-        client->resp->broker.in_flight_bytes -= query->body.length;
+        broker->in_flight_count--;
+        broker->in_flight_bytes -= query->body.length;
     }
     list_remove(&query->link);
     buf_release(&query->body);
-    buf_release(&query->names);
+    buf_release(&query->text);
     free(query->counts);
     free(query);
-    client->query = NULL;
 }
 
-// Executes a PUBLISH or PUBSUB request on this node, and sends it to the other cluster members.
+// If a publisher disconnects, its query stays in flight, to find out who has missed the messages.
+void query_end(struct client *client)
+{
+    struct query *query = client->query;
+    client->query = NULL;
+    if (query != NULL && query_kind_publishes(query->kind) && query->unconfirmed != 0)
+        query->client = NULL;
+    else if (query != NULL)
+        free_query(&client->resp->broker, query);
+}
+
+// Executes a query on this node, and sends it to the other cluster members.
 static void send_query(struct resp *resp, struct query *query)
 {
     struct broker *broker = &resp->broker;
     broker_run(resp); // subscribers must first get the messages that arrived earlier
-    struct buf answer = execute(&resp->topics, buf_slice(&query->body));
+    struct buf answer = execute(resp, buf_slice(&query->body));
     query->counts = memory_zeroed(query->item_count + 1, sizeof *query->counts);
     add_answer(query, buf_slice(&answer));
     buf_release(&answer);
@@ -217,18 +238,45 @@ static void send_query(struct resp *resp, struct query *query)
     broker->in_flight_count++;
     broker->in_flight_bytes += query->body.length;
 
-    struct mail mail = {
-        .to = other_live_members(resp),
-        .message = {.kind = MESSAGE_PUBSUB_QUERY,
-                    .pubsub_query = {.id = query->id, .body = buf_slice(&query->body)}}};
-    if (mail.to == 0 || (query->client->finds_nodes && query->kind != QUERY_PUBLISH))
+    query->unconfirmed = query->is_local ? 0 : other_members(resp);
+    node_set to = live_among(resp, query->unconfirmed);
+    if (to == 0)
         return;
     if (broker->epoch != host_map(resp->host)->epoch)
         broker->unresponsive = 0;
     broker->epoch = host_map(resp->host)->epoch;
-    host_follow_posts(resp->host);
-    if (host_call(resp->host, send_in_step, &mail))
-        query->awaited = mail.to & ~broker->unresponsive;
+    struct message message = {.kind = MESSAGE_PUBSUB_QUERY,
+                              .pubsub_query = {.id = query->id, .body = buf_slice(&query->body)}};
+    if (resp_send_to_members(resp, to, &message))
+        query->awaited = to & ~broker->unresponsive;
+}
+
+// Returns whether the query needs no more answers. If so, records who has not answered.
+static bool settle(struct resp *resp, struct query *query)
+{
+    query->awaited = live_among(resp, query->awaited);
+    if (query->awaited != 0 && resp->run_us < query->deadline_us && !resp_is_cut_off(resp))
+        return false;
+    resp->broker.unresponsive |= query->awaited;
+    if (query_kind_publishes(query->kind))
+        announcements_note_missed(resp, query->unconfirmed);
+    query->unconfirmed = 0;
+    return true;
+}
+
+// Fails the client's messages if the node is cut off. A script's messages have no reply that could
+// report the failure.
+static bool refuse_publishing(struct client *client)
+{
+    struct query *query = client->query;
+    if (!query_kind_publishes(query->kind) || query->finish == NULL ||
+        (query->id != 0 && query->awaited == 0) || !resp_is_cut_off(client->resp))
+        return false;
+    for (size_t i = 0; i < query->item_count; i++)
+        client_fail(client, query->id == 0 ? ERR_CUT_OFF : ERR_UNKNOWN);
+    query->unconfirmed = 0;
+    query_end(client);
+    return true;
 }
 
 // The client is not woken by a timeout of its own. While it waits for the other nodes' answers, the
@@ -238,20 +286,35 @@ void query_continue(struct client *client)
     struct resp *resp = client->resp;
     struct broker *broker = &resp->broker;
     struct query *query = client->query;
-    if (query->id == 0 && (broker->in_flight_count >= IN_FLIGHT_MAX ||
-                           broker->in_flight_bytes >= IN_FLIGHT_BYTES_MAX)) {
-        client_delay(client);
+    if (refuse_publishing(client))
         return;
-    }
-    if (query->id == 0)
+    if (query->id == 0 && broker->in_flight_count < IN_FLIGHT_MAX &&
+        broker->in_flight_bytes < IN_FLIGHT_BYTES_MAX)
         send_query(resp, query);
-    query->awaited &= other_live_members(resp);
-    if (query->awaited != 0 && resp->run_us < query->deadline_us) {
+    if (query->id == 0 || !settle(resp, query)) {
         client_delay(client);
         return;
     }
-    broker->unresponsive |= query->awaited;
     if (query->finish != NULL)
         query->finish(client, query);
     query_end(client);
+}
+
+void broker_update(struct resp *resp)
+{
+    struct broker *broker = &resp->broker;
+    struct list *next;
+    for (struct list *at = broker->in_flight.next; at != &broker->in_flight; at = next) {
+        struct query *query = LIST_ITEM(at, struct query, link);
+        next = at->next;
+        if (query->client == NULL && settle(resp, query))
+            free_query(broker, query);
+    }
+}
+
+void broker_release(struct broker *broker)
+{
+    struct list *link;
+    while ((link = list_take_first(&broker->in_flight)) != NULL)
+        free_query(broker, LIST_ITEM(link, struct query, link));
 }

@@ -12,7 +12,7 @@ enum { LONG_PIPELINE_BYTES = 8 << 10, REFUSAL_BYTES = 128 };
 
 #define ALL_INPUT (SIZE_MAX / 2)
 
-static void schedule(struct client *client)
+void client_schedule(struct client *client)
 {
     if (!client->is_running && list_empty(&client->turn))
         list_append(&client->resp->turns, &client->turn);
@@ -21,7 +21,7 @@ static void schedule(struct client *client)
 void client_disconnect(struct client *client)
 {
     client->is_broken = true;
-    schedule(client);
+    client_schedule(client);
 }
 
 void client_push(struct client *client, struct slice bytes)
@@ -33,7 +33,7 @@ void client_push(struct client *client, struct slice bytes)
         client_disconnect(client);
     else
         buf_append_slice(out, bytes);
-    schedule(client);
+    client_schedule(client);
 }
 
 void client_delay(struct client *client)
@@ -49,7 +49,7 @@ void client_resume(struct client *client)
         return;
     client->is_delayed = false;
     list_remove(&client->turn);
-    schedule(client);
+    client_schedule(client);
 }
 
 bool client_argument_is(const struct client *client, size_t i, const char *word)
@@ -132,6 +132,7 @@ static void note_failure(struct client *client, enum err error)
 {
     bool is_temporary = error == ERR_UNKNOWN || error == ERR_RETRY || error == ERR_BUSY ||
                         error == ERR_UNAVAILABLE || error == ERR_CUT_OFF || error == ERR_TIMEOUT;
+    client->ends_when_idle |= is_temporary && client->resp->withdrawal.is_active;
     if (!is_temporary || !client->is_writing)
         return;
     client->is_writing = false;
@@ -208,7 +209,7 @@ static void on_reply(void *context, const struct reply *reply)
     }
     client->respond(client, (unsigned)(question - client->questions), reply);
     if (client->asked == 0)
-        schedule(client);
+        client_schedule(client);
 }
 
 static void submit(struct client *client, const struct request *request, struct question *question)
@@ -235,6 +236,8 @@ void client_ask(struct client *client, unsigned place, const struct request *req
         resp_log_refusal(client->resp, client->socket, access_name(&client->access),
                          REFUSAL_OUT_OF_SCOPE);
         on_reply(&client->questions[place], &(struct reply){.error = ERR_FORBIDDEN});
+    } else if (client->dismissed_us != 0) {
+        on_reply(&client->questions[place], &(struct reply){.error = ERR_CUT_OFF});
     } else if (writes && (client->stale > 0 || client->batch.is_stale)) {
         on_reply(&client->questions[place], &(struct reply){.error = ERR_RETRY});
     } else {

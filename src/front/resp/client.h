@@ -29,7 +29,7 @@
 // The maximum number of concurrent requests that one client may have submitted to the node with
 // client_ask.
 #define CLIENT_ASKED_MAX 32u
-#define CLIENT_NAME_BYTES_MAX 64
+#define CLIENT_NAME_BYTES_MAX (64u << 10)
 // A client whose unread push messages exceed this many bytes is disconnected.
 #define CLIENT_NEWS_BYTES_MAX (32u << 20)
 
@@ -52,15 +52,15 @@ struct client {
     // Link in the run queue (resp->turns) or in the list of clients waiting to retry
     // (resp->delayed).
     struct list turn;
-    int socket; // -1 after disconnecting
-    void *pipe; // the TLS session (resp->pipes); NULL for plain TCP
-    uint64_t id;
+    int socket;  // -1 after disconnecting
+    void *pipe;  // the TLS session (resp->pipes); NULL for plain TCP
+    uint64_t id; // unique in the cluster: its last two decimal digits are the node's id
     uint64_t since_us;
     uint64_t active_us;           // when the last command started
     const struct command *recent; // the last command, or NULL
-    char name[CLIENT_NAME_BYTES_MAX + 1];
-    char library[CLIENT_NAME_BYTES_MAX + 1];
-    char library_version[CLIENT_NAME_BYTES_MAX + 1];
+    struct buf name;
+    struct buf library;
+    struct buf library_version;
 
     bool has_token; // the client has authenticated
     struct access access;
@@ -75,7 +75,11 @@ struct client {
     // The number of WATCH commands that failed or are unfinished; EXEC aborts unless it is 0.
     unsigned failed_watches;
     bool ends_after_command; // the client has killed its own connection
+    uint64_t dismissed_us;   // when the withdrawn node (withdrawal.h) began to close it, or 0
     enum reply_mode reply_mode;
+    struct list monitor_link;  // in resp->monitors after MONITOR
+    struct tracking *tracking; // owned; NULL unless CLIENT TRACKING is on
+    bool receives_redirects;   // another client has redirected its invalidations to this one
 
     struct buf in;
     size_t taken; // bytes of `in` that completed commands have consumed
@@ -99,8 +103,9 @@ struct client {
 
     struct list subscriptions;
     unsigned subscription_counts[TOPIC_KINDS];
+    uint64_t subscribed_us;  // since when the client has had subscriptions
     size_t subscribed_bytes; // memory used by the subscriptions
-    // The cluster-wide request of the current PUBLISH or PUBSUB; owned, or NULL.
+    // The cluster-wide request of the current command (broker.h); owned, or NULL.
     struct query *query;
 
     struct batch batch;
@@ -128,6 +133,8 @@ void clients_look_for_pause(struct resp *resp);
 // node's lease.
 void client_outdate(struct client *client);
 
+// Adds the client to the run queue, unless it is running or waits for the retry timer.
+void client_schedule(struct client *client);
 // Queues a push message. A client with too many unread messages is disconnected.
 void client_push(struct client *client, struct slice bytes);
 // Disconnects the client the next time it runs.

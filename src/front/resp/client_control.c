@@ -1,54 +1,11 @@
 #include "front/resp/client_control.h"
 
 #include "base/integer.h"
-#include "front/resp/client_socket.h"
+#include "front/resp/client_filter.h"
 
 enum { QUOTED_BYTES_MAX = 128 };
 
-static bool may_control(const struct client *client, const struct client *other)
-{
-    const struct permit *permit = &client->access.permit;
-    return (role_includes(permit->role, ROLE_ADMIN) && !permit_is_limited(permit)) ||
-           (other->has_token && strcmp(permit->name, other->access.permit.name) == 0);
-}
-
-// --- CLIENT KILL
-
-enum client_type { TYPE_ANY, TYPE_NORMAL, TYPE_PUBSUB, TYPE_REPLICATION };
-
-// The filter of CLIENT KILL. A connection must match all fields. A field that is 0 or NULL matches
-// any connection.
-struct filter {
-    int64_t id;
-    int64_t min_age_s;
-    enum client_type type;
-    const struct slice *address;
-    const struct slice *local_address;
-    const struct slice *user;
-    bool skips_caller;
-};
-
-static bool has_address(const struct client *client, bool is_peer, const struct slice *wanted)
-{
-    char address[CLIENT_ADDRESS_BYTES];
-    if (wanted == NULL)
-        return true;
-    client_address(client, is_peer, address);
-    return slice_equal(slice_of_text(address), *wanted);
-}
-
-static bool matches(const struct filter *filter, const struct client *client)
-{
-    enum client_type type = list_empty(&client->subscriptions) ? TYPE_NORMAL : TYPE_PUBSUB;
-    uint64_t age_s = (resp_now_us(client->resp) - client->since_us) / 1000000;
-    struct slice user = slice_of_text(access_name(&client->access));
-    return (filter->id == 0 || (uint64_t)filter->id == client->id) &&
-           (filter->type == TYPE_ANY || filter->type == type) &&
-           age_s >= (uint64_t)filter->min_age_s &&
-           (filter->user == NULL || slice_equal(*filter->user, user)) &&
-           has_address(client, true, filter->address) &&
-           has_address(client, false, filter->local_address);
-}
+// --- filters
 
 static bool read_type(struct client *client, struct slice name, enum client_type *type)
 {
@@ -68,28 +25,39 @@ static bool read_type(struct client *client, struct slice name, enum client_type
     return true;
 }
 
-static bool read_positive(struct client *client, struct slice text, const char *what, int64_t *out)
+static bool read_positive(struct client *client, struct slice text, const char *what, uint64_t *out)
 {
-    if (integer_read(text, out) && *out > 0)
-        return true;
-    writer_error(&client->out, "ERR %s should be greater than 0", what);
-    return false;
-}
-
-// Reads the option at argument `i`. Replies with an error and returns false if it is invalid.
-static bool read_option(struct client *client, size_t i, struct filter *filter)
-{
-    if (i + 1 == client_argument_count(client)) {
-        writer_error(&client->out, "ERR syntax error");
+    int64_t value = 0;
+    if (!integer_read(text, &value) || value <= 0) {
+        writer_error(&client->out, "ERR %s should be greater than 0", what);
         return false;
     }
-    const struct slice *value = &client->arguments.items[i + 1];
-    if (client_argument_is(client, i, "id"))
-        return read_positive(client, *value, "client-id", &filter->id);
+    *out = (uint64_t)value;
+    return true;
+}
+
+// Reads the ids from argument `*i` on, and advances `*i` past them.
+static bool read_ids(struct client *client, size_t *i, struct buf *ids)
+{
+    uint64_t id = 0;
+    int64_t next = 0;
+    do {
+        if (!read_positive(client, client_argument(client, (*i)++), "client-id", &id))
+            return false;
+        buf_append_u64_be(ids, id);
+    } while (*i < client_argument_count(client) &&
+             integer_read(client_argument(client, *i), &next));
+    return true;
+}
+
+// Reads the option at argument `i`, which has one value.
+static bool read_option(struct client *client, size_t i, struct client_filter *filter)
+{
+    struct slice value = client_argument(client, i + 1);
     if (client_argument_is(client, i, "maxage"))
-        return read_positive(client, *value, "maxage", &filter->min_age_s);
+        return read_positive(client, value, "maxage", &filter->min_age_s);
     if (client_argument_is(client, i, "type"))
-        return read_type(client, *value, &filter->type);
+        return read_type(client, value, &filter->type);
     if (client_argument_is(client, i, "addr")) {
         filter->address = value;
     } else if (client_argument_is(client, i, "laddr")) {
@@ -97,8 +65,8 @@ static bool read_option(struct client *client, size_t i, struct filter *filter)
     } else if (client_argument_is(client, i, "user")) {
         filter->user = value;
     } else if (client_argument_is(client, i, "skipme") &&
-               (argument_is(*value, "yes") || argument_is(*value, "no"))) {
-        filter->skips_caller = argument_is(*value, "yes");
+               (argument_is(value, "yes") || argument_is(value, "no"))) {
+        filter->skipped_id = argument_is(value, "yes") ? client->id : 0;
     } else {
         writer_error(&client->out, "ERR syntax error");
         return false;
@@ -106,49 +74,91 @@ static bool read_option(struct client *client, size_t i, struct filter *filter)
     return true;
 }
 
-static int64_t kill_matching(struct client *client, const struct filter *filter)
+// Reads the options of LIST or KILL. Replies with an error and returns false if one is invalid.
+static bool read_filter(struct client *client, struct buf *ids, struct client_filter *filter)
 {
-    struct list *all = &client->resp->clients;
-    int64_t count = 0;
-    for (struct list *at = all->next; at != all; at = at->next) {
-        struct client *other = LIST_ITEM(at, struct client, link);
-        if (other->is_broken || (other == client && filter->skips_caller) ||
-            !may_control(client, other) || !matches(filter, other))
-            continue;
-        if (other == client)
-            client->ends_after_command = true;
-        else
-            client_disconnect(other);
-        count++;
+    for (size_t i = 2; i < client_argument_count(client);) {
+        if (i + 1 == client_argument_count(client)) {
+            writer_error(&client->out, "ERR syntax error");
+            return false;
+        }
+        bool is_id = client_argument_is(client, i++, "id");
+        if (!(is_id ? read_ids(client, &i, ids) : read_option(client, i++ - 1, filter)))
+            return false;
     }
-    return count;
+    if (ids->length > 0) {
+        client_filter_sort_ids(ids);
+        filter->ids = buf_slice(ids);
+    }
+    return true;
+}
+
+static void submit(struct client *client, const struct client_filter *filter, query_finish *finish)
+{
+    bool is_list = filter->action == ACTION_LIST;
+    struct buf encoded;
+    buf_init(&encoded, 2 * (size_t)COMMAND_BYTES_MAX);
+    client_filter_encode(&encoded, client, filter);
+    query_begin(client, is_list ? QUERY_CLIENT_LIST : QUERY_CLIENT_CONTROL, finish);
+    query_add_name(client->query, buf_slice(&encoded));
+    client->query->is_local |=
+        !is_list && filter->ids.bytes == NULL && filter->address.bytes == NULL;
+    buf_release(&encoded);
+}
+
+static void submit_with_options(struct client *client, struct client_filter filter,
+                                query_finish *finish)
+{
+    struct buf ids;
+    buf_init(&ids, COMMAND_BYTES_MAX);
+    if (read_filter(client, &ids, &filter))
+        submit(client, &filter, finish);
+    buf_release(&ids);
+}
+
+// --- CLIENT LIST, KILL and UNBLOCK
+
+static void finish_list(struct client *client, const struct query *query)
+{
+    writer_report(&client->out, buf_slice(&query->text));
+}
+
+void client_control_list(struct client *client)
+{
+    submit_with_options(client, (struct client_filter){.action = ACTION_LIST}, finish_list);
+}
+
+static void finish_count(struct client *client, const struct query *query)
+{
+    writer_integer(&client->out, (int64_t)query->counts[0]);
+}
+
+static void finish_kill_one(struct client *client, const struct query *query)
+{
+    if (query->counts[0] > 0)
+        writer_status(&client->out, "OK");
+    else
+        writer_error(&client->out, "ERR No such client");
 }
 
 void client_control_kill(struct client *client)
 {
-    struct filter filter = {.skips_caller = true};
+    struct client_filter filter = {.action = ACTION_KILL};
     if (client_argument_count(client) == 3) { // the old syntax, CLIENT KILL ip:port
-        if (kill_matching(client, &(struct filter){.address = &client->arguments.items[2]}) > 0)
-            writer_status(&client->out, "OK");
-        else
-            writer_error(&client->out, "ERR No such client");
-        return;
+        filter.address = client_argument(client, 2);
+        submit(client, &filter, finish_kill_one);
+    } else {
+        filter.skipped_id = client->id;
+        submit_with_options(client, filter, finish_count);
     }
-    for (size_t i = 2; i < client_argument_count(client); i += 2)
-        if (!read_option(client, i, &filter))
-            return;
-    writer_integer(&client->out, kill_matching(client, &filter));
 }
-
-// --- CLIENT UNBLOCK
 
 void client_control_unblock(struct client *client)
 {
-    struct list *all = &client->resp->clients;
     size_t count = client_argument_count(client);
     bool with_error = count > 3 && client_argument_is(client, 3, "error");
-    bool is_unblocked = false;
     int64_t id = 0;
+    uint8_t encoded_id[sizeof id];
     if (count > 4 || (count == 4 && !with_error && !client_argument_is(client, 3, "timeout"))) {
         writer_error(&client->out, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         return;
@@ -157,12 +167,12 @@ void client_control_unblock(struct client *client)
         client_fail(client, ERR_NOT_INTEGER);
         return;
     }
-    for (struct list *at = all->next; at != all; at = at->next) {
-        struct client *other = LIST_ITEM(at, struct client, link);
-        if (other->id == (uint64_t)id && may_control(client, other))
-            is_unblocked = batch_unblock(other, with_error);
-    }
-    writer_integer(&client->out, is_unblocked);
+    put_be(encoded_id, sizeof encoded_id, (uint64_t)id);
+    submit(
+        client,
+        &(struct client_filter){.action = with_error ? ACTION_UNBLOCK_WITH_ERROR : ACTION_UNBLOCK,
+                                .ids = slice_of(encoded_id, sizeof encoded_id)},
+        finish_count);
 }
 
 // --- CLIENT REPLY

@@ -1,12 +1,13 @@
-// The subcommands of CLIENT that control connections: KILL, UNBLOCK and REPLY.
+// The subcommands of CLIENT that list and control connections: LIST, KILL, UNBLOCK and REPLY.
 //
-// An unscoped token with the admin role can control every connection to this node. Any other token
-// can control only the connections that have logged in with that token.
+// On the standalone port, LIST covers all nodes, and so does a command that names one connection by
+// its id or address. Any other KILL affects only this node.
 #ifndef BRUSIO_FRONT_RESP_CLIENT_CONTROL_H
 #define BRUSIO_FRONT_RESP_CLIENT_CONTROL_H
 
 #include "front/resp/client.h"
 
+void client_control_list(struct client *client);
 void client_control_kill(struct client *client);
 void client_control_unblock(struct client *client);
 void client_control_reply(struct client *client);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "front/resp/client_socket.h"
 #include "front/resp/dispatch.h"
+#include "front/resp/pubsub.h"
 #include "front/resp/script_gateway.h"
 #include "front/resp/transaction.h"
 
@@ -10,11 +11,14 @@
 #include <unistd.h>
 
 enum {
+    ID_STEP = 100,
     STEPS_PER_TURN = 128,
     COMMANDS_PER_TURN = 256,
     // A client's commands are paused while it has more than this many unread reply bytes.
     UNREAD_BYTES_MAX = 256 << 10
 };
+
+_Static_assert(NODES_MAX < ID_STEP, "a client id must have room for a node id");
 
 struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
 {
@@ -27,11 +31,16 @@ struct client *client_new(struct resp *resp, enum port_kind kind, int socket)
         client->pipe = resp->pipes->begin(socket);
         client->is_broken = client->pipe == NULL;
     }
-    client->id = ++resp->connection_count;
+    const struct map_node *self = resp_own_member(resp);
+    client->id = ++resp->connection_count * ID_STEP + (self != NULL ? self->id : 0);
     client->since_us = client->active_us = resp_now_us(resp);
     client->readable = client->writable = true;
     list_init(&client->link);
     list_init(&client->turn);
+    list_init(&client->monitor_link);
+    buf_init(&client->name, CLIENT_NAME_BYTES_MAX);
+    buf_init(&client->library, CLIENT_NAME_BYTES_MAX);
+    buf_init(&client->library_version, CLIENT_NAME_BYTES_MAX);
     buf_init(&client->in, CLIENT_INPUT_BYTES_MAX);
     command_reader_init(&client->reader);
     writer_init(&client->out);
@@ -61,10 +70,16 @@ void client_end(struct client *client)
     client->resp->held_bytes -= client->held;
     list_remove(&client->link);
     list_remove(&client->turn);
+    list_remove(&client->monitor_link);
+    buf_release(&client->name);
+    buf_release(&client->library);
+    buf_release(&client->library_version);
     buf_release(&client->in);
     buf_release(&client->out.bytes);
     buf_release(&client->news);
     topics_forget(client);
+    tracking_end(client);
+    tracking_forget_receiver(client);
     query_end(client);
     command_reader_release(&client->reader);
     client_end_work(client);
@@ -176,6 +191,7 @@ static bool begin_command(struct client *client)
     case COMMAND_WHOLE:
         break;
     }
+    tracking_send(client);
     examine_replies(client);
     advance_reply_mode(client);
     client->under_way = true;
@@ -213,9 +229,13 @@ static bool advance(struct client *client)
     // while a command is running, so that command must be allowed to finish.
     if (!client->under_way && is_paused(client))
         return !client->writable && client_receive(client);
-    if (client->batch.count > 0 && client->batch.missing.length > 0)
+    if (client->batch.messages.length > 0)
+        pubsub_publish_for_script(client);
+    else if (client->batch.count > 0 && client->dismissed_us != 0)
+        batch_abandon(client);
+    else if (client->batch.count > 0 && client->batch.missing.length > 0)
         script_gateway_supply(client);
-    else if (batch_is_pending(&client->batch))
+    else if (client->batch.count > 0)
         batch_continue(client);
     else if (transaction_is_executing(client))
         transaction_continue(client);
@@ -228,10 +248,11 @@ static bool advance(struct client *client)
 
 static void count_held(struct client *client)
 {
-    size_t held = client->in.capacity + client->out.bytes.capacity + client->news.capacity +
-                  client->subscribed_bytes + command_reader_held(&client->reader) +
-                  transaction_held(client) + batch_held(&client->batch) +
-                  (client->query != NULL ? client->query->body.capacity : 0);
+    size_t held =
+        client->in.capacity + client->out.bytes.capacity + client->news.capacity +
+        client->name.capacity + client->library.capacity + client->library_version.capacity +
+        client->subscribed_bytes + command_reader_held(&client->reader) + transaction_held(client) +
+        batch_held(&client->batch) + (client->query != NULL ? client->query->body.capacity : 0);
     client->resp->held_bytes += held - client->held;
     client->held = held;
 }
@@ -259,6 +280,7 @@ void client_run(struct client *client)
         if (yields)
             break;
     }
+    tracking_send(client);
     client->is_running = false;
     examine_replies(client);
     bool was_paused = is_paused(client);

@@ -19,10 +19,23 @@ static const struct command *find_named(const struct client *client, size_t i)
     return command_table_find(&client->resp->commands.table, client_argument(client, i));
 }
 
+static const char *find_group(const struct command_family *families, const struct command *command)
+{
+    for (; families->group != NULL; families++)
+        for (const struct command *row = families->commands; row->name != NULL; row++)
+            if (row == command)
+                return families->group;
+    return NULL;
+}
+
 // --- COMMAND INFO
 
-static void write_flags(struct writer *out, const struct command *command)
+static void write_flags(struct client *client, const struct command *command)
 {
+    struct writer *out = &client->out;
+    const char *group = find_group(client->resp->families, command);
+    // Redis Cluster clients need this flag to route a command by its channel.
+    bool is_pubsub = group != NULL && strcmp(group, "pubsub") == 0;
     static const struct {
         unsigned flag;
         const char *name;
@@ -37,9 +50,11 @@ static void write_flags(struct writer *out, const struct command *command)
         writer_status(out, names[i].name);
         count++;
     }
+    if (is_pubsub)
+        writer_status(out, "pubsub");
     if (command->more_keys != NULL)
         writer_status(out, "movablekeys");
-    writer_array_at(out, mark, count + (command->more_keys != NULL));
+    writer_array_at(out, mark, count + is_pubsub + (command->more_keys != NULL));
 }
 
 static void write_info(struct client *client, const struct command *command)
@@ -48,7 +63,7 @@ static void write_info(struct client *client, const struct command *command)
     writer_array(out, 10);
     writer_text(out, command->name);
     writer_integer(out, command->arity);
-    write_flags(out, command);
+    write_flags(client, command);
     writer_integer(out, command->keys.first);
     writer_integer(out, command->keys.last);
     writer_integer(out, command->keys.step);
@@ -71,15 +86,6 @@ static void command_info(struct client *client)
 }
 
 // --- COMMAND DOCS, which redis-cli uses for its help and hints
-
-static const char *find_group(const struct command_family *families, const struct command *command)
-{
-    for (; families->group != NULL; families++)
-        for (const struct command *row = families->commands; row->name != NULL; row++)
-            if (row == command)
-                return families->group;
-    return NULL;
-}
 
 // Writes one command's entry for COMMAND DOCS. Instead of describing each argument, it reports the
 // whole syntax string as the name of a single argument.

@@ -2,7 +2,8 @@
 #include "base/integer.h"
 #include "core/command/help.h"
 #include "front/resp/client_control.h"
-#include "front/resp/client_socket.h"
+#include "front/resp/client_filter.h"
+#include "front/resp/client_tracking.h"
 #include "front/resp/databases.h"
 #include "front/resp/transaction.h"
 
@@ -60,8 +61,7 @@ static void handle_auth(struct client *client)
 
 // Validates argument `i` as a client or library name and copies it to `out`. Replies with an error
 // and returns false if it is invalid.
-static bool take_name(struct client *client, size_t i, const char *what,
-                      char out[CLIENT_NAME_BYTES_MAX + 1])
+static bool take_name(struct client *client, size_t i, const char *what, struct buf *out)
 {
     struct slice text = client_argument(client, i);
     bool is_good = text.length <= CLIENT_NAME_BYTES_MAX;
@@ -70,14 +70,13 @@ static bool take_name(struct client *client, size_t i, const char *what,
     if (!is_good) {
         writer_error(&client->out,
                      text.length > CLIENT_NAME_BYTES_MAX
-                         ? "ERR %s cannot be longer than 64 bytes"
+                         ? "ERR %s cannot be longer than 64 KiB"
                          : "ERR %s cannot contain spaces, newlines or special characters.",
                      what);
         return false;
     }
-    if (text.length > 0)
-        memcpy(out, text.bytes, text.length);
-    out[text.length] = '\0';
+    buf_release(out);
+    buf_append_slice(out, text);
     return true;
 }
 
@@ -139,7 +138,7 @@ static void handle_hello(struct client *client)
                      "client and select the RESP protocol version at the same time");
         return;
     }
-    if (name > 0 && !take_name(client, name, "Client names", client->name))
+    if (name > 0 && !take_name(client, name, "Client names", &client->name))
         return;
     client->out.version = version;
     greet(client);
@@ -163,7 +162,9 @@ static void handle_reset(struct client *client)
     client->reply_mode = REPLY_ON;
     client->database = 0;
     topics_forget(client);
-    client->name[0] = '\0';
+    tracking_end(client);
+    list_remove(&client->monitor_link);
+    buf_release(&client->name);
     writer_status(&client->out, "RESET");
 }
 
@@ -195,36 +196,6 @@ static void handle_select(struct client *client)
 
 // --- CLIENT
 
-static const char *flags_of(const struct client *client)
-{
-    return client->batch.is_blocked              ? "b"
-           : client_queues(client)               ? "x"
-           : !list_empty(&client->subscriptions) ? "P"
-                                                 : "N";
-}
-
-static void append_line(struct buf *out, const struct client *client)
-{
-    uint64_t now = resp_now_us(client->resp);
-    char peer[CLIENT_ADDRESS_BYTES];
-    char own[CLIENT_ADDRESS_BYTES];
-    client_address(client, true, peer);
-    client_address(client, false, own);
-    buf_append_format(
-        out,
-        "id=%" PRIu64 " addr=%s laddr=%s fd=%d name=%s age=%" PRIu64 " idle=%" PRIu64
-        " flags=%s db=%" PRIu32 " sub=%u psub=%u ssub=0 multi=%d qbuf=%zu qbuf-free=%zu "
-        "argv-mem=0 multi-mem=0 obl=%zu oll=0 omem=0 tot-mem=%zu events=r cmd=%s "
-        "user=%s redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
-        client->id, peer, own, client->socket, client->name, (now - client->since_us) / 1000000,
-        (now - client->active_us) / 1000000, flags_of(client), client->database,
-        client->subscription_counts[TOPIC_CHANNEL], client->subscription_counts[TOPIC_PATTERN],
-        client_queues(client) ? (int)transaction_count(client) : -1, client->in.length,
-        client->in.capacity - client->in.length, client->out.bytes.length, client->held,
-        client->recent != NULL ? client->recent->name : "", access_name(&client->access),
-        (int)client->out.version, client->library, client->library_version);
-}
-
 static void client_id(struct client *client)
 {
     writer_integer(&client->out, (int64_t)client->id);
@@ -233,45 +204,23 @@ static void client_id(struct client *client)
 static void client_info(struct client *client)
 {
     struct buf text;
-    buf_init(&text, LINE_BYTES_MAX);
-    append_line(&text, client);
-    writer_report(&client->out, buf_slice(&text));
-    buf_release(&text);
-}
-
-// A client whose token is limited to some keyspaces or keys sees only the connections that use that
-// token.
-static bool may_see(const struct client *client, const struct client *other)
-{
-    return !permit_is_limited(&client->access.permit) ||
-           strcmp(client->access.permit.name, other->access.permit.name) == 0;
-}
-
-static void client_list(struct client *client)
-{
-    const struct resp *resp = client->resp;
-    struct buf text;
-    buf_init(&text, resp->client_count * (size_t)LINE_BYTES_MAX);
-    for (const struct list *at = resp->clients.next; at != &resp->clients; at = at->next) {
-        const struct client *other = LIST_ITEM(at, const struct client, link);
-        if (may_see(client, other))
-            append_line(&text, other);
-    }
+    buf_init(&text, LINE_BYTES_MAX + 3 * (size_t)CLIENT_NAME_BYTES_MAX);
+    client_filter_describe(&text, client);
     writer_report(&client->out, buf_slice(&text));
     buf_release(&text);
 }
 
 static void client_getname(struct client *client)
 {
-    if (client->name[0] == '\0')
+    if (client->name.length == 0)
         writer_null(&client->out);
     else
-        writer_text(&client->out, client->name);
+        writer_bytes(&client->out, buf_slice(&client->name));
 }
 
 static void client_setname(struct client *client)
 {
-    if (take_name(client, 2, "Client names", client->name))
+    if (take_name(client, 2, "Client names", &client->name))
         writer_status(&client->out, "OK");
 }
 
@@ -279,9 +228,9 @@ static void client_setinfo(struct client *client)
 {
     bool good = false;
     if (client_argument_is(client, 2, "lib-name"))
-        good = take_name(client, 3, "lib-name", client->library);
+        good = take_name(client, 3, "lib-name", &client->library);
     else if (client_argument_is(client, 2, "lib-ver"))
-        good = take_name(client, 3, "lib-ver", client->library_version);
+        good = take_name(client, 3, "lib-ver", &client->library_version);
     else
         writer_error(&client->out, "ERR Unrecognized option");
     if (good)
@@ -298,8 +247,12 @@ static void client_agree(struct client *client)
 }
 
 static const struct command client_subcommands[] = {
+    {"client|caching", NULL, 3, NO_MULTI, .serve = client_tracking_caching, .syntax = "YES|NO",
+     .summary = "Choose whether the keys of the next command or transaction are tracked"},
     {"client|getname", NULL, 2, 0, .serve = client_getname, .syntax = "",
      .summary = "Return the connection's name"},
+    {"client|getredir", NULL, 2, 0, .serve = client_tracking_get_redirection, .syntax = "",
+     .summary = "Return the id of the connection that receives the invalidations"},
     HELP_SUBCOMMAND("client"),
     {"client|id", NULL, 2, 0, .serve = client_id, .syntax = "",
      .summary = "Return the connection's id"},
@@ -308,9 +261,9 @@ static const struct command client_subcommands[] = {
     {"client|kill", NULL, -3, 0, .serve = client_control_kill,
      .syntax = "[ID id] [ADDR address] [LADDR address] [USER name] [TYPE type] [MAXAGE seconds] "
                "[SKIPME YES|NO]",
-     .summary = "Close the connections to this node that match all filters"},
-    {"client|list", NULL, -2, 0, .serve = client_list, .syntax = "",
-     .summary = "Describe all connections to this node"},
+     .summary = "Close the connections that match all filters"},
+    {"client|list", NULL, -2, 0, .serve = client_control_list,
+     .syntax = "[TYPE type] [ID id [id ...]]", .summary = "Describe the connections to all nodes"},
     {"client|no-evict", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
      .summary = "Accepted for compatibility; has no effect"},
     {"client|no-touch", NULL, 3, 0, .serve = client_agree, .syntax = "ON|OFF",
@@ -321,6 +274,11 @@ static const struct command client_subcommands[] = {
      .summary = "Record the name or version of the client library"},
     {"client|setname", NULL, 3, 0, .serve = client_setname, .syntax = "name",
      .summary = "Name the connection"},
+    {"client|tracking", NULL, -3, NO_MULTI, .serve = client_tracking_switch,
+     .syntax = "ON|OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
+     .summary = "Enable or disable invalidations for client-side caching"},
+    {"client|trackinginfo", NULL, 2, 0, .serve = client_tracking_info, .syntax = "",
+     .summary = "Describe the connection's tracking options"},
     {"client|unblock", NULL, -3, 0, .serve = client_control_unblock, .syntax = "id [TIMEOUT|ERROR]",
      .summary = "End the wait of a connection's blocking command"},
     {0},
@@ -331,7 +289,7 @@ const struct command connection_commands[] = {
      .summary = "Authenticate with a token"},
     {"client", NULL, -2, 0,
      .syntax = "ID|INFO|LIST|KILL filter ...|UNBLOCK id|REPLY mode|GETNAME|SETNAME name|"
-               "SETINFO LIB-NAME|LIB-VER text",
+               "SETINFO LIB-NAME|LIB-VER text|TRACKING ON|OFF",
      .summary = "Inspect and control connections", .subcommands = client_subcommands},
     {"hello", NULL, -1, NO_AUTH, .serve = handle_hello,
      .syntax = "[2|3 [AUTH default token] [SETNAME name]]",

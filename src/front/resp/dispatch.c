@@ -1,6 +1,7 @@
 #include "front/resp/dispatch.h"
 
 #include "front/resp/each_key.h"
+#include "front/resp/monitor.h"
 #include "front/resp/new_database.h"
 #include "front/resp/pubsub.h"
 #include "front/resp/remote.h"
@@ -32,7 +33,10 @@ static const struct command *resolve(struct client *client)
         if (named != NULL && (named->flags & NO_AUTH) != 0)
             return command;
         writer_rewind(out, mark);
-        writer_error(out, "NOAUTH Authentication required.");
+        writer_error(out, "NOAUTH Authentication required.%s",
+                     client_argument_is(client, 0, "sentinel")
+                         ? " Set the client's sentinel password to a token."
+                         : "");
         return NULL;
     }
     for (size_t i = 0; command == NULL && i < sizeof refusals / sizeof refusals[0]; i++) {
@@ -143,11 +147,12 @@ static bool start_on_keys(struct client *client, const struct command *command)
     if (!client_keyspace(client, &keyspace))
         return false;
     enum keyspace_mode mode = keyspace_mode(host_map(client->resp->host), keyspace);
-    if (serve_get(client, keyspace, mode))
-        return false;
     bool spans_slots = mode == MODE_SLOTS && !find_slot(client, command, &slot);
-    if ((spans_slots || mode == MODE_OPTIMISTIC) && each_key_serve(client, keyspace))
+    if (serve_get(client, keyspace, mode) ||
+        ((spans_slots || mode == MODE_OPTIMISTIC) && each_key_serve(client, keyspace))) {
+        tracking_add_command(client, command);
         return false;
+    }
     if (mode == MODE_OPTIMISTIC && !remote_admit(client, command, keyspace))
         return false;
     // A read-only string command with keys in several hash slots, such as LCS, cannot run as one
@@ -220,6 +225,7 @@ bool dispatch_command(struct client *client)
 {
     const struct command *command = resolve(client);
     count_command(client, command);
+    tracking_begin_command(client);
     if (command == NULL) {
         if (client_queues(client))
             transaction_break(client);
@@ -227,6 +233,7 @@ bool dispatch_command(struct client *client)
         stats_of(&client->resp->stats, command)->rejected++;
         note_refusal(client);
     } else {
+        monitor_report(client, command);
         stats_begin(client, command);
         if (!new_database_is_needed(client, command))
             return start(client, command);
@@ -245,6 +252,8 @@ static bool may_join(struct client *client, const struct command *command)
         return false;
     if ((command->flags & SCRIPTED) != 0 && !permit_allows_scripts(&client->access.permit))
         return false;
+    if (client->tracking != NULL && client->tracking->is_marked)
+        return false; // CLIENT CACHING applies to one command
     if (client->finds_nodes && routes_redirect(client, command, &client->resp->discarded))
         return false;
     return batch->kind == BATCH_ANY_SLOT ||
@@ -265,6 +274,7 @@ bool dispatch_join(struct client *client)
         return false;
     }
     count_command(client, command);
+    monitor_report(client, command);
     if (is_publishing) {
         stats_of(&resp->stats, command)->calls++;
     } else {

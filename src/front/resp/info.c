@@ -1,4 +1,6 @@
-// INFO, with the field names that Redis clients and monitoring tools expect.
+// INFO and MEMORY STATS, with the field names that Redis clients and monitoring tools expect.
+#include "core/command/help.h"
+#include "core/command/memory_usage.h"
 #include "front/resp/client.h"
 #include "core/strong/storage/expiry.h"
 #include "front/resp/key_count.h"
@@ -31,10 +33,16 @@ static void info_clients(struct buf *out, const struct client *client)
 {
     const struct resp *resp = client->resp;
     unsigned blocked = 0;
-    for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next)
-        blocked += LIST_ITEM(link, const struct client, link)->batch.is_blocked;
-    buf_append_format(out, "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n",
-                      resp->client_count, resp->clients_max, blocked);
+    unsigned tracking = 0;
+    for (const struct list *link = resp->clients.next; link != &resp->clients; link = link->next) {
+        const struct client *other = LIST_ITEM(link, const struct client, link);
+        blocked += other->batch.is_blocked;
+        tracking += other->tracking != NULL;
+    }
+    buf_append_format(out,
+                      "connected_clients:%u\r\nmaxclients:%u\r\nblocked_clients:%u\r\n"
+                      "tracking_clients:%u\r\n",
+                      resp->client_count, resp->clients_max, blocked, tracking);
 }
 
 static uint64_t resident_bytes(void)
@@ -85,6 +93,8 @@ static void info_stats(struct buf *out, const struct client *client)
         "\r\npubsub_channels:%zu\r\npubsub_patterns:%zu\r\n",
         stats_expired_keys(resp), resp->stats.hits, resp->stats.misses,
         resp->topics.tables[TOPIC_CHANNEL].count, resp->topics.tables[TOPIC_PATTERN].count);
+    buf_append_format(out, "pubsubshard_channels:%zu\r\ntracking_total_items:%zu\r\n",
+                      resp->topics.tables[TOPIC_SHARD_CHANNEL].count, resp->tracker.keys.count);
 }
 
 static void info_commandstats(struct buf *out, const struct client *client)
@@ -281,8 +291,55 @@ static void handle_info(struct client *client)
     }
 }
 
+// --- MEMORY STATS
+
+static uint64_t peak_resident_bytes(void)
+{
+    struct rusage usage = {0};
+    getrusage(RUSAGE_SELF, &usage);
+    return (uint64_t)usage.ru_maxrss << 10;
+}
+
+// Reports only what the node measures. The keys are stored on disk, so they have no fields here.
+static void memory_stats(struct client *client)
+{
+    const struct resp *resp = client->resp;
+    uint64_t resident = resident_bytes();
+    uint64_t peak = peak_resident_bytes();
+    const struct {
+        const char *name;
+        uint64_t bytes;
+    } fields[] = {
+        {"peak.allocated", peak > resident ? peak : resident},
+        {"total.allocated", resident},
+        {"clients.normal", resp->held_bytes + resp->client_count * sizeof *client},
+        {"clients.tracking", resp->tracker.key_bytes},
+    };
+    writer_map(&client->out, sizeof fields / sizeof fields[0]);
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        writer_text(&client->out, fields[i].name);
+        writer_integer(&client->out, (int64_t)fields[i].bytes);
+    }
+}
+
+static const struct command memory_subcommands[] = {
+    HELP_SUBCOMMAND("memory"),
+    {"memory|stats", NULL, 2, 0, .serve = memory_stats, .syntax = "",
+     .summary = "Return this node's memory use in bytes"},
+    MEMORY_USAGE_SUBCOMMAND,
+    {0},
+};
+
 const struct command info_commands[] = {
     {"info", NULL, -1, 0, .serve = handle_info, .syntax = "[section ...]",
      .summary = "Return this node's status and statistics"},
+    {"memory",
+     NULL,
+     -2,
+     READS | PORTABLE,
+     {2, 2, 1},
+     .syntax = "USAGE key|STATS",
+     .summary = "Report the size of a key or this node's memory use",
+     .subcommands = memory_subcommands},
     {0},
 };

@@ -6,12 +6,14 @@
 
 #include <stdlib.h>
 
-// Replies with NOPERM and returns false unless the client's token may use all names from argument
-// `first` on.
-static bool allow_names(struct client *client, enum topic_kind kind, size_t first)
+typedef bool topic_check(const struct client *client, enum topic_kind kind, struct slice name);
+
+// Replies with NOPERM and returns false unless `allows` accepts all names from argument `first` on.
+static bool allow_names(struct client *client, topic_check *allows, enum topic_kind kind,
+                        size_t first)
 {
     for (size_t i = first; i < client_argument_count(client); i++) {
-        if (!topics_allow(client, kind, client_argument(client, i))) {
+        if (!allows(client, kind, client_argument(client, i))) {
             client_refuse_scope(client);
             return false;
         }
@@ -19,9 +21,10 @@ static bool allow_names(struct client *client, enum topic_kind kind, size_t firs
     return true;
 }
 
-// --- (UN)SUBSCRIBE and P(UN)SUBSCRIBE
+// --- SUBSCRIBE, UNSUBSCRIBE and their variants
 
-static void reply_with_change(struct client *client, const char *what, const struct slice *name)
+static void reply_with_change(struct client *client, enum topic_kind kind, const char *what,
+                              const struct slice *name)
 {
     const unsigned *counts = client->subscription_counts;
     writer_push(&client->out, 3);
@@ -30,17 +33,19 @@ static void reply_with_change(struct client *client, const char *what, const str
         writer_bytes(&client->out, *name);
     else
         writer_null(&client->out);
-    writer_integer(&client->out, counts[TOPIC_CHANNEL] + counts[TOPIC_PATTERN]);
+    writer_integer(&client->out, kind == TOPIC_SHARD_CHANNEL
+                                     ? counts[kind]
+                                     : counts[TOPIC_CHANNEL] + counts[TOPIC_PATTERN]);
 }
 
 static void subscribe(struct client *client, enum topic_kind kind, const char *what)
 {
-    if (!allow_names(client, kind, 1))
+    if (!allow_names(client, topics_allow_subscribing, kind, 1))
         return;
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice name = client_argument(client, i);
         (void)topics_subscribe(client, kind, name);
-        reply_with_change(client, what, &name);
+        reply_with_change(client, kind, what, &name);
     }
 }
 
@@ -63,17 +68,17 @@ static void unsubscribe(struct client *client, enum topic_kind kind, const char 
 {
     struct buf name;
     if (client_argument_count(client) == 1 && client->subscription_counts[kind] == 0)
-        reply_with_change(client, what, NULL);
+        reply_with_change(client, kind, what, NULL);
     for (size_t i = 1; i < client_argument_count(client); i++) {
         struct slice named = client_argument(client, i);
         (void)topics_unsubscribe(client, kind, named);
-        reply_with_change(client, what, &named);
+        reply_with_change(client, kind, what, &named);
     }
     buf_init(&name, COMMAND_BYTES_MAX);
     while (client_argument_count(client) == 1 && first_of(client, kind, &name)) {
         struct slice named = buf_slice(&name);
         (void)topics_unsubscribe(client, kind, named);
-        reply_with_change(client, what, &named);
+        reply_with_change(client, kind, what, &named);
     }
     buf_release(&name);
 }
@@ -98,7 +103,17 @@ static void handle_punsubscribe(struct client *client)
     unsubscribe(client, TOPIC_PATTERN, "punsubscribe");
 }
 
-// --- PUBLISH
+static void handle_ssubscribe(struct client *client)
+{
+    subscribe(client, TOPIC_SHARD_CHANNEL, "ssubscribe");
+}
+
+static void handle_sunsubscribe(struct client *client)
+{
+    unsubscribe(client, TOPIC_SHARD_CHANNEL, "sunsubscribe");
+}
+
+// --- PUBLISH and SPUBLISH
 
 // Adds the duration of a group of pipelined PUBLISH commands to the statistics. If they were slow
 // on average, the first of them is recorded in the slow log.
@@ -111,7 +126,7 @@ static void measure_publish(struct client *client, const struct query *query)
     CHECK(query->item_count > 0);
     if (!slowlog_is_slow(slowlog, duration_us / query->item_count))
         return;
-    struct slice items[3] = {slice_of_text("PUBLISH")};
+    struct slice items[3] = {slice_of_text(query->kind == QUERY_PUBLISH ? "PUBLISH" : "SPUBLISH")};
     (void)cursor_u8(&in);
     items[1] = cursor_counted(&in);
     items[2] = cursor_counted(&in);
@@ -127,59 +142,61 @@ static void finish_publish(struct client *client, const struct query *query)
         measure_publish(client, query);
 }
 
-static void respond_publish(struct client *client, unsigned place, const struct reply *reply)
-{
-    (void)place;
-    if (reply->error == ERR_OK)
-        writer_integer(&client->out,
-                       topics_count_receivers(&client->resp->topics, client_argument(client, 1)));
-    else
-        client_fail(client, reply->error);
-}
-
 static struct request post_of(struct slice channel, struct slice text)
 {
     return (struct request){.kind = REQUEST_POST, .key = channel, .value = text};
 }
 
-// Implements PUBLISH. Normally the other nodes acknowledge the message and report their number of
-// receivers. On a node that is not a member, the message is
-// broadcast without acknowledgment.
-static void handle_publish(struct client *client)
+static void publish(struct client *client, enum query_kind kind)
 {
     struct request post = post_of(client_argument(client, 1), client_argument(client, 2));
     enum err error = request_check(&post);
-    if (!topics_allow(client, TOPIC_CHANNEL, post.key)) {
+    uint32_t keyspace = 0;
+    if (!topics_allow_publishing(client, post.key)) {
         client_refuse_scope(client);
     } else if (error != ERR_OK) {
         client_fail(client, error);
-    } else if (broker_reaches_members(client->resp)) {
-        query_begin(client, QUERY_PUBLISH, finish_publish);
-        query_add_message(client->query, post.key, post.value);
+    } else if (!client_keyspace(client, &keyspace)) {
+        return;
+    } else if (kind == QUERY_SHARD_PUBLISH && !resp_has_level(client->resp, LEVEL_0_2)) {
+        writer_error(&client->out, "ERR 'spublish' is not available yet: %s",
+                     err_sentence(ERR_NOT_YET));
     } else {
-        client_ask_unscoped(client, &post, respond_publish);
+        query_begin(client, kind, finish_publish);
+        query_add_message(client->query, post.key, post.value);
     }
+}
+
+static void handle_publish(struct client *client)
+{
+    publish(client, QUERY_PUBLISH);
+}
+
+static void handle_spublish(struct client *client)
+{
+    publish(client, QUERY_SHARD_PUBLISH);
 }
 
 bool pubsub_join(struct client *client, const struct command *command)
 {
-    if (command->serve != handle_publish ||
-        !topics_allow(client, TOPIC_CHANNEL, client_argument(client, 1)))
+    bool is_sharded = client->query->kind == QUERY_SHARD_PUBLISH;
+    if (command->serve != (is_sharded ? handle_spublish : handle_publish) ||
+        !topics_allow_publishing(client, client_argument(client, 1)))
         return false;
     query_add_message(client->query, client_argument(client, 1), client_argument(client, 2));
     return true;
 }
 
-void pubsub_publish_for_script(struct client *client, struct slice messages)
+void pubsub_publish_for_script(struct client *client)
 {
-    for (struct cursor in = cursor_of(messages); cursor_left(&in) > 0;) {
+    struct buf *messages = &client->batch.messages;
+    for (struct cursor in = cursor_of(buf_slice(messages)); cursor_left(&in) > 0;) {
         struct slice channel = cursor_counted(&in);
         struct request post = post_of(channel, cursor_counted(&in));
-        if (!topics_allow(client, TOPIC_CHANNEL, channel)) {
+        if (!topics_allow_publishing(client, channel)) {
             resp_log_refusal(client->resp, client->socket, access_name(&client->access),
                              REFUSAL_OUT_OF_SCOPE);
-        } else if (!broker_reaches_members(client->resp) ||
-                   slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
+        } else if (slice_equal(channel, slice_of_text(SCRIPTS_FLUSH_CHANNEL))) {
             resp_send(client->resp, &post);
         } else {
             if (client->query == NULL)
@@ -187,6 +204,7 @@ void pubsub_publish_for_script(struct client *client, struct slice messages)
             query_add_message(client->query, channel, post.value);
         }
     }
+    buf_release(messages);
 }
 
 // --- PUBSUB
@@ -201,14 +219,14 @@ static int compare_names(const void *a, const void *b)
 static size_t write_names(const struct client *client, const struct query *query,
                           struct writer *out)
 {
-    enum topic_kind kind = query->kind == QUERY_CHANNELS ? TOPIC_CHANNEL : TOPIC_PATTERN;
+    enum topic_kind kind = query->kind == QUERY_PATTERNS ? TOPIC_PATTERN : TOPIC_CHANNEL;
     size_t count = 0;
     size_t written = 0;
-    for (struct cursor in = cursor_of(buf_slice(&query->names)); cursor_left(&in) > 0 && !in.failed;
+    for (struct cursor in = cursor_of(buf_slice(&query->text)); cursor_left(&in) > 0 && !in.failed;
          count++)
         (void)cursor_counted(&in);
     struct slice *names = memory_zeroed(count + 1, sizeof *names);
-    struct cursor in = cursor_of(buf_slice(&query->names));
+    struct cursor in = cursor_of(buf_slice(&query->text));
     for (size_t i = 0; i < count; i++)
         names[i] = cursor_counted(&in);
     qsort(names, count, sizeof *names, compare_names);
@@ -228,11 +246,21 @@ static void finish_channels(struct client *client, const struct query *query)
     writer_array_at(&client->out, mark, write_names(client, query, &client->out));
 }
 
-static void pubsub_channels(struct client *client)
+static void list_channels(struct client *client, enum query_kind kind)
 {
     bool has_pattern = client_argument_count(client) > 2;
-    query_begin(client, QUERY_CHANNELS, finish_channels);
+    query_begin(client, kind, finish_channels);
     query_add_name(client->query, has_pattern ? client_argument(client, 2) : slice_of_text("*"));
+}
+
+static void pubsub_channels(struct client *client)
+{
+    list_channels(client, QUERY_CHANNELS);
+}
+
+static void pubsub_shardchannels(struct client *client)
+{
+    list_channels(client, QUERY_SHARD_CHANNELS);
 }
 
 static void finish_numsub(struct client *client, const struct query *query)
@@ -244,13 +272,23 @@ static void finish_numsub(struct client *client, const struct query *query)
     }
 }
 
-static void pubsub_numsub(struct client *client)
+static void count_subscribers(struct client *client, enum query_kind kind)
 {
-    if (!allow_names(client, TOPIC_CHANNEL, 2))
+    if (!allow_names(client, topics_allow, TOPIC_CHANNEL, 2))
         return;
-    query_begin(client, QUERY_NUMSUB, finish_numsub);
+    query_begin(client, kind, finish_numsub);
     for (size_t i = 2; i < client_argument_count(client); i++)
         query_add_name(client->query, client_argument(client, i));
+}
+
+static void pubsub_numsub(struct client *client)
+{
+    count_subscribers(client, QUERY_NUMSUB);
+}
+
+static void pubsub_shardnumsub(struct client *client)
+{
+    count_subscribers(client, QUERY_SHARD_NUMSUB);
 }
 
 static void finish_numpat(struct client *client, const struct query *query)
@@ -275,6 +313,10 @@ static const struct command pubsub_subcommands[] = {
      .summary = "Count the patterns that have subscribers"},
     {"pubsub|numsub", NULL, -2, 0, .serve = pubsub_numsub, .syntax = "[channel ...]",
      .summary = "Count the subscribers of channels"},
+    {"pubsub|shardchannels", NULL, -2, 0, .serve = pubsub_shardchannels, .syntax = "[pattern]",
+     .summary = "List the shard channels that have subscribers"},
+    {"pubsub|shardnumsub", NULL, -2, 0, .serve = pubsub_shardnumsub, .syntax = "[channel ...]",
+     .summary = "Count the subscribers of shard channels"},
     {0},
 };
 
@@ -287,8 +329,14 @@ const struct command pubsub_commands[] = {
      .summary = "Inspect the subscriptions on all nodes", .subcommands = pubsub_subcommands},
     {"punsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_punsubscribe,
      .syntax = "[pattern ...]", .summary = "Unsubscribe from patterns"},
+    {"spublish", NULL, 3, PUBLISHES, .serve = handle_spublish, .syntax = "channel text",
+     .summary = "Send a message to a shard channel's subscribers on all nodes"},
+    {"ssubscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_ssubscribe,
+     .syntax = "channel [channel ...]", .summary = "Subscribe to shard channels"},
     {"subscribe", NULL, -2, SUBSCRIBER | NO_MULTI, .serve = handle_subscribe_to,
      .syntax = "channel [channel ...]", .summary = "Subscribe to channels"},
+    {"sunsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_sunsubscribe,
+     .syntax = "[channel ...]", .summary = "Unsubscribe from shard channels"},
     {"unsubscribe", NULL, -1, SUBSCRIBER | NO_MULTI, .serve = handle_unsubscribe_from,
      .syntax = "[channel ...]", .summary = "Unsubscribe from channels"},
     {0},

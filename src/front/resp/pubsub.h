@@ -8,15 +8,15 @@
 // commands could be added.
 static inline bool pubsub_is_publishing(const struct client *client)
 {
-    return client->query != NULL && client->query->kind == QUERY_PUBLISH;
+    return client->query != NULL && query_kind_publishes(client->query->kind);
 }
 
 // If the client's current command is a valid PUBLISH, adds its message to the client's pending
 // PUBLISH request and returns true.
 bool pubsub_join(struct client *client, const struct command *command);
 
-// Publishes the messages that a script queued, after its transaction has committed (struct
-// call_effects). This may start a request to the other nodes (`client->query`).
-void pubsub_publish_for_script(struct client *client, struct slice messages);
+// Publishes the messages that a script queued, after its transaction has committed
+// (`batch.messages`). This may start a request to the other nodes (`client->query`).
+void pubsub_publish_for_script(struct client *client);
 
 #endif

@@ -71,6 +71,47 @@ void resp_send(struct resp *resp, const struct request *request)
     host_request(resp->host, request, ignore_reply, NULL);
 }
 
+struct mail {
+    node_set to;
+    struct message *message;
+};
+
+static void send_in_step(void *context, const struct node_parts *parts)
+{
+    const struct mail *mail = context;
+    agreement_send_all(parts->agreement, parts->effects, mail->to, mail->message);
+}
+
+bool resp_send_to_members(struct resp *resp, node_set to, struct message *message)
+{
+    return host_call(resp->host, send_in_step, &(struct mail){to, message});
+}
+
+const struct map_node *resp_own_member(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    return map == NULL ? NULL : cluster_map_node_of_store(map, host_store_id(resp->host));
+}
+
+node_set resp_possibly_running(const struct resp *resp)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    node_set nodes = 0;
+    for (unsigned i = 0; i < map->node_count; i++)
+        if (resp->has_exited == NULL || !resp->has_exited(resp->context, map->nodes[i].store_id))
+            nodes |= node_bit(map->nodes[i].id);
+    return nodes;
+}
+
+bool resp_is_cut_off(const struct resp *resp)
+{
+    const struct map_node *self = resp_own_member(resp);
+    if (self == NULL || host_is_serving(resp->host))
+        return false;
+    return self->state != NODE_UP || resp->withdrawal.is_active ||
+           host_status(resp->host).cut_off_us > 0;
+}
+
 // Returns the address of the socket's client, or a zeroed address if the client has already
 // disconnected.
 static struct sockaddr_storage address_of(int socket)

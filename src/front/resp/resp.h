@@ -11,11 +11,15 @@
 #include "front/entry/login_limiter.h"
 #include "front/entry/refusals.h"
 #include "front/entry/token.h"
+#include "front/resp/announcements.h"
 #include "front/resp/broker.h"
 #include "front/resp/databases.h"
+#include "front/resp/sentinel.h"
 #include "front/resp/slowlog.h"
 #include "front/resp/stats.h"
 #include "front/resp/topics.h"
+#include "front/resp/tracking.h"
+#include "front/resp/withdrawal.h"
 #include "host/host.h"
 #include "port/pipe.h"
 
@@ -38,6 +42,7 @@ struct throughput {
 struct resp_port {
     int listener; // -1 if the port is disabled
     uint16_t port;
+    bool is_suspended; // the port refuses connections (withdrawal.h)
     // The number of connections that were waiting in the accept queue when the process resumed from
     // a pause; writes that they have already sent are rejected.
     unsigned stale_backlog;
@@ -76,10 +81,12 @@ struct scan_position {
 struct resp {
     struct host *host; // executes the clients' requests; not owned
     struct clock clock;
+    bool (*has_exited)(void *context, uint64_t store_id); // see struct resp_server_config
+    void *context;
     size_t token_bytes;
     uint8_t token[TOKEN_BYTES_MAX];
     struct refusals refusals;
-    uint64_t epoch; // epoch of the last cluster map that was checked for revoked tokens
+    uint64_t epoch; // of the last cluster map that the server has reacted to
     struct resp_port ports[PORT_KINDS];
     const struct pipe_ops *pipes; // the TLS layer; borrowed, NULL for plain TCP
 
@@ -96,9 +103,14 @@ struct resp {
     struct login_limiter login_limiter;
     struct topics topics;
     struct broker broker;
+    struct announcements announcements;
+    struct sentinel sentinel;
+    struct withdrawal withdrawal;
+    struct tracker tracker;
     struct list clients;
-    struct list turns;   // the run queue: clients that can make progress
-    struct list delayed; // clients that wait for the retry timer
+    struct list monitors; // the clients that have sent MONITOR
+    struct list turns;    // the run queue: clients that can make progress
+    struct list delayed;  // clients that wait for the retry timer
     unsigned client_count;
     unsigned clients_max;
     size_t held_bytes; // memory used by all clients' input and unsent replies
@@ -109,7 +121,7 @@ struct resp {
 
     uint64_t run_us; // start of the current resp_server_run
     uint64_t began_us;
-    uint64_t connection_count; // connections accepted so far; also the id of the newest client
+    uint64_t connection_count; // connections accepted so far
     uint64_t refused_count;
     uint64_t command_count;
     uint64_t received_bytes;
@@ -141,6 +153,25 @@ uint64_t resp_utc_ms(const struct resp *resp);
 
 // Submits a request to the node and ignores the reply.
 void resp_send(struct resp *resp, const struct request *request);
+
+// Sends a message to members. Returns false if the node has not started or has failed.
+bool resp_send_to_members(struct resp *resp, node_set to, struct message *message);
+
+// Returns this node's entry in the cluster map, or NULL if it has none.
+const struct map_node *resp_own_member(const struct resp *resp);
+
+// Returns the members that are not known to have exited. The node must have a cluster map.
+node_set resp_possibly_running(const struct resp *resp);
+
+// Returns whether this member is marked as down, or has had no lease for longer than a failover
+// takes.
+bool resp_is_cut_off(const struct resp *resp);
+
+static inline bool resp_has_level(const struct resp *resp, enum level level)
+{
+    const struct cluster_map *map = host_map(resp->host);
+    return map != NULL && cluster_map_speaks(map, level);
+}
 
 static inline bool resp_has_new_map(const struct resp *resp)
 {

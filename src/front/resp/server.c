@@ -1,7 +1,9 @@
 #include "front/resp/server.h"
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "front/entry/listener.h"
 #include "front/resp/client_loop.h"
 #include "front/resp/tables.h"
@@ -10,6 +12,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -25,6 +28,7 @@ enum {
     OTHER_DESCRIPTORS = 1792,
     CLIENTS_LEAST = 32,
     HANDSHAKE_TIMEOUT_S = 10,
+    REVIEW_INTERVAL_US = 20 * 1000,
     RETRY_DELAY_NS = 5 * 1000 * 1000,
 };
 
@@ -37,6 +41,8 @@ struct resp_server {
     bool timer_is_running;
     int retry_timer; // a timerfd that resumes the delayed clients
     bool retry_is_due;
+    uint64_t review_us;     // when review_cluster is due
+    bool has_reported_port; // the log says that a suspended port cannot listen again
 };
 
 // --- the TLS handshake timeout
@@ -144,7 +150,8 @@ static bool accept_one(struct resp_server *server, enum port_kind kind)
 
 static void accept_some(struct resp_server *server, enum port_kind kind)
 {
-    bool has_backlog = server->resp.ports[kind].listener >= 0;
+    const struct resp_port *port = &server->resp.ports[kind];
+    bool has_backlog = port->listener >= 0 && !port->is_suspended;
     for (int i = 0; has_backlog && i < ACCEPTED_MAX; i++)
         has_backlog = accept_one(server, kind);
 }
@@ -199,6 +206,8 @@ static void evict_largest_client(struct resp *resp)
         client_end(largest);
 }
 
+// --- reacting to the state of the cluster
+
 static void disconnect_revoked(struct resp *resp)
 {
     const struct cluster_map *map = host_map(resp->host);
@@ -214,6 +223,61 @@ static void disconnect_revoked(struct resp *resp)
     }
 }
 
+static void suspend_port(struct resp_server *server, struct resp_port *port)
+{
+    CHECK(epoll_ctl(server->fd, EPOLL_CTL_DEL, port->listener, NULL) == 0);
+    listener_suspend(port->listener);
+    port->is_suspended = true;
+    port->stale_backlog = 0;
+}
+
+static void resume_port(struct resp_server *server, struct resp_port *port)
+{
+    struct epoll_event event = {.events = EPOLLIN};
+    port->is_suspended = !listener_resume(port->listener) ||
+                         epoll_ctl(server->fd, EPOLL_CTL_ADD, port->listener, &event) != 0;
+    if (port->is_suspended && !server->has_reported_port)
+        log_line(LOG_ERROR, "cannot listen on the Redis port %u again: %s; retrying", port->port,
+                 strerror(errno));
+    server->has_reported_port |= port->is_suspended;
+}
+
+// Only a refused connection makes a client try the next address of a DNS name.
+static void update_port(struct resp_server *server, struct resp_port *port)
+{
+    bool must_refuse = server->resp.withdrawal.refuses_connections;
+    if (port->listener >= 0 && must_refuse && !port->is_suspended)
+        suspend_port(server, port);
+    else if (!must_refuse && port->is_suspended)
+        resume_port(server, port);
+}
+
+// The node's own timers wake the event loop often enough, so the review needs no timer.
+static bool is_review_due(const struct resp_server *server, uint64_t now_us)
+{
+    const struct resp *resp = &server->resp;
+    return now_us >= server->review_us || resp_has_new_map(resp) ||
+           (resp->withdrawal.stalled_us != 0 && host_is_serving(resp->host));
+}
+
+static void review_cluster(struct resp_server *server)
+{
+    struct resp *resp = &server->resp;
+    const struct map_node *self = resp_own_member(resp);
+    server->review_us = resp->run_us + REVIEW_INTERVAL_US;
+    disconnect_revoked(resp);
+    // Messages are not sent to a member that is marked as down.
+    if (self != NULL && self->state != NODE_UP)
+        topics_disconnect_subscribed_before(&resp->topics, UINT64_MAX);
+    withdrawal_update(resp);
+    for (int i = 0; i < PORT_KINDS; i++)
+        update_port(server, &resp->ports[i]);
+    tracker_update(resp);
+    broker_update(resp);
+    announcements_send(resp);
+    sentinel_update(resp);
+}
+
 void resp_server_run(struct resp_server *server)
 {
     struct resp *resp = &server->resp;
@@ -222,9 +286,11 @@ void resp_server_run(struct resp_server *server)
     resp->stats.clock_us = resp->run_us = resp_now_us(resp);
     clients_look_for_pause(resp);
     resp_update_throughput(resp);
-    disconnect_revoked(resp);
+    if (is_review_due(server, resp->run_us))
+        review_cluster(server);
     take_events(server);
     broker_run(resp);
+    tracker_run(resp);
     list_init(&now);
     list_move_all(&now, &resp->turns);
     while ((turn = list_take_first(&now)) != NULL)
@@ -237,8 +303,9 @@ void resp_server_run(struct resp_server *server)
 
 bool resp_server_wants_run(const struct resp_server *server)
 {
-    return !list_empty(&server->resp.turns) || broker_has_work(&server->resp) ||
-           resp_has_new_map(&server->resp) || needs_retry_timer(server);
+    const struct resp *resp = &server->resp;
+    return !list_empty(&resp->turns) || broker_has_work(resp) || tracker_has_work(resp) ||
+           needs_retry_timer(server) || is_review_due(server, resp_now_us(resp));
 }
 
 // --- setup and teardown
@@ -285,9 +352,15 @@ static void fill_in(struct resp *resp, const struct resp_server_config *config)
     resp->pauses = host_pauses(config->host);
     rng_init(&resp->rng, host_store_id(config->host) ^ resp->began_us);
     topics_init(&resp->topics);
+    tracker_init(&resp->tracker);
+    resp->has_exited = config->has_exited;
+    resp->context = config->context;
+    snprintf(resp->sentinel.name, sizeof resp->sentinel.name, "%s",
+             config->sentinel_name != NULL ? config->sentinel_name : SENTINEL_NAME_DEFAULT);
     slowlog_init(&resp->slowlog);
     list_init(&resp->broker.in_flight);
     list_init(&resp->clients);
+    list_init(&resp->monitors);
     list_init(&resp->turns);
     list_init(&resp->delayed);
     txn_init(&resp->txn);
@@ -309,6 +382,14 @@ static enum err open_port(struct resp_server *server, enum port_kind kind, const
     if (error == ERR_OK && epoll_ctl(server->fd, EPOLL_CTL_ADD, port->listener, &event) != 0)
         error = errmsg_set(detail, ERR_IO, "cannot poll for Redis clients: %s", strerror(errno));
     return error;
+}
+
+static void advertise(struct resp *resp, const char *address)
+{
+    uint16_t port = address_port(address);
+    snprintf(resp->announcements.address, sizeof resp->announcements.address, "%.*s:%u",
+             (int)(strrchr(address, ':') - address), address,
+             port != 0 ? port : resp->ports[PORT_STANDALONE].port);
 }
 
 static bool open_timer(struct resp_server *server, int *timer)
@@ -344,6 +425,8 @@ enum err resp_server_open(const struct resp_server_config *config, struct resp_s
         error = open_port(server, PORT_STANDALONE, config->listen_address, detail);
     if (error == ERR_OK)
         error = open_port(server, PORT_CLUSTER, config->cluster_address, detail);
+    if (error == ERR_OK && config->advertised_address != NULL)
+        advertise(&server->resp, config->advertised_address);
     if (error == ERR_OK)
         *out = server;
     else
@@ -357,6 +440,8 @@ void resp_server_close(struct resp_server *server)
         return;
     while (!list_empty(&server->resp.clients))
         client_end(LIST_ITEM(server->resp.clients.next, struct client, link));
+    broker_release(&server->resp.broker);
+    tracker_release(&server->resp.tracker);
     topics_release(&server->resp.topics);
     slowlog_trim(&server->resp.slowlog, 0);
     txn_release(&server->resp.txn);

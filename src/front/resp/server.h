@@ -13,6 +13,7 @@
 //     is disconnected.
 //  4. If the process is paused for longer than the node's lease, writes that it received before
 //     resuming are not executed (rule 37).
+//  5. A node that cannot serve while other nodes can closes its connections (withdrawal.h).
 #ifndef BRUSIO_FRONT_RESP_SERVER_H
 #define BRUSIO_FRONT_RESP_SERVER_H
 
@@ -29,6 +30,13 @@ struct resp_server_config {
     // port.
     const char *listen_address;
     const char *cluster_address;
+    // The address at which clients reach `listen_address`, or NULL to hide this node from Sentinel
+    // clients. Port 0 stands for the port that was picked. Copied.
+    const char *advertised_address;
+    const char *sentinel_name; // copied; NULL for SENTINEL_NAME_DEFAULT
+    // Returns whether the peer with this store id is known to have exited.
+    bool (*has_exited)(void *context, uint64_t store_id);
+    void *context;     // for `has_exited`
     const char *token; // 1 to TOKEN_BYTES_MAX bytes, copied
     struct host *host; // borrowed; its pending replies may arrive after the server is closed
     struct clock clock;

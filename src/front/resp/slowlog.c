@@ -74,7 +74,7 @@ void slowlog_add(struct client *client, struct arguments arguments, uint64_t dur
     writer_integer(out, (int64_t)duration_us);
     write_arguments(out, arguments);
     writer_text(out, address);
-    writer_text(out, client->name);
+    writer_bytes(out, buf_slice(&client->name));
     list_init(&entry->link);
     list_append(&slowlog->entries, &entry->link);
     slowlog->length++;

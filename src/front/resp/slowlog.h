@@ -5,7 +5,7 @@
 #include "base/list.h"
 #include "core/command/call.h"
 
-#define SLOWLOG_LENGTH_MAX 10000
+#define SLOWLOG_LENGTH_MAX 1000000
 
 struct client;
 

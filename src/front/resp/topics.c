@@ -50,12 +50,18 @@ static const struct topic *find_topic(const struct topics *topics, enum topic_ki
 static struct subscription *find_of_client(const struct client *client, enum topic_kind kind,
                                            struct slice name)
 {
-    const struct list *all = &client->subscriptions;
     const struct topic *topic = find_topic(&client->resp->topics, kind, name);
-    for (struct list *at = all->next; topic != NULL && at != all; at = at->next) {
-        struct subscription *subscription = LIST_ITEM(at, struct subscription, of_client);
-        if (subscription->topic == topic)
-            return subscription;
+    if (topic == NULL)
+        return NULL;
+    // The subscription is in both lists, so the search ends with the shorter one.
+    struct list *of_client = client->subscriptions.next;
+    struct list *of_topic = topic->subscriptions.next;
+    for (; of_client != &client->subscriptions && of_topic != &topic->subscriptions;
+         of_client = of_client->next, of_topic = of_topic->next) {
+        if (LIST_ITEM(of_client, struct subscription, of_client)->topic == topic)
+            return LIST_ITEM(of_client, struct subscription, of_client);
+        if (LIST_ITEM(of_topic, struct subscription, of_topic)->client == client)
+            return LIST_ITEM(of_topic, struct subscription, of_topic);
     }
     return NULL;
 }
@@ -78,11 +84,6 @@ static size_t bytes_of(const struct topic *topic)
     return sizeof *topic + topic->name_length + sizeof(struct subscription);
 }
 
-static bool has_subscribers(const struct topics *topics)
-{
-    return topics->tables[TOPIC_CHANNEL].count + topics->tables[TOPIC_PATTERN].count > 0;
-}
-
 // Returns whether a subscribed channel or pattern can receive keyspace notifications.
 static bool wants_notices(const struct topics *topics, const struct topic *topic)
 {
@@ -96,17 +97,15 @@ static bool needs_commits(const struct topics *topics)
            (topics->tables[TOPIC_PATTERN].count > 0 && topics->notices[0] != '\0');
 }
 
-// Tells the node to start buffering pub/sub messages, and committed writes for keyspace
-// notifications, once a subscriber needs them. Writes that were committed earlier are skipped. If
-// the node has not started yet, topics_run calls this function again.
+// Tells the node to start buffering committed writes for keyspace notifications, once a subscriber
+// needs them. Writes that were committed earlier are skipped. If the node has not started yet,
+// topics_run calls this function again.
 static void follow(struct resp *resp)
 {
     struct topics *topics = &resp->topics;
     const struct strong *strong = host_strong(resp->host);
     if (strong == NULL)
         return;
-    if (has_subscribers(topics))
-        host_follow_posts(resp->host);
     if (needs_commits(topics) && !topics->follows_commits) {
         host_follow_strong(resp->host);
         topics->delivered_commits = strong_commits(strong)->last;
@@ -124,6 +123,31 @@ bool topics_allow(const struct client *client, enum topic_kind kind, struct slic
            slice_begins(kind == TOPIC_PATTERN ? glob_prefix(name) : name, prefix);
 }
 
+static bool is_sentinel_channel(struct slice name)
+{
+    return slice_equal(name, slice_of_text("+switch-master")) ||
+           slice_equal(name, slice_of_text("+slave"));
+}
+
+// Returns whether the name is one of those to which Sentinel clients subscribe, such as
+// "+switch-master" and "[-+]sdown".
+static bool is_for_sentinel(struct slice name)
+{
+    return text_begins(name, "+") || text_begins(name, "[-+]") ||
+           slice_equal(name, slice_of_text("switch-master"));
+}
+
+bool topics_allow_publishing(const struct client *client, struct slice channel)
+{
+    return topics_allow(client, TOPIC_CHANNEL, channel) && !is_sentinel_channel(channel);
+}
+
+bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name)
+{
+    return topics_allow(client, kind, name) || is_for_sentinel(name) ||
+           slice_equal(name, slice_of_text(TRACKING_CHANNEL));
+}
+
 // Disables TCP_USER_TIMEOUT for a subscriber, because it would reset the connection if the client
 // stops reading for a while. The limit on unread messages applies instead, and keepalive probes
 // still detect a dead client.
@@ -138,8 +162,10 @@ bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice 
     struct topics *topics = &client->resp->topics;
     if (find_of_client(client, kind, name) != NULL)
         return false;
-    if (list_empty(&client->subscriptions))
+    if (list_empty(&client->subscriptions)) {
         tolerate_pauses(client);
+        client->subscribed_us = resp_now_us(client->resp);
+    }
     struct topic *topic = (struct topic *)(uintptr_t)find_topic(topics, kind, name);
     if (topic == NULL)
         topic = make_topic(topics, kind, name);
@@ -195,21 +221,11 @@ static unsigned topic_count(const struct topic *topic)
     return count;
 }
 
-unsigned topics_count_subscribers(const struct topics *topics, struct slice channel)
+unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
+                                  struct slice channel)
 {
-    const struct topic *topic = find_topic(topics, TOPIC_CHANNEL, channel);
+    const struct topic *topic = find_topic(topics, kind, channel);
     return topic == NULL ? 0 : topic_count(topic);
-}
-
-unsigned topics_count_receivers(const struct topics *topics, struct slice channel)
-{
-    const struct table *patterns = &topics->tables[TOPIC_PATTERN];
-    unsigned count = topics_count_subscribers(topics, channel);
-    for (const struct table_node *at = table_first(patterns); at != NULL;
-         at = table_next(patterns, at))
-        if (glob_matches(topic_name(topic_of_node(at)), channel))
-            count += topic_count(topic_of_node(at));
-    return count;
 }
 
 // --- delivery
@@ -219,15 +235,24 @@ enum delivery {
     // A keyspace notification that the setting notify-keyspace-events enables.
     DELIVER_ENABLED_NOTICE,
     // Any other keyspace notification; only patterns that start with "__key" match it.
-    DELIVER_NOTICE
+    DELIVER_NOTICE,
+    DELIVER_SENTINEL_EVENT
 };
 
 // A client can change its token after it has subscribed, so each delivery checks the scope. Scoped
 // tokens get no notifications, which would reveal the keys of others.
 static bool may_receive(const struct client *client, struct slice channel, enum delivery delivery)
 {
-    return delivery == DELIVER_MESSAGE ? topics_allow(client, TOPIC_CHANNEL, channel)
-                                       : !permit_is_limited(&client->access.permit);
+    if (delivery == DELIVER_MESSAGE)
+        return topics_allow(client, TOPIC_CHANNEL, channel);
+    return delivery == DELIVER_SENTINEL_EVENT || !permit_is_limited(&client->access.permit);
+}
+
+static bool pattern_receives(struct slice pattern, enum delivery delivery)
+{
+    if (delivery == DELIVER_SENTINEL_EVENT)
+        return !text_begins(pattern, "*");
+    return delivery != DELIVER_NOTICE || text_begins(pattern, NOTICE_START);
 }
 
 // Delivers a message to a topic's subscribers, and returns their number. The message is encoded
@@ -235,13 +260,14 @@ static bool may_receive(const struct client *client, struct slice channel, enum 
 static unsigned deliver(const struct topic *topic, struct slice channel, struct slice text,
                         enum delivery delivery)
 {
+    static const char *const types[TOPIC_KINDS] = {"message", "pmessage", "smessage"};
     struct writer words[2];
     unsigned count = 0;
     for (int i = 0; i < 2; i++) {
         writer_init(&words[i]);
         words[i].version = i == 0 ? RESP2 : RESP3;
         writer_push(&words[i], topic->kind == TOPIC_PATTERN ? 4 : 3);
-        writer_text(&words[i], topic->kind == TOPIC_PATTERN ? "pmessage" : "message");
+        writer_text(&words[i], types[topic->kind]);
         if (topic->kind == TOPIC_PATTERN)
             writer_bytes(&words[i], topic_name(topic));
         writer_bytes(&words[i], channel);
@@ -271,40 +297,53 @@ static unsigned deliver_all(const struct topics *topics, struct slice channel, s
     for (const struct table_node *at = table_first(patterns); at != NULL;
          at = table_next(patterns, at)) {
         struct slice pattern = topic_name(topic_of_node(at));
-        if ((delivery != DELIVER_NOTICE || text_begins(pattern, NOTICE_START)) &&
-            glob_matches(pattern, channel))
+        if (pattern_receives(pattern, delivery) && glob_matches(pattern, channel))
             count += deliver(topic_of_node(at), channel, text, delivery);
     }
     return count;
 }
 
-unsigned topics_publish(const struct topics *topics, struct slice channel, struct slice text)
+unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struct slice channel,
+                        struct slice text)
 {
-    return deliver_all(topics, channel, text, DELIVER_MESSAGE);
+    if (kind == TOPIC_CHANNEL)
+        return deliver_all(topics, channel, text, DELIVER_MESSAGE);
+    const struct topic *topic = find_topic(topics, kind, channel);
+    return topic == NULL ? 0 : deliver(topic, channel, text, DELIVER_MESSAGE);
+}
+
+void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
+                                   struct slice text)
+{
+    CHECK(is_sentinel_channel(slice_of_text(channel)));
+    (void)deliver_all(topics, slice_of_text(channel), text, DELIVER_SENTINEL_EVENT);
 }
 
 // The valid letters of notify-keyspace-events, in the order in which CONFIG GET reports them.
 static const char LETTERS[] = "Ag$lshzxetdKEmn";
 
-bool topics_set_notices(struct resp *resp, struct slice letters)
+bool topics_are_notices(struct slice letters)
 {
-    char chosen[NOTICES_BYTES_MAX + 1] = "";
-    size_t count = 0;
     for (size_t i = 0; i < letters.length; i++)
         if (letters.bytes[i] == 0 || strchr(LETTERS, letters.bytes[i]) == NULL)
             return false;
+    return true;
+}
+
+void topics_set_notices(struct resp *resp, struct slice letters)
+{
+    char chosen[NOTICES_BYTES_MAX + 1] = "";
+    size_t count = 0;
     for (const char *at = LETTERS; letters.length > 0 && *at != 0; at++)
         if (memchr(letters.bytes, *at, letters.length) != NULL)
             chosen[count++] = *at;
     memcpy(resp->topics.notices, chosen, sizeof chosen);
     follow(resp);
-    return true;
 }
 
 static void deliver_event(const struct topics *topics, uint32_t database,
-                          const struct commit *commit, uint8_t code)
+                          const struct commit *commit, struct event_description description)
 {
-    struct event_description description = event_describe(code);
     const char *notices = topics->notices;
     struct buf channel;
     if (description.name == NULL)
@@ -335,27 +374,40 @@ static void deliver_commit(const struct topics *topics, uint32_t database,
                                        [COMMIT_MISSED] = KEY_EVENT_NONE};
     uint64_t events = commit->events != 0 ? commit->events : defaults[commit->kind];
     for (int shift = 56; shift >= 0; shift -= 8)
-        deliver_event(topics, database, commit, (uint8_t)(events >> shift));
+        deliver_event(topics, database, commit, event_describe((uint8_t)(events >> shift)));
 }
 
-static void disconnect_subscribers(const struct topics *topics, bool only_of_notices)
+static void disconnect_subscribers(const struct topic *topic, uint64_t before_us)
+{
+    const struct list *all = &topic->subscriptions;
+    for (const struct list *at = all->next; at != all; at = at->next) {
+        struct client *client = LIST_ITEM(at, const struct subscription, of_topic)->client;
+        if (client->subscribed_us <= before_us)
+            client_disconnect(client);
+    }
+}
+
+// Sentinel's events originate on this node, so their subscribers have missed nothing.
+void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t time_us)
 {
     for (int kind = 0; kind < TOPIC_KINDS; kind++) {
         const struct table *table = &topics->tables[kind];
         for (const struct table_node *at = table_first(table); at != NULL;
-             at = table_next(table, at)) {
-            const struct list *all = &topic_of_node(at)->subscriptions;
-            if (only_of_notices && !wants_notices(topics, topic_of_node(at)))
-                continue;
-            for (const struct list *link = all->next; link != all; link = link->next)
-                client_disconnect(LIST_ITEM(link, const struct subscription, of_topic)->client);
-        }
+             at = table_next(table, at))
+            if (!is_sentinel_channel(topic_name(topic_of_node(at))))
+                disconnect_subscribers(topic_of_node(at), time_us);
     }
 }
 
-void topics_disconnect_all(const struct topics *topics)
+static void disconnect_subscribers_of_notices(const struct topics *topics)
 {
-    disconnect_subscribers(topics, false);
+    for (int kind = TOPIC_CHANNEL; kind <= TOPIC_PATTERN; kind++) {
+        const struct table *table = &topics->tables[kind];
+        for (const struct table_node *at = table_first(table); at != NULL;
+             at = table_next(table, at))
+            if (wants_notices(topics, topic_of_node(at)))
+                disconnect_subscribers(topic_of_node(at), UINT64_MAX);
+    }
 }
 
 void topics_run(struct resp *resp)
@@ -364,8 +416,6 @@ void topics_run(struct resp *resp)
     struct commit commit;
     struct database database;
     enum err error = ERR_OK;
-    if (!has_subscribers(topics))
-        return;
     follow(resp);
     if (!topics->follows_commits)
         return;
@@ -378,7 +428,7 @@ void topics_run(struct resp *resp)
             deliver_commit(topics, database.number, &commit);
     }
     if (error == ERR_TOO_LARGE) {
-        disconnect_subscribers(topics, true);
+        disconnect_subscribers_of_notices(topics);
         topics->delivered_commits = commits->last;
     }
 }
@@ -387,7 +437,6 @@ bool topics_have_news(const struct resp *resp)
 {
     const struct topics *topics = &resp->topics;
     const struct strong *strong = host_strong(resp->host);
-    return has_subscribers(topics) && strong != NULL &&
-           (!recent_is_followed(host_posts(resp->host)) ||
-            (topics->follows_commits && topics->delivered_commits < strong_commits(strong)->last));
+    return needs_commits(topics) && strong != NULL &&
+           (!topics->follows_commits || topics->delivered_commits < strong_commits(strong)->last);
 }

@@ -1,4 +1,4 @@
-// This node's pub/sub subscriptions. A topic is a channel or a channel pattern.
+// This node's pub/sub subscriptions. A topic is a channel, a channel pattern or a shard channel.
 //
 // Guarantees
 //  1. A subscriber gets each message once per matching subscription, in the order in which this
@@ -18,7 +18,7 @@
 struct client;
 struct resp;
 
-enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_KINDS };
+enum topic_kind { TOPIC_CHANNEL, TOPIC_PATTERN, TOPIC_SHARD_CHANNEL, TOPIC_KINDS };
 
 struct topic {
     struct table_node node;
@@ -72,25 +72,38 @@ void topics_release(struct topics *topics);
 // every channel that the name can match must start with that prefix.
 bool topics_allow(const struct client *client, enum topic_kind kind, struct slice name);
 
+// Whether the client may publish on the channel. Nobody may publish Sentinel's events, because they
+// would send other clients and their tokens to an address of the publisher's choice.
+bool topics_allow_publishing(const struct client *client, struct slice channel);
+// Like topics_allow, but every token may subscribe to Sentinel's events and to invalidations.
+bool topics_allow_subscribing(const struct client *client, enum topic_kind kind, struct slice name);
+
 // Add or remove a subscription, and return false if nothing changed.
 bool topics_subscribe(struct client *client, enum topic_kind kind, struct slice name);
 bool topics_unsubscribe(struct client *client, enum topic_kind kind, struct slice name);
 // Removes all of the client's subscriptions.
 void topics_forget(struct client *client);
 
-// Returns the number of clients that have subscribed to the channel by name.
-unsigned topics_count_subscribers(const struct topics *topics, struct slice channel);
-// Returns the number of subscriptions that match the channel, including patterns.
-unsigned topics_count_receivers(const struct topics *topics, struct slice channel);
+// Returns the number of clients that have subscribed to the channel or shard channel by name.
+unsigned topics_count_subscribers(const struct topics *topics, enum topic_kind kind,
+                                  struct slice channel);
 
-// Delivers a message. Returns the number of subscriptions that received it.
-unsigned topics_publish(const struct topics *topics, struct slice channel, struct slice text);
+// Delivers a message on a channel or shard channel. Returns the number of subscriptions that
+// received it.
+unsigned topics_publish(const struct topics *topics, enum topic_kind kind, struct slice channel,
+                        struct slice text);
+// Delivers an event of Sentinel (sentinel.h). Patterns that start with "*" do not receive it,
+// because their subscribers expect only their application's messages.
+void topics_publish_sentinel_event(const struct topics *topics, const char *channel,
+                                   struct slice text);
 
-// Disconnects all subscribers. Call it after messages have been lost.
-void topics_disconnect_all(const struct topics *topics);
+// Disconnects the clients that may have missed a message that was published at `time_us`.
+void topics_disconnect_subscribed_before(const struct topics *topics, uint64_t time_us);
 
-// Sets notify-keyspace-events. Returns false if the new value contains an invalid letter.
-bool topics_set_notices(struct resp *resp, struct slice letters);
+// Returns whether `letters` is a valid value of notify-keyspace-events.
+bool topics_are_notices(struct slice letters);
+// Sets notify-keyspace-events to a valid value.
+void topics_set_notices(struct resp *resp, struct slice letters);
 
 // Delivers pending keyspace notifications.
 void topics_run(struct resp *resp);

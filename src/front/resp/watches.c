@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { WATCHED_BYTES_MAX = 1 << 20 };
+enum { WATCHED_BYTES_MAX = 16 << 20 };
 
 void watches_clear(struct client *client)
 {

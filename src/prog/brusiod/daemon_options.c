@@ -5,6 +5,8 @@
 #include "base/manual.h"
 #include "base/option_spec.h"
 #include "base/secret_file.h"
+#include "base/text.h"
+#include "front/resp/sentinel.h"
 #include "prog/brusiod/daemon_addresses.h"
 #include "model/cluster_map.h"
 
@@ -24,6 +26,7 @@ enum {
     OPTION_HTTP,
     OPTION_REDIS,
     OPTION_REDIS_CLUSTER,
+    OPTION_SENTINEL_NAME,
     OPTION_LISTEN,
     OPTION_TOKEN_FILE,
     OPTION_KEY_FILE,
@@ -47,6 +50,7 @@ enum {
     OPTION_ADVERTISE_HTTP,
     OPTION_ADVERTISE_PEER,
     OPTION_ADVERTISE_REDIS,
+    OPTION_ADVERTISE_SENTINEL,
     OPTION_PLAIN_PEERS,
     OPTION_STRATEGY,
     OPTION_FACTOR,
@@ -79,6 +83,9 @@ static const struct option_spec specs[OPTION_COUNT] = {
     [OPTION_REDIS_CLUSTER] = SPEC_TEXT("redis-cluster", "HOST:PORT",
                                        "listen address for Redis Cluster clients, which route\n"
                                        "each key to its node (default: disabled)"),
+    [OPTION_SENTINEL_NAME] = SPEC_TEXT("sentinel-name", "NAME",
+                                       "master name for Sentinel clients of --redis; use the\n"
+                                       "same on all nodes (default: " SENTINEL_NAME_DEFAULT ")"),
     [OPTION_LISTEN] =
         SPEC_TEXT("listen", "HOST:PORT", "listen address for connections from other nodes"),
     [OPTION_TOKEN_FILE] =
@@ -160,6 +167,10 @@ static const struct option_spec specs[OPTION_COUNT] = {
                                          "address that clients use to reach --redis-cluster\n"
                                          "(default: its listen address, or the advertised HTTP\n"
                                          "or peer host if it listens on all interfaces)"),
+    [OPTION_ADVERTISE_SENTINEL] = SPEC_TEXT("advertise-sentinel", "HOST:PORT",
+                                            "address that Sentinel clients use to reach --redis\n"
+                                            "(default: its listen address, or an advertised host\n"
+                                            "if it listens on all interfaces)"),
     [OPTION_PLAIN_PEERS] =
         SPEC_FLAG("plain-peers", "do not encrypt traffic between this node and its\n"
                                  "peers. Saves CPU; use only on a trusted network"),
@@ -337,6 +348,19 @@ static bool take_address(enum address_use use, const char *option, const char *t
     return address_is_good(use, option, text);
 }
 
+// Sentinel's events separate the name from the addresses with spaces.
+static bool take_sentinel_name(const char *text, struct daemon_options *out)
+{
+    size_t length = 0;
+    while (text_is_unreserved((uint8_t)text[length]))
+        length++;
+    out->sentinel_name = text;
+    if (length == 0 || length > SENTINEL_NAME_BYTES_MAX || text[length] != '\0')
+        return option_refuse("--sentinel-name must have 1 to 64 letters, digits or any of -._~",
+                             text);
+    return true;
+}
+
 static bool take_addresses(size_t option, const char *text, struct daemon_options *out)
 {
     switch (option) {
@@ -361,6 +385,11 @@ static bool take_addresses(size_t option, const char *text, struct daemon_option
         return true;
     case OPTION_ADVERTISE_HTTP:
         return take_address(ADDRESS_CLIENTS_USE, "--advertise-http", text, &out->http_advertised);
+    case OPTION_SENTINEL_NAME:
+        return take_sentinel_name(text, out);
+    case OPTION_ADVERTISE_SENTINEL:
+        return take_address(ADDRESS_OF_NODE, "--advertise-sentinel", text,
+                            &out->sentinel_advertised);
     case OPTION_ADVERTISE_REDIS:
         return take_address(ADDRESS_OF_NODE, "--advertise-redis", text, &out->redis_advertised);
     default:
@@ -518,6 +547,12 @@ static bool is_whole(const struct daemon_options *options)
                              options->redis_advertised);
     if (options->redis_advertised != NULL && options->redis_cluster_listen == NULL)
         return option_refuse("missing option", "--advertise-redis requires --redis-cluster");
+    if (options->sentinel_advertised != NULL &&
+        strlen(options->sentinel_advertised) > ADDRESS_BYTES_MAX)
+        return option_refuse("--advertise-sentinel is longer than 255 bytes",
+                             options->sentinel_advertised);
+    if (options->sentinel_advertised != NULL && options->redis_listen == NULL)
+        return option_refuse("missing option", "--advertise-sentinel requires --redis");
     if (options->roams && has_redis)
         return option_refuse("conflicting options", "--peer cannot be used with --redis, because a "
                                                     "non-member peer stores no strong keyspaces");
@@ -567,6 +602,12 @@ static void fill_in(struct daemon_options *out)
         const char *const others[] = {out->http_advertised, out->peer_advertised};
         address_reach(out->redis_cluster_listen, others, 2, out->redis_reached);
         out->redis_advertised = out->redis_reached;
+    }
+    if (out->sentinel_advertised == NULL && out->redis_listen != NULL) {
+        const char *const others[] = {out->redis_advertised, out->http_advertised,
+                                      out->peer_advertised};
+        address_reach(out->redis_listen, others, 3, out->sentinel_reached);
+        out->sentinel_advertised = out->sentinel_reached;
     }
     out->peer_named = out->roams && is_wildcard(out->peer_advertised) ? "" : out->peer_advertised;
 }

@@ -1,0 +1,77 @@
+#include "front/resp/announcements.h"
+
+#include "front/resp/resp.h"
+
+enum { INTERVAL_US = 1000 * 1000, BODY_BYTES_MAX = ADDRESS_BYTES_MAX + 64 };
+
+static void send_to(struct resp *resp, const struct map_node *self, node_id to)
+{
+    const struct announcements *announcements = &resp->announcements;
+    uint64_t missed_us = announcements->missed_us[to];
+    struct buf body;
+    buf_init(&body, BODY_BYTES_MAX);
+    buf_append_u8(&body, QUERY_ANNOUNCEMENT);
+    buf_append_varint(&body, self->incarnation);
+    buf_append_varint(&body, missed_us);
+    buf_append_varint(&body, resp_now_us(resp) - missed_us);
+    buf_append_counted(&body, slice_of_text(announcements->address));
+    (void)resp_send_to_members(
+        resp, node_bit(to),
+        &(struct message){.kind = MESSAGE_PUBSUB_QUERY, .pubsub_query.body = buf_slice(&body)});
+    buf_release(&body);
+}
+
+void announcements_send(struct resp *resp)
+{
+    struct announcements *announcements = &resp->announcements;
+    const struct cluster_map *map = host_map(resp->host);
+    const struct map_node *self = resp_own_member(resp);
+    if (self == NULL || !cluster_map_speaks(map, LEVEL_0_2) ||
+        (map->epoch == announcements->epoch && resp->run_us < announcements->due_us))
+        return;
+    announcements->epoch = map->epoch;
+    announcements->due_us = resp->run_us + INTERVAL_US;
+    node_set others = cluster_map_live(map) & ~node_bit(self->id);
+    for (node_id id = node_set_first(others); id != NODE_NONE; id = node_set_after(others, id))
+        send_to(resp, resp_own_member(resp), id);
+}
+
+void announcements_receive(struct resp *resp, node_id from, struct cursor *in)
+{
+    const struct map_node *sender = cluster_map_node(host_map(resp->host), from);
+    struct announcement *last = &resp->announcements.heard[from];
+    struct announcement heard = {.incarnation = cursor_varint(in)};
+    heard.missed_us = cursor_varint(in);
+    uint64_t age_us = cursor_varint(in);
+    struct slice address = cursor_counted(in);
+    if (sender == NULL || in->failed ||
+        (address.length > 0 && !address_copy(heard.address, address)))
+        return;
+    heard.store_id = sender->store_id;
+    // The announcement's time in transit only makes the missed message seem more recent.
+    uint64_t now_us = resp_now_us(resp);
+    if (heard.missed_us != 0 && heard.missed_us != last->missed_us && age_us < now_us)
+        topics_disconnect_subscribed_before(&resp->topics, now_us - age_us);
+    // A process that has just started does not know this node's address yet.
+    if (heard.store_id != last->store_id || heard.incarnation != last->incarnation)
+        resp->announcements.due_us = 0;
+    *last = heard;
+}
+
+void announcements_note_missed(struct resp *resp, node_set nodes)
+{
+    for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
+        resp->announcements.missed_us[id] = resp->run_us;
+}
+
+const char *announcements_address(const struct resp *resp, node_id node)
+{
+    const struct map_node *member = cluster_map_node(host_map(resp->host), node);
+    if (member == NULL)
+        return NULL;
+    const struct announcement *heard = &resp->announcements.heard[node];
+    const char *address = member == resp_own_member(resp)       ? resp->announcements.address
+                          : heard->store_id == member->store_id ? heard->address
+                                                                : "";
+    return address[0] != '\0' ? address : NULL;
+}
