@@ -26,9 +26,17 @@ void handle_session(struct exchange *exchange)
     if (map == NULL)
         return;
     struct access access;
-    bool signed_in = browser_session_is_valid(exchange, &access);
+    enum err error = browser_session_check(exchange, &access);
+    // The page deletes its offline copy when it is told that it is signed out.
+    if (error == ERR_UNAVAILABLE) {
+        exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
+        return;
+    }
+    bool signed_in = error == ERR_OK;
     json_t *answer = exchange_success();
     members_put(answer, "signed_in", json_boolean(signed_in));
+    if (error == ERR_DENIED)
+        members_put(answer, "revoked", json_true());
     if (signed_in) {
         members_put(answer, "expires",
                     members_new_time(browser_session_begin(exchange, map, &access)));
@@ -45,15 +53,18 @@ void handle_session(struct exchange *exchange)
     exchange_answer(exchange, 200, answer);
 }
 
-static void reject_token(struct exchange *exchange, const struct sockaddr *address)
+static void reject_token(struct exchange *exchange, const struct sockaddr *address,
+                         struct slice token)
 {
     struct front *front = exchange->front;
     login_limiter_add(&front->login_limiter, address, front_now_us(front));
     exchange_log_refusal(exchange, NULL, "sign-in with a wrong token");
-    exchange_fail(exchange, 401, "unauthorized",
-                  "wrong token; use the root token or one from `brusio tokens create`. The "
-                  "root token is in the file that --token-file names (`token` in the "
-                  "directory of a local cluster)");
+    exchange_fail(exchange, 401, "unauthorized", "%s",
+                  personal_looks_like_token(token)
+                      ? PERSONAL_REFUSAL
+                      : "wrong token; use the root token or one from `brusio tokens create`. The "
+                        "root token is in the file that --token-file names (`token` in the "
+                        "directory of a local cluster)");
 }
 
 // Reads the token to sign in with from the request body. On failure, sends the error response and
@@ -88,7 +99,7 @@ static void sign_in(struct exchange *exchange, const struct cluster_map *map, st
         exchange_empty(exchange, 204);
         (void)browser_session_begin(exchange, map, &access);
     } else {
-        reject_token(exchange, address);
+        reject_token(exchange, address, token);
     }
 }
 

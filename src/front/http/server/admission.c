@@ -16,12 +16,14 @@ static bool reads(const struct exchange *exchange)
 
 // --- authentication
 
-static void refuse_unauthenticated(struct exchange *exchange, bool has_token)
+static void refuse_unauthenticated(struct exchange *exchange, struct slice token)
 {
-    if (has_token)
+    if (token.length > 0)
         exchange_log_refusal(exchange, NULL, "invalid token in an HTTP request");
-    exchange_fail(exchange, 401, "unauthorized",
-                  "send the header Authorization: Bearer <token> with this cluster's token");
+    exchange_fail(exchange, 401, "unauthorized", "%s",
+                  personal_looks_like_token(token)
+                      ? PERSONAL_REFUSAL
+                      : "send the header Authorization: Bearer <token> with this cluster's token");
     exchange->answer.authenticate = true;
 }
 
@@ -34,17 +36,18 @@ static bool authenticate(struct exchange *exchange)
     enum err error = personal_find_token(front, token, &exchange->access);
     if (error == ERR_OK)
         return true;
-    bool has_session = browser_session_is_valid(exchange, &exchange->access);
+    enum err session = browser_session_check(exchange, &exchange->access);
+    bool has_session = session == ERR_OK;
     if (has_session && (reads(exchange) || browser_session_is_of_page(exchange)))
         return true;
     if (has_session)
         exchange_fail(exchange, 403, "not_from_page",
                       "a write that is authenticated by a session cookie requires the header "
                       "X-Brusio-Page: 1, which only this cluster's web page can send");
-    else if (error == ERR_UNAVAILABLE || browser_session_is_early(exchange))
+    else if (error == ERR_UNAVAILABLE || session == ERR_UNAVAILABLE)
         exchange_fail(exchange, 503, "unavailable", "this node is starting: retry in a moment");
     else
-        refuse_unauthenticated(exchange, token.length > 0);
+        refuse_unauthenticated(exchange, token);
     return false;
 }
 
@@ -171,6 +174,6 @@ bool admission_recheck(struct exchange *exchange)
 {
     if (admission_is_valid(exchange))
         return true;
-    refuse_unauthenticated(exchange, false);
+    refuse_unauthenticated(exchange, slice_of(NULL, 0));
     return false;
 }

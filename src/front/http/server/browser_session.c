@@ -79,43 +79,50 @@ static uint64_t end_of(struct slice value)
 
 // Looks up the token that a session cookie claims to belong to. A cookie without a token name
 // claims the root token. The caller still has to verify the cookie's HMAC.
-static bool find_access(const struct front *front, struct slice value, struct access *out)
+static enum err find_access(const struct front *front, struct slice value, struct access *out)
 {
     const uint8_t *first = memchr(value.bytes, '.', value.length);
     const uint8_t *last = memrchr(value.bytes, '.', value.length);
     if (first == last) {
         *out = access_of_root();
-        return true;
+        return ERR_OK;
     }
-    return personal_find_handle(front, slice_of(first + 1, (size_t)(last - first) - 1), out) ==
-           ERR_OK;
+    return personal_find_handle(front, slice_of(first + 1, (size_t)(last - first) - 1), out);
 }
 
-bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
+static bool has_any_session_cookie(const struct exchange *exchange)
+{
+    struct slice cookies = exchange_header(exchange, "Cookie");
+    return cookies.length > 0 &&
+           memmem(cookies.bytes, cookies.length, NAME_START, strlen(NAME_START)) != NULL;
+}
+
+enum err browser_session_check(const struct exchange *exchange, struct access *out)
 {
     const struct cluster_map *map = host_map(exchange->front->host);
     if (map == NULL)
-        return false;
+        return has_any_session_cookie(exchange) ? ERR_UNAVAILABLE : ERR_NOT_FOUND;
     char name[NAME_BYTES];
     char expected[VALUE_BYTES];
     name_of(exchange->front, map, name);
     struct slice given = exchange_cookie(exchange, name);
     uint64_t end_s = end_of(given);
     struct access claimed;
-    if (end_s <= wall_s(exchange) || !find_access(exchange->front, given, &claimed))
-        return false;
+    if (end_s <= wall_s(exchange))
+        return ERR_NOT_FOUND;
+    enum err error = find_access(exchange->front, given, &claimed);
+    if (error != ERR_OK)
+        return error;
     value_of(exchange->front->token, map, &claimed, end_s, expected);
     if (!mac_text_equal(given, slice_of_text(expected)))
-        return false;
+        return ERR_NOT_FOUND;
     *out = claimed;
-    return true;
+    return ERR_OK;
 }
 
-bool browser_session_is_early(const struct exchange *exchange)
+bool browser_session_is_valid(const struct exchange *exchange, struct access *out)
 {
-    struct slice cookies = exchange_header(exchange, "Cookie");
-    return host_map(exchange->front->host) == NULL && cookies.length > 0 &&
-           memmem(cookies.bytes, cookies.length, NAME_START, strlen(NAME_START)) != NULL;
+    return browser_session_check(exchange, out) == ERR_OK;
 }
 
 bool browser_session_is_of_page(const struct exchange *exchange)

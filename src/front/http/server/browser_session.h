@@ -29,9 +29,10 @@
 // Whether the request has a valid session cookie. If so, sets `out` to the session's permissions.
 bool browser_session_is_valid(const struct exchange *exchange, struct access *out);
 
-// Whether the request has a session cookie that cannot be verified until this node has a cluster
-// map.
-bool browser_session_is_early(const struct exchange *exchange);
+// Like browser_session_is_valid, but gives the reason. Returns ERR_DENIED if the cookie has not
+// expired but names a token that does not exist, ERR_UNAVAILABLE if this node cannot look the token
+// up yet, and ERR_NOT_FOUND if there is no valid cookie for another reason.
+WARN_UNUSED enum err browser_session_check(const struct exchange *exchange, struct access *out);
 
 // Whether the request has the X-Brusio-Page header, which a cross-origin page cannot send.
 bool browser_session_is_of_page(const struct exchange *exchange);

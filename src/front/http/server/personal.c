@@ -24,6 +24,11 @@ _Static_assert(sizeof HANDLE_START + ID_DIGITS + CREDENTIAL_DIGITS <= PERSONAL_H
 
 // --- tokens and handles
 
+bool personal_looks_like_token(struct slice token)
+{
+    return text_begins(token, TOKEN_START);
+}
+
 struct credential personal_credential_of(const uint8_t secret[PERSONAL_SECRET_BYTES])
 {
     struct sha256 hash = sha256_of(slice_of(secret, PERSONAL_SECRET_BYTES));

@@ -24,6 +24,14 @@
 #define PERSONAL_HANDLE_BYTES_MAX 50u
 #define PERSONAL_RECHECK_MS 250u
 
+// The message for a personal token that is not accepted.
+#define PERSONAL_REFUSAL                                                                           \
+    "this personal token has been revoked or is incomplete: ask the person who invited you for a " \
+    "new invitation link"
+
+// Returns whether `token` starts like a personal token.
+bool personal_looks_like_token(struct slice token);
+
 // Returns the credential record that the user registry stores for a personal token with this
 // secret.
 struct credential personal_credential_of(const uint8_t secret[PERSONAL_SECRET_BYTES]);
