@@ -20,7 +20,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         chain = [*self.headers.get_all("X-Forwarded-For", []), self.client_address[0]]
         headers = {**dict(self.headers.items()), "X-Forwarded-For": ", ".join(chain), "X-Forwarded-Proto": "https",
-                   "X-Forwarded-Prefix": PREFIX}
+                   "X-Forwarded-Prefix": PREFIX, "X-Forwarded-Host": self.headers["Host"], "Host": "upstream"}
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         node = http.client.HTTPConnection("127.0.0.1", self.server.node_port, timeout=cluster.ANSWER_SECONDS,
                                           source_address=(ADDRESS, 0))

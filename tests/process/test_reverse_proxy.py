@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import os
 import re
 import signal
 import unittest
@@ -14,7 +15,7 @@ import daemons
 import reverse_proxy
 
 CLIENT = "127.0.0.3"
-NOTE = {"channel": "c", "link": "https://example.org/", "text": "t"}
+NOTE: dict[str, object] = {"channel": "c", "link": "https://example.org/", "text": "t"}
 
 
 class BehindProxy(unittest.TestCase):
@@ -42,7 +43,7 @@ class BehindProxy(unittest.TestCase):
         self.nodes.send(1, signal.SIGHUP)
         cluster.wait_for("the reload", lambda: self.nodes.log(1).count("the settings were read again") > before)
 
-    def send(self, reference: str, fields: dict[str, str] | None = None) -> http.client.HTTPResponse:
+    def send(self, reference: str, fields: dict[str, object] | None = None) -> http.client.HTTPResponse:
         """Resolves `reference` as the web page would. Sends a GET, or a POST if there are `fields`."""
         url = urllib.parse.urlsplit(urllib.parse.urljoin(self.proxy.url, reference))
         connection = http.client.HTTPConnection(url.netloc, timeout=cluster.ANSWER_SECONDS, source_address=(CLIENT, 0))
@@ -79,6 +80,15 @@ class BehindProxy(unittest.TestCase):
         url = self.proxy.url.rstrip("/") + json.load(self.send("v1/atom?channel=c"))["address"]
         links = ElementTree.parse(self.send(url)).findall("{*}link[@rel='self']")
         self.assertEqual([urllib.parse.urljoin(url, link.attrib["href"]) for link in links], [url])
+
+    def test_an_invitation_names_the_address_of_the_proxy(self) -> None:
+        link = json.load(self.send("v1/invitations", {"channels": ["c"]}))["link"]
+        self.assertEqual(link.split("#")[0], self.proxy.url.replace("http:", "https:"))
+
+    def test_the_manual_sets_the_headers_that_this_proxy_sets(self) -> None:
+        with open(os.path.join(cluster.ROOT, "docs", "reverse-proxy.md"), encoding="utf-8") as stream:
+            headers = re.findall(r"proxy_set_header X-Forwarded-(\w+)", stream.read())
+        self.assertEqual(set(headers), {"For", "Host", "Prefix", "Proto"})
 
     def test_the_log_names_the_client(self) -> None:
         self.assertEqual(self.send("v1/session", {"token": "wrong"}).status, 401)
