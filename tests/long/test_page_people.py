@@ -12,6 +12,10 @@ class People(unittest.TestCase):
         with pages.Served(members=1, peers=0) as served:
             served.run("people.mjs")
 
+    def test_a_phone_that_goes_offline(self) -> None:
+        with pages.Served(members=1, peers=0) as served:
+            served.run("offline.mjs")
+
     def test_guests_with_their_own_nodes(self) -> None:
         pages.browser()
         members, ada, bob = cluster.Cluster(3), guests.Guest(), guests.Guest()

@@ -58,11 +58,11 @@ test("an annotation can be written with only the keyboard", () =>
         await page.getByLabel("Token", { exact: true }).waitFor();
         await page.keyboard.type(token);
         await page.keyboard.press("Enter");
-        await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
+        await page.getByRole("heading", { name: "Newest links" }).waitFor();
         await page.keyboard.press("/");
         await page.keyboard.type("https://example.org/keyboard");
         await page.keyboard.press("Enter");
-        await page.getByText("This link has no annotations").waitFor();
+        await page.getByText("This link has no notes").waitFor();
         for (let i = 0; i < 20; i++) {
             if (
                 await page.evaluate(
@@ -76,5 +76,5 @@ test("an annotation can be written with only the keyboard", () =>
         }
         await page.keyboard.type("without a mouse");
         await page.keyboard.press("Control+Enter");
-        await page.getByRole("list", { name: "Annotations" }).getByText("without a mouse").waitFor();
+        await page.getByRole("list", { name: "Notes" }).getByText("without a mouse").waitFor();
     }));

@@ -16,7 +16,13 @@ export const token = process.env.BRUSIO_TOKEN;
 const WAIT_MS = 120000;
 const POLL_MS = 100;
 const DUMP_MS = 5000;
-const ARGUMENTS = ["--disable-gpu", "--disable-quic", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
+/** A name for the loopback address on which the browser does not offer the features that require HTTPS. */
+export const INSECURE_HOST = "insecure.test";
+const HOST_RULES = `MAP ${INSECURE_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1`;
+const LAUNCH = {
+    executablePath: process.env.BRUSIO_CHROMIUM,
+    args: ["--disable-gpu", "--disable-quic", `--host-resolver-rules=${HOST_RULES}`],
+};
 
 /** Tracks a page's requests. Returns a function that describes the pending and failed ones. */
 function trackRequests(page) {
@@ -38,19 +44,19 @@ async function describe(page, requests) {
 }
 
 // Starting Chromium is slow, so the tests of one script share it. Each page has its own cookies, storage and workers.
-const browser = await chromium.launch({ executablePath: process.env.BRUSIO_CHROMIUM, args: ARGUMENTS });
+const browser = await chromium.launch(LAUNCH);
 after(() => browser.close());
 
-/** Opens `address` in a new profile and calls `use`. Fails if the page throws or sends a request to another host. */
-export async function withPage(address, use, options = {}) {
-    const context = await browser.newContext(options);
+/** Opens `address`, calls `use` and closes `context`. Fails if the page throws or sends a request to another host. */
+async function visit(context, address, use) {
     try {
         context.setDefaultTimeout(WAIT_MS);
-        const page = await context.newPage();
+        const page = context.pages()[0] ?? (await context.newPage());
         const requests = trackRequests(page);
         const faults = [];
         page.on("request", (request) => {
-            if (!/^(http:\/\/127\.0\.0\.1:|data:|blob:)/.test(request.url())) faults.push(`requested ${request.url()}`);
+            const { hostname } = new URL(request.url());
+            if (!["127.0.0.1", INSECURE_HOST, ""].includes(hostname)) faults.push(`requested ${request.url()}`);
         });
         page.on("pageerror", (error) => faults.push(String(error.stack)));
         page.on("console", (message) => {
@@ -65,6 +71,16 @@ export async function withPage(address, use, options = {}) {
     } finally {
         await context.close();
     }
+}
+
+/** Visits `address` in a new profile. Caching the page takes time, so service workers are off unless `options` differ. */
+export async function withPage(address, use, options = {}) {
+    await visit(await browser.newContext({ serviceWorkers: "block", ...options }), address, use);
+}
+
+/** Starts a browser of its own with the profile in `directory`, visits `address`, and exits the browser. */
+export async function withProfile(directory, address, use, options) {
+    await visit(await chromium.launchPersistentContext(directory, { ...LAUNCH, ...options }), address, use);
 }
 
 /** Like `withPage`, but signs in first. */
@@ -83,7 +99,11 @@ export async function request(node, method, path, fields) {
 
 /** Polls for a condition that is not visible on the page. */
 export async function until(condition) {
-    while (!(await condition())) await pause(POLL_MS);
+    const deadline = Date.now() + WAIT_MS;
+    while (!(await condition())) {
+        assert.ok(Date.now() < deadline, `timed out waiting for ${condition}`);
+        await pause(POLL_MS);
+    }
 }
 
 export const button = (scope, name) => scope.getByRole("button", { name, exact: true });

@@ -50,7 +50,7 @@ test("a view is shown if its module arrives before the placeholder is painted", 
     const intercept = (_, next) => held.push(next);
     return withProxy(here, "/page/cluster/cluster.js", intercept, (address) =>
         withSession(address, async (page) => {
-            await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
+            await page.getByRole("heading", { name: "Newest links" }).waitFor();
             await until(() => held.length > 0);
             const prompt = await page.evaluateHandle(() => ({ requestAnimationFrame, setTimeout }));
             await page.evaluate(paintLate);

@@ -37,7 +37,7 @@ test("a table is imported, found by its file name, exported and imported again",
 
         await page.getByLabel("Paste a link").fill("simple.pdf");
         await button(page, "Search").click();
-        await page.getByRole("link", { name: "Show the annotations that contain" }).click();
+        await page.getByRole("link", { name: "Show the notes that contain" }).click();
         await page.getByText("A short paper").waitFor();
 
         await page.getByRole("navigation", { name: "Channels" }).getByRole("link", { name: "papers" }).click();

@@ -15,13 +15,13 @@ test("a first visit needs only the page", () =>
         await page.getByRole("banner").getByText("Brusio").waitFor();
         await page.getByLabel("Paste a link").fill("https://example.org/talk?utm_source=mail");
         await button(page, "Search").click();
-        await page.getByText("This link has no annotations yet.").waitFor();
-        await page.getByLabel("Your annotation").fill("Worth <b>an hour</b>.");
+        await page.getByText("This link has no notes yet.").waitFor();
+        await page.getByLabel("Your note").fill("Worth <b>an hour</b>.");
         await page.getByLabel("4", { exact: true }).check();
         await button(page, "Post").click();
         await page.getByText("Worth <b>an hour</b>.", { exact: true }).waitFor();
         await page.getByText("4 out of 5, 1 rating").waitFor();
-        assert.equal(await page.getByLabel("Your annotation").inputValue(), "");
+        assert.equal(await page.getByLabel("Your note").inputValue(), "");
 
         await page.getByRole("link", { name: "Cluster" }).click();
         await page.getByText("All 3 nodes are up.").waitFor();
@@ -42,7 +42,7 @@ test("the token in the URL survives a reload before the node responds", () => {
             await page.getByText("This node is not responding.").waitFor();
             await page.reload();
             responds = true;
-            await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
+            await page.getByRole("heading", { name: "Newest links" }).waitFor();
             assert.ok(!page.url().includes(token));
         }),
     );
@@ -52,7 +52,7 @@ test("pasting a sign-in URL into the open sign-in page signs in", () =>
     withPage(nodes[0], async (page) => {
         await page.getByLabel("Token", { exact: true }).waitFor();
         await page.goto(`${nodes[0]}/#token=${token}`);
-        await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
+        await page.getByRole("heading", { name: "Newest links" }).waitFor();
     }));
 
 test("the user can navigate while the node checks the token from the URL", () => {

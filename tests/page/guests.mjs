@@ -62,7 +62,7 @@ async function story(admin, ada, bob) {
     await whileMembersAreStopped(async () => {
         await post(ada, "Written on the train.");
         await post(bob, "Buy my pills.");
-        await noteWith(bob, "Written on the train.").getByText("tentative").waitFor();
+        await noteWith(bob, "Written on the train.").getByText("unconfirmed").waitFor();
         await noteWith(ada, "Buy my pills.").waitFor();
         await ada.getByText("This computer is not connected").waitFor();
     });
@@ -75,7 +75,7 @@ async function story(admin, ada, bob) {
     await button(admin, "Lift ban").click();
     await noteWith(ada, "Hello from Bob.").waitFor();
 
-    await bob.getByLabel("Your annotation").fill("An unsent draft.");
+    await bob.getByLabel("Your note").fill("An unsent draft.");
     await admin.getByRole("link", { name: "People" }).click();
     await confirm(admin, "Revoke Bob", "Revoke", /permanently lose access/);
     await admin.getByText("revoked", { exact: true }).waitFor();
@@ -86,10 +86,10 @@ async function story(admin, ada, bob) {
     await noteWith(ada, "Bob has left.").waitFor();
     await bob.getByText("You do not have write access").waitFor();
     await bob.getByText("Your access has ended").waitFor();
-    assert.equal(await bob.getByLabel("Your annotation").inputValue(), "An unsent draft.");
+    assert.equal(await bob.getByLabel("Your note").inputValue(), "An unsent draft.");
     assert.equal(await noteWith(bob, "Bob has left.").count(), 0);
 
-    await ada.getByRole("navigation", { name: "Annotations" }).getByRole("link", { name: "(you)" }).click();
+    await ada.getByRole("navigation", { name: "Lists" }).getByRole("link", { name: "(you)" }).click();
     await ada.getByLabel("Your display name").fill("Ada L.");
     await button(ada, "Save").click();
     await ada.getByRole("banner").getByText("Ada L. (guest)").waitFor();

@@ -13,7 +13,7 @@ const show = async (page, text) => {
     await button(page, "Search").click();
 };
 
-test("a thread shows ratings and replies, and its annotations become stable", () =>
+test("a thread shows ratings and replies, and does not mark confirmed notes", () =>
     withSession(here, async (page) => {
         const link = "https://example.org/thread";
         const { annotation } = await annotate({ channel: "talks", link, text: "Too long.", rating: 3 });
@@ -23,11 +23,11 @@ test("a thread shows ratings and replies, and its annotations become stable", ()
             .getByRole("textbox", { name: "Channel" })
             .or(page.getByRole("combobox", { name: "Channel" }));
         assert.equal(await channel.inputValue(), "talks");
-        await page.getByLabel("Your annotation").fill("Just right.");
+        await page.getByLabel("Your note").fill("Just right.");
         await page.getByLabel("4", { exact: true }).check();
         await button(page, "Post").click();
         await page.getByText("3.5 out of 5, 2 ratings").waitFor();
-        await page.getByText("stable").nth(1).waitFor();
+        await page.locator("article .state").last().waitFor({ state: "detached" });
         const note = page.locator(`[id="${annotation.id}"]`);
         await button(note, "Reply").click();
         await note.getByLabel("Your reply").fill("Skip the middle.");
@@ -38,11 +38,11 @@ test("a thread shows ratings and replies, and its annotations become stable", ()
 test("users can edit and delete their own annotations", () =>
     withSession(here, async (page) => {
         await show(page, "example.org/own");
-        await page.getByLabel("Your annotation").fill("frist");
-        await page.getByLabel("Tags").fill("a, b");
+        await page.getByLabel("Your note").fill("frist");
+        await page.getByRole("textbox", { name: "Tags" }).fill("a, b");
         await button(page, "Post").click();
         await button(page, "Edit").click();
-        await page.getByRole("form", { name: "Edit annotation" }).getByLabel("Your annotation").fill("first");
+        await page.getByRole("form", { name: "Edit note" }).getByLabel("Your note").fill("first");
         await button(page, "Save").click();
         await page.getByText("first", { exact: true }).waitFor();
         assert.deepEqual(await page.getByRole("list", { name: "Tags" }).getByRole("listitem").allInnerTexts(), [
@@ -51,7 +51,7 @@ test("users can edit and delete their own annotations", () =>
         ]);
         await button(page, "Delete").click();
         await button(page.getByRole("dialog"), "Delete").click();
-        await page.getByText("This link has no annotations yet.").waitFor();
+        await page.getByText("This link has no notes yet.").waitFor();
     }));
 
 test("annotations are listed by channel, by search text and by time, with pagination", () =>
@@ -61,7 +61,7 @@ test("annotations are listed by channel, by search text and by time, with pagina
         await until(async () => (await request(here, "GET", "/v1/annotations?channel=many")).total === 35);
         await page.getByRole("link", { name: "many", exact: true }).first().click();
         await page.getByRole("heading", { name: "many" }).waitFor();
-        const notes = page.getByRole("list", { name: "Annotations" }).getByText(/^number \d+$/);
+        const notes = page.getByRole("list", { name: "Links" }).getByText(/^number \d+$/);
         await notes.nth(29).waitFor();
         assert.equal(await notes.count(), 30);
         await button(page, "Show more").click();
@@ -71,8 +71,32 @@ test("annotations are listed by channel, by search text and by time, with pagina
         await notes.first().waitFor();
         assert.deepEqual(await notes.allInnerTexts(), ["number 17"]);
         await page.getByRole("link", { name: "Newest", exact: true }).click();
-        await page.getByRole("heading", { name: "Newest annotations" }).waitFor();
+        await page.getByRole("heading", { name: "Newest links" }).waitFor();
         await page.getByText("number 34").waitFor();
+    }));
+
+test("a link is added with a title, and is listed once with its rating and a shortened note", () =>
+    withSession(here, async (page) => {
+        const link = "https://www.example.net/long";
+        await page.getByRole("link", { name: "Add", exact: true }).click();
+        await page.getByLabel("Link", { exact: true }).fill("not a link");
+        await page.getByLabel("Title").fill("A long read");
+        await page.getByLabel("5", { exact: true }).check();
+        await button(page, "Post").click();
+        await page.getByRole("alert").getByText("Enter a link").waitFor();
+        await page.getByLabel("Link", { exact: true }).fill(link);
+        await button(page, "Post").click();
+        await page.getByRole("heading", { level: 1, name: "A long read" }).waitFor();
+        await annotate({ channel: "talks", link, text: `${"x\n".repeat(2000)}end`, rating: 2, tags: ["tall"] });
+        await page.getByRole("link", { name: "Tags", exact: true }).click();
+        await page.getByRole("heading", { level: 1, name: "Tags" }).waitFor();
+        await page.getByRole("link", { name: "tall" }).click();
+        const entry = page.getByRole("list", { name: "Links" }).locator(".note").filter({ hasText: "A long read" });
+        await entry.getByText("2 notes").waitFor();
+        assert.match(await entry.innerText(), /example\.net\s+★ 3\.5/);
+        assert.ok((await entry.boundingBox()).height < 300);
+        await button(entry, "Show all").click();
+        await entry.getByText(/end$/).waitFor();
     }));
 
 test("a muted author is hidden until unmuted", () =>
@@ -81,7 +105,7 @@ test("a muted author is hidden until unmuted", () =>
         await annotate({ channel: "talks", link, text: "Buy my pills." });
         await show(page, link);
         await button(page, "Mute").click();
-        await page.getByText("1 annotation by muted authors is hidden.").waitFor();
+        await page.getByText("1 note by muted authors is hidden.").waitFor();
         assert.equal(await page.getByText("Buy my pills.").count(), 0);
         await page.getByRole("link", { name: "Muted", exact: true }).click();
         await page.locator(".author").filter({ hasNotText: "(you)" }).click();
@@ -101,6 +125,10 @@ test("user content stays text, and only allowed schemes are clickable", () =>
         await page.locator(".text").getByText(evil, { exact: true }).waitFor();
         assert.equal(await page.locator("main img").count(), 0);
         assert.match(await page.getByRole("heading", { level: 1 }).getByRole("link").getAttribute("href"), /^ed2k:/);
+        await annotate({ channel: "evil", link: "https://example.org/%E2%80%AEgpj.exe", text: "see \u202egpj.exe" });
+        await show(page, "https://example.org/%E2%80%AEgpj.exe");
+        await page.getByText("see [U+202E]gpj.exe").waitFor();
+        await page.getByRole("heading", { name: "example.org/[U+202E]gpj.exe" }).waitFor();
         await show(page, "javascript:alert(1)");
         await page.getByText("a script").waitFor();
         assert.equal(await page.getByRole("heading", { level: 1 }).getByRole("link").count(), 0);
@@ -121,12 +149,14 @@ test("the bookmarklet opens the thread of the current page", () =>
     withSession(here, async (page, context) => {
         const script = await page.getByRole("link", { name: "View in Brusio" }).getAttribute("href");
         await page.goto(`${there}/page/preact-is-not-here?a=b`);
+        await page.evaluate('document.title = "A/B title"');
         const [opened] = await Promise.all([
             context.waitForEvent("page"),
             page.evaluate(script.slice("javascript:".length)),
         ]);
-        await opened.getByText("This link has no annotations yet.").waitFor();
+        await opened.getByText("This link has no notes yet.").waitFor();
         assert.match(await opened.locator(".address").innerText(), /preact-is-not-here\?a=b$/);
+        assert.equal(await opened.getByLabel("Title").inputValue(), "A/B title");
     }));
 
 test("an annotation written before the event stream opens is not missed", () => {
@@ -158,14 +188,14 @@ test("annotations and replies are unread until they have been displayed", () =>
         // The other user's node may not have the question yet.
         await annotate({ channel: "talks", link, text: "It is.", replies_to: asked.annotation.id });
         await page.getByRole("link", { name: "Unread (1)" }).click();
-        await page.getByRole("heading", { name: "Unread annotations" }).waitFor();
+        await page.getByRole("heading", { name: "Unread notes" }).waitFor();
         await page.getByRole("listitem").filter({ hasText: "It is." }).getByText("reply", { exact: true }).waitFor();
-        await page.getByRole("link", { name: "Replies to you (1)" }).click();
+        await page.getByRole("link", { name: "Replies (1)" }).click();
         await page.getByRole("heading", { name: "Replies to you" }).waitFor();
         await page.getByRole("heading", { level: 2 }).getByRole("link", { name: "example.org/new" }).click();
         await page.getByRole("list", { name: "Replies" }).getByText("It is.").waitFor();
         await page.getByText("Unread", { exact: true }).waitFor();
-        await page.getByText("Replies to you", { exact: true }).waitFor();
+        await page.getByText("Replies", { exact: true }).waitFor();
     }));
 
 test("drafts survive a visit to the display name form", () =>
@@ -175,22 +205,22 @@ test("drafts survive a visit to the display name form", () =>
         await show(page, link);
         await button(page, "Reply").click();
         await page.getByLabel("Your reply").fill("Half a reply");
-        await page.getByLabel("Your annotation").fill("Half a thought");
+        await page.getByLabel("Your note").fill("Half a thought");
         await page.getByLabel("4", { exact: true }).check();
         const leaveAndReturn = async () => {
             await page.getByRole("link", { name: "Set a display name" }).click();
             await page.getByLabel("Your display name").waitFor();
             await page.goBack();
-            await page.getByLabel("Your annotation").waitFor();
+            await page.getByLabel("Your note").waitFor();
         };
         await leaveAndReturn();
         assert.equal(await page.getByLabel("Your reply").inputValue(), "Half a reply");
-        assert.equal(await page.getByLabel("Your annotation").inputValue(), "Half a thought");
+        assert.equal(await page.getByLabel("Your note").inputValue(), "Half a thought");
         await button(page, "Cancel").click();
         await button(page, "Post").click();
         await page.getByText("4 out of 5, 1 rating").waitFor();
         await leaveAndReturn();
-        assert.equal(await page.getByLabel("Your annotation").inputValue(), "");
+        assert.equal(await page.getByLabel("Your note").inputValue(), "");
         assert.equal(await page.getByLabel("Your reply").count(), 0);
     }));
 
@@ -206,7 +236,7 @@ test("tags and the HTTP URLs in a text are clickable", () =>
         assert.equal(await content.innerText(), text);
         assert.deepEqual(await content.getByRole("link").evaluateAll((links) => links.map((a) => a.href)), urls);
         await page.getByRole("list", { name: "Tags" }).getByRole("link", { name: "c/c++" }).click();
-        await page.getByRole("heading", { name: "Results for “c/c++”" }).waitFor();
+        await page.getByRole("heading", { name: "Tagged “c/c++”" }).waitFor();
         await page.getByRole("heading", { level: 2, name: "example.org/clickable" }).waitFor();
     }));
 
@@ -226,9 +256,9 @@ test("authors can set a display name", () =>
         await button(page, "Save").click();
         await page.getByRole("heading", { level: 1 }).getByText("Bruno").waitFor();
         await show(page, "https://example.org/names");
-        await page.getByLabel("Your annotation").fill("by Bruno");
+        await page.getByLabel("Your note").fill("by Bruno");
         await button(page, "Post").click();
-        await page.getByRole("list", { name: "Annotations" }).getByRole("link", { name: "Bruno" }).waitFor();
+        await page.getByRole("list", { name: "Notes" }).getByRole("link", { name: "Bruno" }).waitFor();
     }));
 
 test("channels, links, authors and replies have feeds that need no session", () =>

@@ -21,7 +21,7 @@ async function hideAndShow(admin, guest) {
     await moderate(admin, "Spoiler", "Hide");
     await noteWith(guest, "Spoiler").waitFor({ state: "detached" });
     await openModeration(admin, "books");
-    await admin.getByRole("list", { name: "Hidden annotations" }).getByText("Spoiler").waitFor();
+    await admin.getByRole("list", { name: "Hidden notes" }).getByText("Spoiler").waitFor();
     await expectUsable(admin);
     await button(admin, "Show again").click();
     await noteWith(guest, "Spoiler").waitFor();
@@ -31,6 +31,7 @@ async function banAndLift(admin, guest) {
     await openThread(admin, LINK);
     await moderate(admin, "Spoiler", "Ban");
     await noteWith(guest, "A fine book.").waitFor({ state: "detached" });
+    await guest.getByText("A moderator has banned you from the channel books.").waitFor();
     await openModeration(admin, "books");
     await button(admin, "Lift ban").click();
     await noteWith(guest, "A fine book.").waitFor();
@@ -58,6 +59,7 @@ async function visitAsGuest(admin, guest) {
     assert.deepEqual(await linksIn("Main").allInnerTexts(), ["Links"]);
     assert.deepEqual(await linksIn("Channels").allInnerTexts(), ["books", "Import a file"]);
     assert.ok((await linksIn("Channels").first().boundingBox()).y < PHONE.viewport.height / 2);
+    assert.ok((await guest.getByText("A fine book.").boundingBox()).y < PHONE.viewport.height / 2);
     await openThread(guest, LINK);
     await post(guest, "Spoiler: it ends.");
     assert.equal(await guest.getByText(/^(Hide|Ban|Not for guests\.)$/).count(), 0);
@@ -73,6 +75,7 @@ async function visitAsGuest(admin, guest) {
     await confirm(admin, "Revoke Ada", "Revoke", /permanently lose access/);
     await admin.getByText("revoked", { exact: true }).waitFor();
     await guest.getByRole("heading", { name: "Sign in to Brusio" }).waitFor();
+    await guest.getByText("An administrator has revoked your access").waitFor();
 }
 
 test("a guest accepts an invitation in the browser, and an administrator moderates the channel", () =>

@@ -21,11 +21,11 @@ export async function openThread(page, link) {
 
 export const noteWith = (page, text) => page.getByRole("article").filter({ hasText: text });
 
-/** Posts an annotation in the open thread. */
+/** Posts a note in the open thread, and waits until the node has it. */
 export async function post(page, text) {
-    await page.getByLabel("Your annotation").fill(text);
+    await page.getByLabel("Your note").fill(text);
     await button(page, "Post").click();
-    await noteWith(page, text).waitFor();
+    await noteWith(page, text).filter({ hasNotText: "unsent" }).waitFor();
 }
 
 /** Presses the button `verb` ("Hide" or "Ban") of the annotation with this text, and waits until it disappears. */

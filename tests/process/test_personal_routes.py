@@ -20,6 +20,8 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
     ("get", "/v1/annotations"): ("?channel=CHANNEL", None),
     ("post", "/v1/annotations"): ("", NOTE_FIELDS),
     ("get", "/v1/annotations/scan"): ("?channel=CHANNEL", None),
+    ("get", "/v1/links"): ("?channel=CHANNEL", None),
+    ("get", "/v1/tags"): ("?channel=CHANNEL", None),
     ("get", "/v1/annotations/export"): ("?channel=CHANNEL&hidden=true", None),
     ("post", "/v1/annotations/import"): ("?as=own", "EXPORT"),
     ("get", "/v1/annotations/{annotation}"): ("?channel=CHANNEL", None),
@@ -37,6 +39,7 @@ IN_CHANNEL: dict[tuple[str, str], tuple[str, Any]] = {
 # These name no channel. Their responses must not mention any other channel.
 FILTERED: dict[tuple[str, str], tuple[str, Any]] = {
     ("get", "/v1/channels"): ("", None),
+    ("post", "/v1/device-invitations"): ("", None),
     ("get", "/v1/atom"): ("?channel=films", None),
     ("get", "/v1/authors/name"): ("", None),
     ("put", "/v1/authors/name"): ("", {"name": "Mo"}),
@@ -110,7 +113,8 @@ class PersonalRoutes(people.PeopleTest):
                 self.assertIn(answer.status, OK, answer)
                 self.expect_no_leak(answer.body.decode())
         queries = ["", "?q=merger", "?link=" + people.LINK, "?author=" + self.foreign["author"]]
-        for path in [route + query for route in ("/v1/annotations", "/v1/annotations/scan") for query in queries]:
+        for path in [route + query for route in ("/v1/annotations", "/v1/annotations/scan", "/v1/links")
+                     for query in queries]:
             if not path.startswith("/v1/annotations/scan?link"):
                 self.expect_no_leak(json.dumps(ask(self.person, "GET", path)))
         ask(self.person, "GET", "/v1/annotations/" + self.foreign["id"], status=404)

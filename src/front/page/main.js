@@ -2,14 +2,20 @@
 /** @import {Access} from "./base/access.js" */
 /** @import {Resource} from "./base/api.js" */
 import { AccessContext, accessOf } from "./base/access.js";
-import { useResource } from "./base/api.js";
+import { setFallback, useResource } from "./base/api.js";
 import { lazy } from "./base/lazy.js";
 import { html, render, useEffect, useRef } from "./base/library.js";
 import { useEvent } from "./base/live.js";
 import { DisconnectedBanner, OfflineBanner } from "./base/offline.js";
 import { hrefOf, useRoute } from "./base/route.js";
 import { Connecting, SignIn, useSession } from "./base/session.js";
+import { routeSharedLink } from "./links/add.js";
 import { Links } from "./links/links.js";
+import { UnsentBanner } from "./links/unsent.js";
+import { useCopyUpdates } from "./offline/copy.js";
+import { useOutboxDelivery } from "./offline/outbox.js";
+import { readCopy } from "./offline/query.js";
+import { ReleaseBanner, useReleaseChecks } from "./offline/release.js";
 
 const People = lazy(async () => (await import("./people/people.js")).People);
 const Cluster = lazy(async () => (await import("./cluster/cluster.js")).Cluster);
@@ -35,8 +41,16 @@ function GuestName() {
     return value?.author_name ?? "this computer";
 }
 
+/** Keeps the device's copy current and sends its changes, whichever view is open. */
+function Synchronization() {
+    useCopyUpdates();
+    useOutboxDelivery();
+    return html`<${UnsentBanner} />`;
+}
+
 /** @param {{route: string[], access: Access, signOut: () => void}} props */
 function SignedIn({ route, access, signOut }) {
+    useReleaseChecks();
     const views = viewsOf(access);
     const view = views.find((each) => each.name === route[0]) ?? views[0];
     useEffect(() => {
@@ -54,7 +68,8 @@ function SignedIn({ route, access, signOut }) {
             <span class="quiet user"><span class="hidden">Signed in as </span>${access.isGuestNode ? html`<${GuestName} />` : access.name} (${access.role})</span>
             <button type="button" class="plain" onClick=${signOut}>Sign out</button>
         </header>
-        <${OfflineBanner} />
+        <${OfflineBanner} showsNotes=${view.name === "links"} />
+        ${access.hasAnnotations && html`<${Synchronization} />`}
         ${access.isGuestNode && html`<${DisconnectedBanner} />`}
         <main id="content" tabindex="-1"><${view.View} route=${view.name === route[0] ? route.slice(1) : []} /></main>
     <//>`;
@@ -67,7 +82,7 @@ function Page() {
     if (session === null) return html`<${Connecting} error=${error} />`;
     if (route[0].startsWith("invite="))
         return html`<main class="narrow"><${Accept} key=${route[0]} session=${session} onSignedIn=${onSignedIn} /></main>`;
-    if (!session.signed_in) return html`<${SignIn} onSignedIn=${onSignedIn} />`;
+    if (!session.signed_in) return html`<${SignIn} isRevoked=${session.revoked} onSignedIn=${onSignedIn} />`;
     return html`<${SignedIn} key=${session.person?.id ?? session.name} route=${route} access=${accessOf(session)} signOut=${signOut} />`;
 }
 
@@ -98,4 +113,6 @@ function skipToContent(event) {
     document.getElementById("content")?.focus();
 }
 
-render(html`<${Page} />`, document.body);
+setFallback(readCopy);
+routeSharedLink();
+render(html`<${ReleaseBanner} /><${Page} />`, document.body);

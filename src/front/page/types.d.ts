@@ -37,6 +37,8 @@ type ServerEventListener = (type: keyof ServerEvents, data: unknown) => void;
 /** All fields but `signed_in` are absent while the browser is signed out. `person` is present only for a guest. */
 interface Session {
     signed_in: boolean;
+    /** The browser is signed out because its token no longer exists. */
+    revoked?: boolean;
     name?: string;
     role?: string;
     roaming?: boolean;
@@ -183,12 +185,17 @@ interface Link {
     name: string | null;
 }
 
-interface AnnotationVersion {
-    version: string;
-    modified: string;
+interface NoteContent {
     text: string;
+    /** The first line of `text` is the title of the link. */
+    has_title?: boolean;
     rating: number | null;
     tags: string[];
+}
+
+interface AnnotationVersion extends NoteContent {
+    version: string;
+    modified: string;
 }
 
 /** A version in a format that this node cannot decode. */
@@ -206,18 +213,36 @@ interface Annotation extends AnnotationVersion {
     replies_to: string | null;
     via?: string | null;
     signed_by?: string | null;
-    state: "stable" | "tentative";
+    created: string;
+    state?: "stable" | "tentative";
+    /** Set by the page on a note whose content comes from the outbox. */
+    change?: Change;
     conflicts?: (AnnotationVersion | UnreadableVersion)[];
     conflicts_total?: number;
 }
 
-type AnnotationList = ListingPage<"annotations", Annotation> & { total: number; muted: number };
+type AnnotationList = ListingPage<"annotations", Annotation> & { total: number; muted: number; checksum: string };
+
+interface LinkSummary {
+    title: string | null;
+    annotations: number;
+    rating: number | null;
+    ratings: number;
+    latest: Annotation;
+}
+
+interface LostChannel {
+    name: string;
+    /** Only a guest peer reports "revoked". A browser whose token is revoked is signed out. */
+    reason: "banned" | "removed" | "deleted" | "revoked";
+}
 
 interface ChannelList {
     author: string | null;
     author_name?: string | null;
     channels: { name: string; annotations: number; role: ChannelRole }[];
     nearby?: string[];
+    lost?: LostChannel[];
 }
 
 /** A Web Annotation collection that embeds its first page, or one page of a collection. */
@@ -226,6 +251,45 @@ interface AnnotationDocument {
     first?: AnnotationDocument;
     items?: object[];
     next?: string;
+}
+
+// --- offline use
+
+interface NoteCopy {
+    session: Session;
+    channelList: ChannelList | null;
+    /** The newest of the node's `total` notes, newest first. */
+    notes: Annotation[];
+    total: number;
+    /** The part of the listing's checksum that belongs to the notes outside the copy. */
+    remainder: bigint;
+    /** The Unix time of the last update in milliseconds, or 0. */
+    updated: number;
+}
+
+/** An entry of the outbox. As a content, null means that the note does not exist. */
+interface Change extends Pick<Annotation, "id" | "channel" | "link" | "replies_to" | "modified"> {
+    /** A random id that is replaced whenever the user changes the note again. */
+    revision: string;
+    content: NoteContent | null;
+    /** The contents that the change may overwrite, starting with the one that the user saw first. */
+    replaces: (NoteContent | null)[];
+    /** Why the node did not apply the change. `theirs` is present for a conflict. */
+    problem?: { message: string; theirs?: NoteContent | null };
+}
+
+/** The global scope of a service worker. TypeScript cannot load its own types for it together with those of the DOM. */
+interface ServiceWorkerScope {
+    registration: ServiceWorkerRegistration;
+    clients: { claim(): Promise<void> };
+    skipWaiting(): Promise<void>;
+    addEventListener(type: string, listener: (event: ServiceWorkerEvent) => void): void;
+}
+
+interface ServiceWorkerEvent {
+    request: Request;
+    waitUntil(task: Promise<void>): void;
+    respondWith(response: Promise<Response>): void;
 }
 
 // --- people

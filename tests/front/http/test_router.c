@@ -71,7 +71,7 @@ static bool ends_with(struct slice text, struct slice end)
 // The invariants of the header: no path leads to two routes of a kind.
 TEST(test_router__has_one_route_for_each_path)
 {
-    struct route routes[64];
+    struct route routes[128];
     size_t count = server_routes.count + annotation_routes.count;
     assert_true(count <= sizeof routes / sizeof *routes);
     memcpy(routes, server_routes.items, server_routes.count * sizeof *routes);

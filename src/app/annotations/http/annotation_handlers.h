@@ -19,6 +19,10 @@ void handle_channel_delete(struct exchange *exchange);
 // annotation_list.c: sorted listings of annotations.
 void handle_annotations(struct exchange *exchange);
 
+// links.c and tags.c: listings of the annotations' links and tags.
+void handle_links(struct exchange *exchange);
+void handle_tags(struct exchange *exchange);
+
 // annotation_unsorted.c: listings of annotations in storage order.
 void handle_annotations_unsorted(struct exchange *exchange);
 
@@ -68,6 +72,7 @@ void handle_person_rename_self(struct exchange *exchange);
 // invitations.c: creating, listing, cancelling and accepting invitations.
 void handle_invitations(struct exchange *exchange);
 void handle_invitation_create(struct exchange *exchange);
+void handle_device_invitation_create(struct exchange *exchange);
 void handle_invitation_cancel(struct exchange *exchange);
 void handle_invitation(struct exchange *exchange);
 void handle_invitation_accept(struct exchange *exchange);

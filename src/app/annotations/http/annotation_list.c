@@ -6,7 +6,9 @@
 #include "app/annotations/http/annotation_scan.h"
 #include "app/annotations/http/author_names.h"
 #include "base/check.h"
+#include "json/members.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 // Some milliseconds, if all are signed by others.
@@ -17,6 +19,7 @@ struct work {
     struct annotation_query query;
     struct annotation_selection selection;
     annotation_list_show *show;
+    uint64_t checksum; // the sum of checksum_of over all matching annotations
     // what an author signed elsewhere is looked for, after the author's own notes
     bool is_by_signer;
 };
@@ -30,6 +33,18 @@ static void end_work(void *context)
     free(work);
 }
 
+// Returns an annotation's term of the listing's checksum. Clients compute the same term from the id
+// and the version, to find out whether their copy of the other pages is still current.
+static uint64_t checksum_of(const struct scan_entry *scanned)
+{
+    struct cursor key = cursor_of(scanned->key);
+    struct cursor versions = cursor_of(scanned->versions);
+    struct version_entry winner;
+    cursor_bytes(&key, ANNOTATION_AUTHOR_BYTES);
+    CHECK(version_entry_next(&versions, &winner));
+    return cursor_u64_be(&key) * (2 * (winner.stamp.counter + winner.stamp.id) + 1);
+}
+
 static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
 {
     struct work *work = exchange->work;
@@ -37,7 +52,10 @@ static bool visit(struct exchange *exchange, struct slice channel, const struct 
     if (work->is_by_signer && scanned->key.length >= author.length &&
         memcmp(scanned->key.bytes, author.bytes, author.length) == 0)
         return true; // it was seen
+    uint64_t total = work->selection.total;
     annotation_selection_offer(&work->selection, channel, scanned);
+    if (work->selection.total > total)
+        work->checksum += checksum_of(scanned);
     return true;
 }
 
@@ -127,14 +145,31 @@ struct annotation_query *annotation_list_new(struct exchange *exchange, annotati
 void annotation_list_begin(struct exchange *exchange)
 {
     struct work *work = exchange->work;
+    // In ascending order, a time in the future comes last anyway.
+    work->query.now_ms = work->query.ascending ? 0 : annotation_wall_ms(exchange);
     annotation_selection_init(&work->selection, &work->query);
     annotation_mutes_ask(exchange, respond_mutes);
 }
 
+void annotation_list_end(struct exchange *exchange, struct annotation_query *query,
+                         struct annotation_scan *scan)
+{
+    struct work *work = exchange->work;
+    *query = work->query;
+    query->has_key = false;
+    *scan = (struct annotation_scan){.family = work->scan.family, .channels = work->scan.channels};
+    annotation_selection_release(&work->selection);
+    free(work);
+    exchange->work = NULL;
+    exchange->end_work = NULL;
+}
+
 static void show_json(struct exchange *exchange, json_t *page)
 {
+    const struct work *work = exchange->work;
     json_t *json = exchange_success();
     CHECK(json_object_update(json, page) == 0);
+    members_put(json, "checksum", json_sprintf("%016" PRIx64, work->checksum));
     json_decref(page);
     exchange_answer(exchange, 200, json);
 }

@@ -6,8 +6,7 @@
 #ifndef BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 #define BRUSIO_APP_ANNOTATIONS_HTTP_ANNOTATION_LIST_H
 
-#include "app/annotations/annotation_query.h"
-#include "front/http/server/exchange.h"
+#include "app/annotations/http/annotation_scan.h"
 
 #include <jansson.h>
 
@@ -19,5 +18,10 @@ typedef void annotation_list_show(struct exchange *exchange, json_t *page);
 // filters, then call annotation_list_begin.
 struct annotation_query *annotation_list_new(struct exchange *exchange, annotation_list_show *show);
 void annotation_list_begin(struct exchange *exchange);
+
+// Lets `show` continue with further scans. Frees the exchange's work, and transfers the listing's
+// query and its finished scan to the caller, who can restart the scan with annotation_scan_again.
+void annotation_list_end(struct exchange *exchange, struct annotation_query *query,
+                         struct annotation_scan *scan);
 
 #endif

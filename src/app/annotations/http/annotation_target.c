@@ -90,6 +90,12 @@ bool annotation_author(struct exchange *exchange, struct signing_key *out)
     return true;
 }
 
+uint64_t annotation_wall_ms(const struct exchange *exchange)
+{
+    const struct clock *clock = &exchange->front->clock;
+    return clock->ops->wall_ms(clock->self);
+}
+
 bool annotation_may_moderate(struct exchange *exchange, struct slice channel)
 {
     if (exchange->access.permit.role == ROLE_ADMIN ||

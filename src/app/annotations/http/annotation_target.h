@@ -34,6 +34,9 @@ void annotation_family_make(struct exchange *exchange, exchange_step *then);
 // Returns the caller's author key: the person's for a personal token, and otherwise this node's.
 bool annotation_author(struct exchange *exchange, struct signing_key *out);
 
+// Returns this node's Unix time.
+uint64_t annotation_wall_ms(const struct exchange *exchange);
+
 // Checks that the caller is an administrator or a moderator of the channel.
 bool annotation_may_moderate(struct exchange *exchange, struct slice channel);
 

@@ -38,12 +38,6 @@ static struct work *begin_work(struct exchange *exchange)
     return work;
 }
 
-static uint64_t wall_ms(const struct exchange *exchange)
-{
-    const struct clock *clock = &exchange->front->clock;
-    return clock->ops->wall_ms(clock->self);
-}
-
 // --- GET: one
 
 static void show(struct exchange *exchange, const struct annotation_entry *entry)
@@ -76,9 +70,22 @@ static void write_new(struct exchange *exchange)
                       "the keyspace for annotations is still being created: retry");
 }
 
-// A random number under the author's name, and the time.
+// Removes the optional field "id" from the body and stores it as the target. A client that chooses
+// the id can repeat the request without creating a second annotation.
+static enum err take_chosen_id(struct work *work, struct errmsg *problem)
+{
+    if (!members_have(work->fields, "id"))
+        return ERR_OK;
+    enum err error =
+        annotation_id_from_json(work->fields, "id", "", &work->find.target.id, problem);
+    CHECK(json_object_del(work->fields, "id") == 0);
+    return error;
+}
+
+// A random number under the author's name, or the id that the client chose, and the time.
 static bool name_new(struct exchange *exchange, struct annotation *annotation)
 {
+    const struct annotation_id *chosen = &((struct work *)exchange->work)->find.target.id;
     struct signing_key author;
     uint8_t number[ANNOTATION_NUMBER_BYTES];
     struct errmsg problem;
@@ -89,8 +96,15 @@ static bool name_new(struct exchange *exchange, struct annotation *annotation)
                       strerror(errno));
         return false;
     }
-    annotation->id = annotation_id_of(&author, number);
-    annotation->created_ms = wall_ms(exchange);
+    bool is_chosen = !annotation_id_is_none(chosen);
+    annotation->id = annotation_id_of(&author, is_chosen ? chosen->number : number);
+    if (is_chosen && !annotation_id_equal(&annotation->id, chosen)) {
+        exchange_fail(exchange, 403, "denied",
+                      "the id belongs to another author: it must start with your author id from "
+                      "/v1/channels");
+        return false;
+    }
+    annotation->created_ms = annotation_wall_ms(exchange);
     annotation->modified_ms = annotation->created_ms;
     enum err error = annotation_check(annotation, &problem);
     if (error != ERR_OK)
@@ -107,7 +121,9 @@ void handle_annotation_create(struct exchange *exchange)
     work->fields = annotation_body(exchange);
     if (work->fields == NULL)
         return;
-    enum err error = annotation_draft_from_json(work->fields, &work->draft, &problem);
+    enum err error = take_chosen_id(work, &problem);
+    if (error == ERR_OK)
+        error = annotation_draft_from_json(work->fields, &work->draft, &problem);
     if (error != ERR_OK)
         annotation_fail(exchange, error, &problem);
     else if (name_new(exchange, &work->draft))
@@ -122,7 +138,7 @@ static void write_edited(struct exchange *exchange, const struct annotation_entr
     struct annotation edited = entry->annotation;
     struct errmsg problem;
     struct stamp base;
-    uint64_t now_ms = wall_ms(exchange);
+    uint64_t now_ms = annotation_wall_ms(exchange);
     enum err error = annotation_edit_from_json(work->fields, &edited, &problem);
     if (error != ERR_OK) {
         annotation_fail(exchange, error, &problem);
@@ -151,7 +167,7 @@ static void write_restored(struct exchange *exchange, const struct annotation_en
     const struct work *work = exchange->work;
     struct version_entry version;
     struct annotation restored;
-    uint64_t now_ms = wall_ms(exchange);
+    uint64_t now_ms = annotation_wall_ms(exchange);
     if (annotation_entry_find(entry, work->version, &version) != ERR_OK) {
         exchange_fail(exchange, 404, "not_found",
                       "the annotation no longer has this version: choose one from its \"version\""

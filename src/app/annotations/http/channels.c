@@ -9,6 +9,7 @@
 #include "app/annotations/http/author_names.h"
 #include "base/check.h"
 #include "base/percent.h"
+#include "core/gossip/control.h"
 #include "front/http/server/personal.h"
 #include "json/members.h"
 
@@ -78,6 +79,36 @@ static json_t *nearby_to_json(struct exchange *exchange, const struct annotation
     return names;
 }
 
+// Returns why the person cannot use the channel of a grant, or NULL if the person can.
+static const char *reason_for_loss(const struct exchange *exchange, const struct grant *grant)
+{
+    const struct gossip *gossip = host_gossip(exchange->front->host);
+    struct slice name = slice_of_text(grant->channel.name);
+    if (gossip == NULL || personal_role(exchange, name) != CHANNEL_ROLE_NONE)
+        return NULL;
+    if (grant->channel.generation < control_generation(gossip, name))
+        return "deleted";
+    if (grant->role == CHANNEL_ROLE_NONE)
+        return "removed";
+    struct slice id = slice_of(exchange->person->id, PERSON_ID_BYTES);
+    return control_is_active(control_find(gossip, name), CONTROL_BAN, id) ? "banned" : NULL;
+}
+
+// Returns the channels to which the calling person once had access.
+static json_t *lost_to_json(const struct exchange *exchange)
+{
+    const struct person *person = exchange->person;
+    json_t *lost = json_array();
+    for (unsigned i = 0; i < person->grant_count; i++) {
+        const struct grant *grant = &person->grants[i];
+        const char *reason = reason_for_loss(exchange, grant);
+        if (reason != NULL)
+            members_append(lost,
+                           json_pack("{ss,ss}", "name", grant->channel.name, "reason", reason));
+    }
+    return lost;
+}
+
 static void answer(struct exchange *exchange)
 {
     struct listing *listing = exchange->work;
@@ -96,6 +127,8 @@ static void answer(struct exchange *exchange)
         members_append(items, item);
     }
     members_put(json, "nearby", nearby_to_json(exchange, channels));
+    if (exchange->access.is_personal)
+        members_put(json, "lost", lost_to_json(exchange));
     exchange_answer(exchange, 200, json);
 }
 

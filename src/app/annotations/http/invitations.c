@@ -7,6 +7,7 @@
 #include "app/annotations/http/registry_call.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "base/mac.h"
 #include "base/text.h"
 #include "front/http/server/bearer.h"
 #include "front/http/server/browser_session.h"
@@ -21,6 +22,7 @@ enum {
     DAY_S = 24 * 3600,
     LIFETIME_S_DEFAULT = 7 * DAY_S,
     LIFETIME_S_MAX = 366 * DAY_S,
+    DEVICE_LIFETIME_MS = 10 * 60 * 1000,
     LINK_TEXT_BYTES_MAX = 8192,
     LOOPBACK_NET = 127,
 };
@@ -50,12 +52,6 @@ static struct work *begin_work(struct exchange *exchange)
     exchange->work = memory_zeroed(1, sizeof(struct work));
     exchange->end_work = end_work;
     return exchange->work;
-}
-
-static uint64_t wall_ms(const struct exchange *exchange)
-{
-    const struct clock *clock = &exchange->front->clock;
-    return clock->ops->wall_ms(clock->self);
 }
 
 static struct sha256 hash_of_secret(const struct work *work)
@@ -220,7 +216,7 @@ static enum err read_invitation(struct exchange *exchange, const json_t *fields,
         error = members_integer(fields, "expires_s", 1, LIFETIME_S_MAX, &lifetime_s, problem);
     if (error != ERR_OK)
         return error;
-    out->created_ms = wall_ms(exchange);
+    out->created_ms = annotation_wall_ms(exchange);
     out->expires_ms = out->created_ms + (uint64_t)lifetime_s * 1000;
     return read_invitee(fields, out, problem);
 }
@@ -237,6 +233,46 @@ void handle_invitation_create(struct exchange *exchange)
     channel_maker_run(exchange, submit_invitation);
 }
 
+// Derives the secret of a person's own invitation from the person's signing key. It changes only
+// with the period and with the person's credentials, so repeated requests rewrite one invitation
+// and cannot fill the registry.
+static void derive_device_secret(const struct person *person, uint64_t period,
+                                 uint8_t out[INVITATION_SECRET_BYTES])
+{
+    struct buf message;
+    buf_init(&message, PERSON_BYTES_MAX);
+    buf_append_format(&message, "device invitation %" PRIu64, period);
+    for (unsigned i = 0; i < person->credential_count; i++)
+        buf_append_u64_be(&message, person->credentials[i].id);
+    struct mac mac = mac_of(slice_of(&person->secret, sizeof person->secret), buf_slice(&message));
+    _Static_assert(sizeof mac.bytes == INVITATION_SECRET_BYTES, "the MAC is the secret");
+    memcpy(out, mac.bytes, sizeof mac.bytes);
+    buf_release(&message);
+}
+
+void handle_device_invitation_create(struct exchange *exchange)
+{
+    const struct person *person = exchange->person;
+    if (!annotation_arguments_only(exchange, NULL, 0))
+        return;
+    if (!exchange->access.is_personal) {
+        exchange_fail(exchange, 403, "denied",
+                      "only a personal token can invite its own device: an administrator uses "
+                      "`brusio invite --person`");
+        return;
+    }
+    struct work *work = begin_work(exchange);
+    uint64_t now_ms = annotation_wall_ms(exchange);
+    derive_device_secret(person, now_ms / DEVICE_LIFETIME_MS, work->redemption.secret);
+    work->invitation = (struct invitation){.hash = hash_of_secret(work),
+                                           .created_ms = now_ms,
+                                           .expires_ms = now_ms + DEVICE_LIFETIME_MS,
+                                           .role = CHANNEL_ROLE_WRITE,
+                                           .has_person = true};
+    memcpy(work->invitation.person, person->id, PERSON_ID_BYTES);
+    submit_invitation(exchange);
+}
+
 // --- listing and cancelling
 
 static void add_page(struct exchange *exchange)
@@ -246,7 +282,7 @@ static void add_page(struct exchange *exchange)
     while (cursor_left(&in) > 0) {
         cursor_counted(&in);
         if (invitation_decode(cursor_counted(&in), &work->invitation) == ERR_OK &&
-            invitation_is_open(&work->invitation, wall_ms(exchange)))
+            invitation_is_open(&work->invitation, annotation_wall_ms(exchange)))
             members_append(work->invitations, invitation_to_json(&work->invitation));
     }
     if (work->page.slot < SLOTS) {

@@ -42,10 +42,17 @@ bool page_is_wanted(const struct exchange *exchange)
     return header_contains(exchange, "Accept", "text/html");
 }
 
+// A service worker controls only the paths below its own, so it has a route beside the root path.
+static struct slice requested_name(const struct exchange *exchange)
+{
+    if (strcmp(exchange->route->path, "/service-worker.js") == 0)
+        return slice_of_text("service-worker.js");
+    return exchange->rest.length == 0 ? slice_of_text("index.html") : exchange->rest;
+}
+
 void handle_page(struct exchange *exchange)
 {
-    struct slice name = exchange->rest.length == 0 ? slice_of_text("index.html") : exchange->rest;
-    const struct page_file *file = find(name);
+    const struct page_file *file = find(requested_name(exchange));
     if (file == NULL) {
         exchange_fail(exchange, 404, "not_found",
                       "the web page has no such file; open / in a browser");

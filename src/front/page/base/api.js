@@ -27,6 +27,18 @@ export function onSignedOut(listener) {
     notifySignedOut = listener;
 }
 
+/** @type {(path: string) => unknown} */
+let readFallback = () => null;
+
+/**
+ * Sets the function that answers for the node when the node is unreachable or slow. It returns null for a path that it
+ * cannot answer.
+ * @param {typeof readFallback} read
+ */
+export function setFallback(read) {
+    readFallback = read;
+}
+
 /** @param {Response} response */
 async function errorOf(response) {
     /** @type {{message?: string}} */
@@ -69,6 +81,24 @@ export async function getJson(path, signal) {
 }
 
 /**
+ * Like getJson, but uses the fallback if the node cannot answer.
+ * @template T
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<{value: T, isFallback: boolean}>}
+ */
+async function read(path, signal) {
+    try {
+        return { value: await getJson(path, signal), isFallback: false };
+    } catch (error) {
+        const isAnswer = error.status > 0 && error.status < 500;
+        const value = isAnswer || signal?.aborted ? null : /** @type {T | null} */ (readFallback(path));
+        if (value === null) throw error;
+        return { value, isFallback: true };
+    }
+}
+
+/**
  * Appends a query string to a path. Parameters without a value are omitted.
  * @param {string} path
  * @param {Query} query
@@ -80,6 +110,7 @@ export function withQuery(path, query) {
     return parameters.length === 0 ? path : `${path}?${new URLSearchParams(parameters)}`;
 }
 
+const FALLBACK_DELAY_MS = 1500;
 const THROTTLE_MS = 300;
 const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 15000;
@@ -88,22 +119,24 @@ const PAUSE_MS_MAX = 15000;
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /**
+ * `time` is the value of performance.now() at the start of the request that returned `value`.
  * @template T
- * @typedef {{value: T | null, error: ApiError | null, reload: () => void}} Resource
+ * @typedef {{value: T | null, error: ApiError | null, time: number, isFallback: boolean, reload: () => void}} Resource
  */
 
 /**
  * Fetches the JSON at a path. `value` is null until the first response, and keeps its old content during a reload.
  * Calls to `reload` are coalesced: at most one request is in flight, and the last request starts after the last call.
  * Each request is followed by a pause of several times its duration, so that live updates cannot keep the node busy.
+ * If the first response is slow, `value` comes from the fallback in the meantime.
  * @template T
  * @param {string} path
  * @returns {Resource<T>}
  */
 export function useResource(path) {
-    const [state, setState] = useState(
-        /** @type {{path?: string, value: T | null, error: ApiError | null}} */ ({ value: null, error: null }),
-    );
+    /** @type {Omit<Resource<T>, "reload"> & {path?: string}} */
+    const empty = { value: null, error: null, time: 0, isFallback: false };
+    const [state, setState] = useState(empty);
     const loader = useRef(() => {});
     useEffect(() => {
         const controller = new AbortController();
@@ -117,11 +150,11 @@ export function useResource(path) {
             while (isStale && !signal.aborted) {
                 isStale = false;
                 const started = performance.now();
-                const next = await getJson(path, signal).then(
-                    (/** @type {T} */ value) => ({ path, value, error: null }),
-                    (/** @type {ApiError} */ error) => ({ path, error }),
+                const next = await read(path, signal).then(
+                    (result) => ({ ...result, error: null, time: started }),
+                    (/** @type {ApiError} */ error) => ({ error }),
                 );
-                if (!signal.aborted) setState((old) => ({ value: old.path === path ? old.value : null, ...next }));
+                if (!signal.aborted) setState((old) => ({ ...(old.path === path ? old : empty), ...next, path }));
                 const pauseMs = next.error ? 0 : Math.min(PAUSE_FACTOR * (performance.now() - started), PAUSE_MS_MAX);
                 await sleep(isStale ? Math.max(pauseMs, THROTTLE_MS) : pauseMs);
             }
@@ -129,12 +162,19 @@ export function useResource(path) {
         };
         loader.current = load;
         load();
-        return () => controller.abort();
+        const timer = setTimeout(() => {
+            const value = () => /** @type {T | null} */ (readFallback(path));
+            setState((old) =>
+                old.path === path ? old : { ...empty, path, value: value(), time: performance.now(), isFallback: true },
+            );
+        }, FALLBACK_DELAY_MS);
+        return () => {
+            controller.abort();
+            clearTimeout(timer);
+        };
     }, [path]);
     const reload = useCallback(() => loader.current(), []);
-    return state.path === path
-        ? { value: state.value, error: state.error, reload }
-        : { value: null, error: null, reload };
+    return { ...(state.path === path ? state : empty), reload };
 }
 
 /**
@@ -145,24 +185,32 @@ export function useResource(path) {
  */
 
 /**
- * Fetches a paginated listing. `loadMore` appends the next page to `items`. `reload` discards the appended pages and
- * fetches the first page again.
+ * Fetches a paginated listing. `loadMore` appends the next page to `items`. `reload` fetches the first page again,
+ * which discards the appended pages.
  * @template Item
  * @template {string} Name
  * @param {string} path
  * @param {Name} name the field of the response that holds the items
+ * @param {number} [itemsMin] further pages are loaded automatically until the listing has this many items
  * @returns {Listing<Item>}
  */
-export function useListing(path, name) {
-    /** @typedef {{path: string, items: Item[] | null, cursor: string | null, error: ApiError | null}} Pages */
+export function useListing(path, name, itemsMin = 1) {
+    /**
+     * `first` is the first page, after which the other pages were fetched.
+     * @typedef {{path: string, first: unknown, items: Item[] | null, cursor: string | null, error: ApiError | null}} Pages
+     */
     /** @type {Resource<ListingPage<Name, Item>>} */
     const first = useResource(path);
     const [extended, setExtended] = useState(/** @type {Pages | null} */ (null));
     /** @type {Pages} */
-    const pages =
-        extended?.path === path
-            ? extended
-            : { path, items: first.value?.[name] ?? null, cursor: first.value?.cursor ?? null, error: null };
+    const firstPage = {
+        path,
+        first: first.value,
+        items: first.value?.[name] ?? null,
+        cursor: first.value?.cursor ?? null,
+        error: null,
+    };
+    const pages = extended?.path === path && extended.first === first.value ? extended : firstPage;
     const loadMore = async () => {
         const url = new URL(path, location.href);
         let { cursor } = pages;
@@ -172,29 +220,28 @@ export function useListing(path, name) {
             // The server may return an empty page that is not the last one.
             while (added.length === 0 && cursor !== null) {
                 url.searchParams.set("cursor", cursor);
-                /** @type {ListingPage<Name, Item>} */
-                const page = await getJson(url.pathname + url.search);
+                const next = url.pathname + url.search;
+                // The node and the fallback do not understand each other's cursors.
+                const page = /** @type {ListingPage<Name, Item>} */ (
+                    first.isFallback ? readFallback(next) : await getJson(next)
+                );
                 added = page[name];
                 cursor = page.cursor;
             }
-            setExtended({ path, items: [...(pages.items ?? []), ...added], cursor, error: null });
+            setExtended({ ...pages, items: [...(pages.items ?? []), ...added], cursor, error: null });
         } catch (error) {
             setExtended({ ...pages, error });
         }
     };
-    const isEmptySoFar = pages.items?.length === 0 && pages.cursor !== null && !pages.error;
+    const isShort = (pages.items?.length ?? 0) < itemsMin && pages.cursor !== null && !pages.error;
     useEffect(() => {
-        if (isEmptySoFar) loadMore();
-    }, [isEmptySoFar, pages.items]);
-    const reload = () => {
-        setExtended(null);
-        first.reload();
-    };
+        if (isShort) loadMore();
+    }, [isShort, pages.items]);
     return {
         items: pages.items,
         error: first.error ?? pages.error,
         loadMore: pages.cursor === null ? null : loadMore,
         isFirstPage: pages !== extended,
-        reload,
+        reload: first.reload,
     };
 }

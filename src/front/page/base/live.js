@@ -28,6 +28,14 @@ function connect() {
     return () => port.postMessage("reconnect");
 }
 
+/**
+ * Delivers an event that this tab has caused to its components, without waiting for the node.
+ * @template {keyof ServerEvents} Type
+ * @param {Type} type
+ * @param {ServerEvents[Type]} data
+ */
+export const announce = (type, data) => dispatch(type, data);
+
 /** Call this after signing in or out. The node filters a stream by the session in which the stream was opened. */
 export function restartEvents() {
     reconnect ??= connect();

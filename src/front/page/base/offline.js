@@ -1,11 +1,15 @@
 // Banners that warn of stale data when the node that serves the page stops responding or its event stream fails.
+import { describeLoss } from "../links/lost.js";
+import { useStored } from "../offline/storage.js";
 import { getJson, request } from "./api.js";
+import { RelativeTime } from "./format.js";
 import { html, useEffect, useRef, useState } from "./library.js";
 import { useEvent } from "./live.js";
 import { urlOf } from "./url.js";
 
 const PROBE_INTERVAL_MS = 5000;
 const PROBE_TIMEOUT_MS = 4000;
+const LOST_CHANNEL = /^brusio_guest_channel_lost\{channel="(.*)",reason="(.*)"\} 1$/gm;
 
 async function isReachable() {
     try {
@@ -27,6 +31,7 @@ function useOfflineSince() {
             if (await isReachable()) lastSuccess.current = started;
             setSince(lastSuccess.current === started ? null : lastSuccess.current);
         };
+        probe();
         const timer = setInterval(probe, PROBE_INTERVAL_MS);
         return () => clearInterval(timer);
     }, []);
@@ -52,7 +57,12 @@ function useInterruptedSince() {
     return since;
 }
 
-export function OfflineBanner() {
+/**
+ * `showsNotes` is true in the views that can use the copy on the device.
+ * @param {{showsNotes: boolean}} props
+ */
+export function OfflineBanner({ showsNotes }) {
+    const copy = useStored("copy");
     const since = useOfflineSince();
     const interrupted = useInterruptedSince();
     const [nodes, setNodes] = useState(/** @type {ClusterNode[]} */ ([]));
@@ -60,6 +70,8 @@ export function OfflineBanner() {
     if (!since && interrupted)
         return html`<p class="offline" role="alert">Live updates are interrupted. The page shows data from ${interrupted.toLocaleTimeString()}.</p>`;
     if (!since) return null;
+    if (showsNotes && copy?.updated)
+        return html`<p class="offline calm" role="status">Offline. ${copy.notes.length < copy.total ? "The newest notes" : "Notes"} as of <${RelativeTime} time=${new Date(copy.updated).toISOString()} />.</p>`;
     const links = nodes
         .filter((node) => node.state === "up" && node.http_address !== location.host)
         .map(
@@ -67,10 +79,11 @@ export function OfflineBanner() {
                 html` <a key=${id} href=${`${location.protocol}//${address}/${location.hash}`}>Node ${id}</a>`,
         );
     return html`<p class="offline" role="alert">This node is not responding. The page shows data from ${since.toLocaleTimeString()}.
+        ${showsNotes && !isSecureContext && " Offline use requires an HTTPS address."}
         ${links.length > 0 && html` Switch to another node:${links}`}</p>`;
 }
 
-/** Shown on a guest's own node while that node cannot synchronize with the cluster. */
+/** Shown on a guest peer while that peer cannot synchronize with the cluster. */
 export function DisconnectedBanner() {
     const [metrics, setMetrics] = useState("");
     useEffect(() => {
@@ -83,8 +96,12 @@ export function DisconnectedBanner() {
         const timer = setInterval(probe, PROBE_INTERVAL_MS);
         return () => clearInterval(timer);
     }, []);
+    const losses = [...metrics.matchAll(LOST_CHANNEL)].map(([, name, reason]) =>
+        describeLoss({ name, reason: /** @type {LostChannel["reason"]} */ (reason) }),
+    );
+    if (losses.length > 0) return html`<p class="offline calm" role="status">${[...new Set(losses)].join(" ")}</p>`;
     if (metrics.includes("\nbrusio_guest_access_denied 1"))
-        return html`<p class="offline calm" role="status">Your access has ended, so this copy is no longer updated. Ask for a new invitation.</p>`;
+        return html`<p class="offline calm" role="status">Your access has ended, so this copy is no longer updated. Ask the person who invited you for a new link.</p>`;
     if (!metrics.includes("\nbrusio_guest_member_reachable 0")) return null;
-    return html`<p class="offline calm" role="status">This computer is not connected to the cluster. Recent annotations may be missing, and yours will be uploaded later.</p>`;
+    return html`<p class="offline calm" role="status">This computer is not connected to the cluster. Recent notes may be missing, and yours will be uploaded later.</p>`;
 }

@@ -1,13 +1,20 @@
 // Signing in. The page sends the token once, and the node replies with an HttpOnly session cookie.
+import { UnsentList } from "../links/unsent.js";
+import { rememberSession } from "../offline/copy.js";
+import { storageOpened, stored, update, useStored } from "../offline/storage.js";
 import { getJson, onSignedOut, request } from "./api.js";
 import { Form, fieldOf, Pending } from "./components.js";
 import { drafts } from "./drafts.js";
-import { html, useEffect, useState } from "./library.js";
+import { count } from "./format.js";
+import { html, useEffect, useRef, useState } from "./library.js";
 import { restartEvents } from "./live.js";
 import { decodeSegment } from "./route.js";
 
 const RETRY_MS = 1000;
+const OFFLINE_RETRY_MS = 5000;
 const SIGNED_OUT = { signed_in: false };
+// Only the node can remove the session cookie. This key is set from the moment of signing out until the node has done so.
+const SIGNING_OUT_KEY = "brusio signing out";
 
 /** @param {string} token */
 const signIn = (token) => request("POST", "/v1/session", { json: { token } }).then(restartEvents);
@@ -31,6 +38,11 @@ let urlToken = takeUrlToken();
  * @returns {Promise<Session>}
  */
 async function checkSession() {
+    if (localStorage.getItem(SIGNING_OUT_KEY)) {
+        await request("DELETE", "/v1/session");
+        localStorage.removeItem(SIGNING_OUT_KEY);
+        restartEvents();
+    }
     if (urlToken !== null) {
         // If the node rejects the token, the cookie of an earlier session may still be valid.
         await signIn(urlToken).catch((error) => {
@@ -39,29 +51,56 @@ async function checkSession() {
         urlToken = null;
         history.replaceState(null, "");
     }
-    return getJson("/v1/session");
+    /** @type {Session} */
+    const session = await getJson("/v1/session");
+    await storageOpened;
+    if (localStorage.getItem(SIGNING_OUT_KEY)) return checkSession(); // The user has signed out in the meantime.
+    // The page also works without a copy, for example if the device is full.
+    await rememberSession(session).catch(() => {});
+    return session;
 }
 
-/** Tracks the session. `session` is null until the node has responded. */
+/** Removes everything about the user from the device. */
+async function clearDevice() {
+    drafts.clear();
+    for (const key of Object.keys(localStorage)) if (key.startsWith("brusio ")) localStorage.removeItem(key);
+    localStorage.setItem(SIGNING_OUT_KEY, "yes");
+    await rememberSession(SIGNED_OUT);
+    await update("outbox", () => []);
+}
+
+function mayDiscardChanges() {
+    const { length } = stored.outbox;
+    if (length > 0) return confirm(`Sign out and discard ${count(length, "unsent change")}?`);
+    return drafts.size === 0 || confirm("Sign out and discard your unsaved changes?");
+}
+
+/** Tracks the session. `session` is the one stored on the device, or null, until the node has responded. */
 export function useSession() {
     const [session, setSession] = useState(/** @type {Session | null} */ (null));
     const [error, setError] = useState(/** @type {Error | null} */ (null));
+    const timer = useRef(0);
+    // A node returns an error while it is starting, so the check is retried.
+    const check = () => {
+        checkSession().then(
+            (checked) => {
+                setError(null);
+                setSession(checked);
+            },
+            (thrown) => {
+                setError(thrown);
+                clearTimeout(timer.current);
+                timer.current = setTimeout(check, stored.copy ? OFFLINE_RETRY_MS : RETRY_MS);
+            },
+        );
+    };
+    const finishSigningOut = () => {
+        setSession(null);
+        check();
+    };
     useEffect(() => {
-        onSignedOut(() => setSession(SIGNED_OUT));
-        let timer = 0;
-        // A node returns an error while it is starting, so the check is retried.
-        const check = () => {
-            checkSession().then(
-                (checked) => {
-                    setError(null);
-                    setSession(checked);
-                },
-                (thrown) => {
-                    setError(thrown);
-                    timer = setTimeout(check, RETRY_MS);
-                },
-            );
-        };
+        onSignedOut(check);
+        if (urlToken === null) storageOpened.then(() => setSession((known) => known ?? stored.copy?.session ?? null));
         // Pasting a sign-in URL into an open tab changes only the fragment and does not reload the page.
         const onHashChange = () => {
             const token = takeUrlToken();
@@ -69,25 +108,33 @@ export function useSession() {
             urlToken = token;
             check();
         };
+        /** @param {StorageEvent} event */
+        const onStorage = ({ key, newValue }) => key === SIGNING_OUT_KEY && newValue && finishSigningOut();
         check();
         addEventListener("hashchange", onHashChange);
+        addEventListener("storage", onStorage); // Signing out in one tab also closes the others.
         return () => {
-            clearTimeout(timer);
+            clearTimeout(timer.current);
             removeEventListener("hashchange", onHashChange);
+            removeEventListener("storage", onStorage);
         };
     }, []);
     const signOut = async () => {
-        if (drafts.size > 0 && !confirm("Sign out and discard your unsaved changes?")) return;
-        await request("DELETE", "/v1/session");
-        drafts.clear();
-        restartEvents();
-        setSession(SIGNED_OUT);
+        if (!mayDiscardChanges()) return;
+        await clearDevice();
+        finishSigningOut();
     };
     return { session, error, signOut, onSignedIn: () => checkSession().then(setSession) };
 }
 
-/** @param {{onSignedIn: () => Promise<void>}} props */
-export function SignIn({ onSignedIn }) {
+/** The changes that were waiting when the session ended. They are sent when their author signs in again. */
+function LeftoverChanges() {
+    if (useStored("outbox").length === 0) return null;
+    return html`<h2>Unsent changes</h2><p>These changes are kept on this device, and are sent when you sign in again.</p><${UnsentList} />`;
+}
+
+/** @param {{isRevoked?: boolean, onSignedIn: () => Promise<void>}} props */
+export function SignIn({ isRevoked, onSignedIn }) {
     /** @param {FormData} data */
     const submit = async (data) => {
         await signIn(fieldOf(data, "token").trim());
@@ -95,12 +142,16 @@ export function SignIn({ onSignedIn }) {
     };
     return html`<main class="narrow">
         <h1>Sign in to Brusio</h1>
-        <p>Enter a token for this cluster, or open your invitation link. This browser will stay signed in.</p>
+        ${isRevoked && html`<p class="card notice" role="status">An administrator has revoked your access or removed this device. To return, ask the person who invited you for a new link. If another of your devices still works, it can show a QR code under Devices.</p>`}
+        <p>Open your invitation link, or enter your token. This browser will stay signed in.</p>
         <${Form} submit=${submit}>
             <label>Token <input name="token" type="password" required autofocus autocomplete="current-password" /></label>
-            <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation. On a guest's own node, the token is in the file <code>token</code> in the node's directory.</p>
             <p><button class="primary">Sign in</button></p>
         <//>
+        <details><summary>If you run this node</summary>
+            <p class="quiet">The root token is in <code>run/token</code> after <code>make run</code>, and in <code>/etc/brusio/token</code> for a package installation. The token of a guest peer is in the file <code>token</code> in the peer's directory.</p>
+        </details>
+        <${LeftoverChanges} />
     </main>`;
 }
 
@@ -109,5 +160,8 @@ export function SignIn({ onSignedIn }) {
  * @param {{error: Error | null}} props
  */
 export function Connecting({ error }) {
-    return html`<main class="narrow">${error ? html`<p class="sentence" role="status">${error.message}</p>` : html`<${Pending} />`}</main>`;
+    const message = localStorage.getItem(SIGNING_OUT_KEY)
+        ? "You are signed out. Connect to the network to sign in again."
+        : error?.message;
+    return html`<main class="narrow">${error ? html`<p class="sentence" role="status">${message}</p>` : html`<${Pending} />`}</main>`;
 }

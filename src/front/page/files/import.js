@@ -1,5 +1,5 @@
 // Imports a file into a channel. The node converts other programs' formats, and the page uploads the resulting
-// annotations in batches.
+// notes in batches.
 import { request, withQuery } from "../base/api.js";
 import { Form, fieldOf, Select } from "../base/components.js";
 import { count } from "../base/format.js";
@@ -84,9 +84,7 @@ async function upload(channel, items, onProgress) {
         const response = await request("POST", withQuery("/v1/annotations/import", { channel }), { json }).catch(
             (error) => {
                 if (done === 0) throw error;
-                throw new Error(
-                    `${error.message} (after ${count(done, "annotation")}; import the file again for the rest)`,
-                );
+                throw new Error(`${error.message} (after ${count(done, "note")}; import the file again for the rest)`);
             },
         );
         const counts = await response.json();
@@ -110,9 +108,9 @@ function Summary({ channel, totals, report }) {
     const { created, replaced, unchanged, foreign, unproven } = totals;
     const unused = Object.keys(report?.unused_fields ?? {});
     return html`<div class="card" role="status">
-        <p>Imported ${count(created + replaced + unchanged, "annotation")} into <a href=${hrefOf("links", "channel", channel)}>${channel}</a>: ${created} new, ${replaced} updated, ${unchanged} unchanged.</p>
-        ${foreign > 0 && html`<p>Skipped ${count(foreign, "annotation")} by other authors. To copy them as yours, import the file into another channel.</p>`}
-        ${unproven > 0 && html`<p class="warning">Skipped ${count(unproven, "annotation")} with an invalid signature.</p>`}
+        <p>Imported ${count(created + replaced + unchanged, "note")} into <a href=${hrefOf("links", "channel", channel)}>${channel}</a>: ${created} new, ${replaced} updated, ${unchanged} unchanged.</p>
+        ${foreign > 0 && html`<p>Skipped ${count(foreign, "note")} by other authors. To copy them as yours, import the file into another channel.</p>`}
+        ${unproven > 0 && html`<p class="warning">Skipped ${count(unproven, "note")} with an invalid signature.</p>`}
         <${Details} lines=${report?.left_out} noun="item" rest="could not be imported" />
         <${Details} lines=${report?.private} noun="private item" rest="skipped" />
         <${Details} lines=${report?.warnings} noun="warning" />
@@ -139,7 +137,7 @@ export function Import({ channel: initial }) {
             setProgress(null);
         }
     };
-    return html`<h1>Import annotations</h1>
+    return html`<h1>Import notes</h1>
         <p>Choose a browser's bookmark file, a table with a column of links, a list of links, an eMule collection, or an export from Brusio, Hypothesis, Pinboard or a similar program. Importing a file twice creates no duplicates.</p>
         <${Form} class="card" submit=${submit}>
             <label>File <input type="file" name="file" required /></label>

@@ -41,6 +41,15 @@ export function nameOf(link) {
 }
 
 /**
+ * Returns the host of a web link, or the scheme of any other link.
+ * @param {Link} link
+ */
+export function siteOf({ identity }) {
+    const host = /^https?:/.test(identity) && URL.canParse(identity) ? new URL(identity).host : "";
+    return host || identity.split(":")[0];
+}
+
+/**
  * Opens a link in a new tab, which gets no referrer and no access to this page.
  * @param {{url: string, children: Children}} props
  */

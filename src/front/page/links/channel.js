@@ -7,7 +7,7 @@ import { html } from "../base/library.js";
 import { hrefOf, navigate } from "../base/route.js";
 import { useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
-import { Notes } from "./notes.js";
+import { LinkList } from "./list.js";
 
 /** @param {{name: string, annotations: number}} props */
 function DeleteChannel({ name, annotations }) {
@@ -18,25 +18,26 @@ function DeleteChannel({ name, annotations }) {
         navigate("links");
     };
     return html`<${ConfirmButton} label="Delete channel" title=${`Delete the channel ${name}?`} verb="Delete" action=${remove}>
-        <p>The channel and its ${count(annotations, "annotation")} will be deleted from every node, and its guests will lose access to it. This cannot be undone.</p>
+        <p>The channel and its ${count(annotations, "note")} will be deleted from every node, and its guests will lose access to it. This cannot be undone.</p>
     <//>`;
 }
 
 /** @param {{name: string}} props */
 export function Channel({ name }) {
-    const { channels, roleIn } = useLinksContext();
-    const { canManagePeople, isMember } = useAccess();
+    const { channels, lost, roleIn } = useLinksContext();
+    const { canManagePeople } = useAccess();
     const channel = channels.find((each) => each.name === name);
     const role = roleIn(name);
     const actions = html`<div class="row actions">
         ${canManagePeople && html`<a href=${hrefOf("people", name)}>Invite</a>`}
-        ${role === "moderate" && isMember && html`<a href=${hrefOf("links", "moderation", name)}>Moderation</a>`}
+        ${role === "moderate" && html`<a href=${hrefOf("links", "moderation", name)}>Moderation</a>`}
         ${role !== "read" && html`<a href=${hrefOf("links", "import", name)}>Import</a>`}
         <a href=${hrefOf("links", "export", name)}>Export</a>
         <${Feed} filter=${{ channel: name }} />
         ${canManagePeople && html`<${DeleteChannel} ...${channel} />`}
     </div>`;
-    return html`<h1>${name}</h1>
-        ${channel && actions}
-        <${Notes} filter=${{ channel: name }} empty="This channel has no annotations yet." />`;
+    if (!channel && lost.some((each) => each.name === name))
+        return html`<h1>${name}</h1><p>You no longer have access to this channel.</p>`;
+    return html`<div class="row headline"><h1>${name}</h1>${channel && actions}</div>
+        <${LinkList} filter=${{ channel: name }} empty="This channel has no notes yet." />`;
 }

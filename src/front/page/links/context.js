@@ -11,7 +11,7 @@ import { useUnread } from "./unread.js";
  * `nearby` lists the channels that other nodes store but this node has not subscribed to. `writable` lists the existing
  * channels that the user can write to, and `canPost` is also true if the user can create a channel.
  * @typedef {{me: string | null, myName?: string | null, channels: ChannelList["channels"], nearby: string[],
- *     writable: string[], canPost: boolean, roleIn: (channel: string) => ChannelRole, reload: () => void} & ReturnType<typeof useUnread>} LinksState
+ *     lost: LostChannel[], writable: string[], canPost: boolean, roleIn: (channel: string) => ChannelRole, reload: () => void} & ReturnType<typeof useUnread>} LinksState
  */
 
 const LinksContext = createContext(/** @type {LinksState | null} */ (null));
@@ -28,13 +28,13 @@ export function LinksProvider({ children }) {
     /** @type {LinksState | null} */
     const state = useMemo(() => {
         if (!value) return null;
-        const { author: me, author_name: myName, channels, nearby = [] } = value;
+        const { author: me, author_name: myName, channels, nearby = [], lost = [] } = value;
         const roles = new Map(channels.map(({ name, role }) => [name, role]));
         /** @param {string} channel */
         const roleIn = (channel) => roles.get(channel) ?? (canAddChannels ? "write" : "read");
         const writable = [...roles.keys()].filter((name) => roleIn(name) !== "read").sort();
         const canPost = canAddChannels || writable.length > 0;
-        return { me, myName, channels, nearby, writable, canPost, roleIn, unread, markRead, reload };
+        return { me, myName, channels, nearby, lost, writable, canPost, roleIn, unread, markRead, reload };
     }, [value, canAddChannels, unread, markRead, reload]);
     useAnnotationChanges(reload);
     if (!state) return html`<${Pending} error=${error} retry=${reload} />`;

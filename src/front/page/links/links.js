@@ -1,23 +1,30 @@
-// The Links view, for reading and writing annotations. The code in this folder calls an annotation a note.
+// The Links view, for reading and writing notes. The API calls a note an annotation.
 /** @import {Resource} from "../base/api.js" */
 import { useAccess } from "../base/access.js";
 import { request, useResource, withQuery } from "../base/api.js";
 import { ActionButton, Pending } from "../base/components.js";
 import { lazy } from "../base/lazy.js";
 import { html, useLayoutEffect, useRef } from "../base/library.js";
+import { useAnnotationChanges } from "../base/live.js";
 import { hrefOf, navigate } from "../base/route.js";
+import { Add } from "./add.js";
 import { Author } from "./author.js";
 import { Bookmarklet } from "./bookmarklet.js";
 import { Channel } from "./channel.js";
 import { Channels } from "./channels.js";
 import { LinksProvider, useLinksContext } from "./context.js";
 import { Feed } from "./feed.js";
+import { LinkEntries, LinkList } from "./list.js";
+import { LostChannels } from "./lost.js";
 import { NameForm } from "./name.js";
-import { NoteList, Notes } from "./notes.js";
+import { FrequentTags, Tags } from "./tags.js";
 import { Thread } from "./thread.js";
+import { TRACKED_NOTES } from "./unread.js";
+import { Unsent } from "./unsent.js";
 
 const Import = lazy(async () => (await import("../files/import.js")).Import);
 const Export = lazy(async () => (await import("../files/export.js")).Export);
+const Devices = lazy(async () => (await import("../people/devices.js")).Devices);
 const Moderation = lazy(async () => (await import("../people/moderation.js")).Moderation);
 
 const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)?\s*$)/i;
@@ -25,9 +32,10 @@ const LOOKS_LIKE_LINK = /^\s*([a-z][a-z0-9+.-]*:\S|[^\s/]+\.[a-z]{2,}([/?#:]\S*)
 /**
  * If the input is a link, opens the notes on that link. Any other input starts a text search. The "/" key focuses the
  * field.
- * @param {{query: string}} props
+ * @param {{query: string, channel: string | null}} props
  */
-function SearchBox({ query }) {
+function SearchBox({ query, channel }) {
+    const { canPost } = useLinksContext();
     const field = useRef(/** @type {HTMLInputElement | null} */ (null));
     useLayoutEffect(() => {
         /** @param {KeyboardEvent} event */
@@ -47,9 +55,10 @@ function SearchBox({ query }) {
         if (text !== "") navigate("links", LOOKS_LIKE_LINK.test(text) ? "thread" : "search", text);
     };
     return html`<form role="search" class="search" onSubmit=${submit}>
-        <label for="search">Paste a link to see its annotations, or enter text to search for</label>
-        <p class="row"><input id="search" ref=${field} aria-keyshortcuts="/" name="text" key=${query} defaultValue=${query} placeholder="https://…  ed2k://…  magnet:…" />
-            <button class="primary">Search</button></p>
+        <label for="search" class="hidden">Paste a link to see its notes, or enter text to search for</label>
+        <p class="row"><input id="search" ref=${field} aria-keyshortcuts="/" name="text" key=${query} defaultValue=${query} placeholder="Words or a link" />
+            <button>Search</button>
+            ${canPost && html`<a class="button primary" href=${channel ? hrefOf("links", "add-to", channel) : hrefOf("links", "add")}>Add</a>`}</p>
     </form>`;
 }
 
@@ -63,7 +72,7 @@ function MuteButton({ author }) {
     const isMuted = value.authors.includes(author);
     const toggle = () => request(isMuted ? "DELETE" : "PUT", `/v1/authors/${author}/mute`).then(reload);
     return html`<p class="row"><${ActionButton} action=${toggle}>${isMuted ? "Unmute" : "Mute"}<//>
-        <span class="quiet">${isMuted ? "This author's annotations are hidden from lists and threads." : ""}</span></p>`;
+        <span class="quiet">${isMuted ? "This author's notes are hidden from lists and threads." : ""}</span></p>`;
 }
 
 function MutedAuthors() {
@@ -76,18 +85,26 @@ function MutedAuthors() {
 
 function Unread() {
     const { unread, markRead } = useLinksContext();
-    return html`<h1>Unread annotations</h1>
+    /** @type {Resource<ListingPage<"links", LinkSummary>>} */
+    const { value, reload } = useResource(withQuery("/v1/links", { limit: TRACKED_NOTES }));
+    useAnnotationChanges(reload);
+    const links = (value?.links ?? []).flatMap((summary) => {
+        const latest = unread.find((note) => note.link.identity === summary.latest.link.identity);
+        return latest ? { ...summary, latest } : [];
+    });
+    return html`<h1>Unread notes</h1>
         ${
             unread.length === 0
-                ? html`<p>You have no unread annotations.</p>`
+                ? html`<p>You have no unread notes.</p>`
                 : html`<p><button type="button" onClick=${() => markRead(unread)}>Mark all as read</button></p>`
         }
-        <${NoteList} notes=${unread} />`;
+        <${LinkEntries} links=${links} />`;
 }
 
 function Replies() {
     const filter = { answers_to: useLinksContext().me };
-    return html`<h1>Replies to you</h1><${Feed} filter=${filter} /><${Notes} filter=${filter} empty="You have no replies yet." />`;
+    return html`<div class="row headline"><h1>Replies to you</h1><${Feed} filter=${filter} /></div>
+        <${LinkList} filter=${filter} empty="You have no replies yet." />`;
 }
 
 /** @param {{author: string}} props */
@@ -101,15 +118,24 @@ function Profile({ author }) {
         <p class="address">${author}</p>
         <${Feed} filter=${{ author }} />
         ${author === me ? canPost && html`<${NameForm} />` : canMute && html`<${MuteButton} author=${author} />`}
-        <${Notes} filter=${{ author, muted: "show" }} empty="This node has no annotations by this author." />`;
+        <${LinkList} filter=${{ author, muted: "show" }} empty="This node has no notes by this author." />`;
 }
 
 /**
- * The first segment of the route selects the tab, and the remaining segments are passed to the tab's function.
- * @type {Record<string, (argument: string) => Children>}
+ * The first segment of the route selects the tab, and the remaining segments are passed to the tab's function: first
+ * joined, because a link in a handwritten URL may contain slashes, and then separately.
+ * @type {Record<string, (argument: string, segments: string[]) => Children>}
  */
 const TABS = {
     thread: (link) => html`<${Thread} key=${link} link=${link} />`,
+    page: (_, [link, title]) => html`<${Thread} key=${link} link=${link} suggestedTitle=${title} />`,
+    add: (key, [link, title, text]) => html`<${Add} key=${key} link=${link} title=${title} text=${text} />`,
+    "add-to": (channel) => html`<${Add} channel=${channel} />`,
+    tags: () => html`<${Tags} />`,
+    tag: (_, [tag, channel]) =>
+        html`<h1>Tagged “${tag}”${channel && ` in ${channel}`}</h1><${LinkList} filter=${{ tag, channel }} empty="No note has this tag." />`,
+    unsent: () => html`<${Unsent} />`,
+    devices: () => html`<${Devices} />`,
     channel: (name) => html`<${Channel} name=${name} />`,
     import: (channel) => html`<${Import} key=${channel} channel=${channel} />`,
     export: (channel) => html`<${Export} channel=${channel} />`,
@@ -119,13 +145,19 @@ const TABS = {
     muted: () => html`<${MutedAuthors} />`,
     author: (author) => html`<${Profile} author=${author} />`,
     search: (q) =>
-        html`<h1>Results for “${q}”</h1><${Notes} filter=${{ q }} empty="No annotation contains all of these words in its text, tags or link." />`,
+        html`<h1>Results for “${q}”</h1><${LinkList} filter=${{ q }} empty="No note contains all of these words in its text, tags or link." />`,
 };
 
-const CHANNEL_TABS = ["channel", "import", "export", "moderation"];
+const CHANNEL_TABS = ["channel", "add-to", "import", "export", "moderation"];
+// These tabs are about one link. On a phone, they move the channel list to the bottom to make room.
+const LINK_TABS = ["thread", "page", "add", "add-to"];
 
-const newest = () =>
-    html`<h1>Newest annotations</h1><${Notes} filter=${{}} empty="There are no annotations yet. Paste a link above to see or write its annotations." />`;
+function Newest() {
+    const { canPost, channels, lost } = useLinksContext();
+    if (channels.length === 0 && lost.length > 0) return html`<h1>You have no channels</h1>`;
+    const empty = canPost ? "There are no links yet. Use Add to share the first one." : "There are no links yet.";
+    return html`<h1>Newest links</h1><${LinkList} filter=${{}} empty=${empty} />`;
+}
 
 /** @param {{selected?: string}} props */
 function TabBar({ selected }) {
@@ -138,27 +170,36 @@ function TabBar({ selected }) {
      */
     const link = (title, ...tab) =>
         html`<li><a href=${hrefOf("links", ...tab)} aria-current=${selected === tab[0] ? "page" : undefined}>${title}</a></li>`;
-    return html`<nav class="tabs" aria-label="Annotations"><ul class="row">
+    return html`<nav class="tabs" aria-label="Lists"><ul class="row">
         ${link("Newest")}
         ${link(unread.length > 0 ? `Unread (${unread.length})` : "Unread", "unread")}
-        ${link(replies > 0 ? `Replies to you (${replies})` : "Replies to you", "answers")}
+        ${link(replies > 0 ? `Replies (${replies})` : "Replies", "answers")}
+        ${link("Tags", "tags")}
+        ${link("Devices", "devices")}
         ${link("Muted", "muted")}
         ${me && html`<li><${Author} author=${me} name=${myName} isMe /></li>`}
     </ul></nav>`;
 }
 
 /** @param {ViewProps} props */
-export function Links({ route: [tab, ...rest] }) {
+function Layout({ route: [tab, ...rest] }) {
+    const { channels, lost } = useLinksContext();
     const argument = rest.join("/");
-    return html`<${LinksProvider}>
-        <${SearchBox} query=${tab === "search" || tab === "thread" ? argument : ""} />
+    const channel = CHANNEL_TABS.includes(tab) ? argument : null;
+    return html`<${SearchBox} query=${tab === "search" || tab === "thread" ? argument : ""} channel=${channel} />
         <${TabBar} selected=${tab} />
-        <div class="columns">
-            <div>${(TABS[tab] ?? newest)(argument)}</div>
+        <${LostChannels} lost=${lost} hasChannels=${channels.length > 0} />
+        <div class=${LINK_TABS.includes(tab) ? "columns focused" : "columns"}>
+            <div>${Object.hasOwn(TABS, tab) ? TABS[tab](argument, rest) : html`<${Newest} />`}</div>
             <div class="sidebar">
-                <${Channels} selected=${CHANNEL_TABS.includes(tab) ? argument : null} />
+                <${Channels} selected=${channel} />
+                ${tab !== "tags" && html`<${FrequentTags} channel=${channel} />`}
                 <${Bookmarklet} />
             </div>
-        </div>
-    <//>`;
+        </div>`;
+}
+
+/** @param {ViewProps} props */
+export function Links({ route }) {
+    return html`<${LinksProvider}><${Layout} route=${route} /><//>`;
 }

@@ -5,18 +5,15 @@ import { ActionButton, ConfirmButton } from "../base/components.js";
 import { RelativeTime } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
+import { saveChange } from "../offline/outbox.js";
 import { Author, shortId } from "./author.js";
 import { Content } from "./content.js";
 import { useLinksContext } from "./context.js";
+import { Problem, StateMark } from "./unsent.js";
 import { Versions } from "./versions.js";
 import { EditForm, formWithDraft, ReplyForm } from "./write.js";
 
 /** @typedef {{note: Annotation, onChanged: () => void}} NoteProps */
-
-const STATE_TOOLTIPS = {
-    tentative: "Saved, but not yet confirmed by the keyspace's primary",
-    stable: "Confirmed by the keyspace's primary",
-};
 
 /**
  * Shows where an imported note came from.
@@ -28,13 +25,13 @@ function Origin({ note }) {
     return html`<small class="quiet">${text}${note.via && ` (${note.via})`}</small>`;
 }
 
-/** @param {NoteProps & {onEdit: () => void}} props */
-function OwnerActions({ note, onChanged, onEdit }) {
-    const remove = () => request("DELETE", `/v1/annotations/${note.id}?channel=${note.channel}`).then(onChanged);
+/** @param {{note: Annotation, onEdit: () => void}} props */
+function OwnerActions({ note, onEdit }) {
+    const remove = () => saveChange(note, note, null);
     return html`
         <button type="button" class="plain" onClick=${onEdit}>Edit</button>
-        <${ConfirmButton} title="Delete your annotation?" verb="Delete" action=${remove}>
-            <p>The annotation will be permanently deleted from every node. Replies to it will remain.</p>
+        <${ConfirmButton} title="Delete your note?" verb="Delete" action=${remove}>
+            <p>The note will be permanently deleted from every node. Replies to it will remain.</p>
         <//>`;
 }
 
@@ -45,51 +42,48 @@ function ModeratorActions({ note, onChanged }) {
     /** @param {string} subject */
     const put = (subject) => request("PUT", `/v1/moderation/${channel}/${subject}`).then(onChanged);
     return html`
-        <${ConfirmButton} title="Hide this annotation?" verb="Hide" action=${() => put(`hidden/${note.id}`)}>
-            <p>The annotation will be hidden from everyone in ${channel}. You can undo this on the channel's moderation page.</p>
+        <${ConfirmButton} title="Hide this note?" verb="Hide" action=${() => put(`hidden/${note.id}`)}>
+            <p>The note will be hidden from everyone in ${channel}. You can undo this on the channel's moderation page.</p>
         <//>
         <${ConfirmButton} title=${`Ban ${author}?`} verb="Ban" action=${() => put(`bans/${note.author}`)}>
-            <p>All annotations by ${author} will be hidden from everyone in ${channel}. A banned guest also loses access to the channel. You can undo this on the channel's moderation page.</p>
+            <p>All notes by ${author} will be hidden from everyone in ${channel}. A banned guest also loses access to the channel. You can undo this on the channel's moderation page.</p>
         <//>`;
 }
 
 /** @param {NoteProps} props */
 function MuteAction({ note, onChanged }) {
     const mute = () => request("PUT", `/v1/authors/${note.author}/mute`).then(onChanged);
-    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's annotations from your view">Mute<//>`;
+    return html`<${ActionButton} class="plain" action=${mute} title="Hide this author's notes from your view">Mute<//>`;
 }
 
 /**
  * `children` are the replies.
- * @param {NoteProps & {children: Children}} props
+ * @param {NoteProps & {linkTitle: string | null, children: Children}} props
  */
-export function Note({ note, onChanged, children }) {
+export function Note({ note, linkTitle, onChanged, children }) {
     const { me, roleIn } = useLinksContext();
-    const { canMute, isMember } = useAccess();
+    const { canMute } = useAccess();
     const role = roleIn(note.channel);
     const [openForm, setOpenForm] = useState(() => formWithDraft(note));
     const isMine = note.author === me;
     const onClose = () => setOpenForm(null);
-    const onSaved = () => {
-        onClose();
-        onChanged();
-    };
     return html`<li>
         <article class="note" id=${note.id}>
             <p class="row byline"><${Author} author=${note.author} name=${note.author_name} isMe=${isMine} />
                 <${RelativeTime} time=${note.modified} />
-                <span class=${`state ${note.state}`} title=${STATE_TOOLTIPS[note.state]}>${note.state}</span>
+                <${StateMark} note=${note} />
                 <a class="channel" href=${hrefOf("links", "channel", note.channel)}>${note.channel}</a></p>
-            ${openForm === "edit" ? html`<${EditForm} ...${{ note, onSaved, onClose }} />` : html`<${Content} note=${note} />`}
+            ${openForm === "edit" ? html`<${EditForm} ...${{ note, onClose }} />` : html`<${Content} note=${note} linkTitle=${linkTitle} />`}
+            <${Problem} change=${note.change} />
             <${Origin} note=${note} />
             <${Versions} note=${note} isMine=${isMine && role !== "read"} onChanged=${onChanged} />
             <div class="row">
                 ${role !== "read" && html`<button type="button" class="plain" onClick=${() => setOpenForm("reply")}>Reply</button>`}
-                ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onChanged=${onChanged} onEdit=${() => setOpenForm("edit")} />`}
+                ${role !== "read" && isMine && html`<${OwnerActions} note=${note} onEdit=${() => setOpenForm("edit")} />`}
                 ${canMute && !isMine && html`<${MuteAction} note=${note} onChanged=${onChanged} />`}
-                ${role === "moderate" && isMember && !isMine && html`<${ModeratorActions} note=${note} onChanged=${onChanged} />`}
+                ${role === "moderate" && !isMine && html`<${ModeratorActions} note=${note} onChanged=${onChanged} />`}
             </div>
-            ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onSaved, onClose }} />`}
+            ${openForm === "reply" && html`<${ReplyForm} ...${{ note, onClose }} />`}
         </article>
         ${children}
     </li>`;

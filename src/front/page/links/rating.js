@@ -4,20 +4,6 @@ import { html } from "../base/library.js";
 
 const RATING_MAX = 5;
 
-/**
- * Returns one rating per author, taken from the author's newest note that has one.
- * @param {Annotation[]} notes
- */
-function latestRatings(notes) {
-    /** @type {Map<string, {rating: number, modified: string}>} */
-    const latest = new Map();
-    for (const { author, rating, modified } of notes) {
-        const previous = latest.get(author);
-        if (rating !== null && (!previous || previous.modified < modified)) latest.set(author, { rating, modified });
-    }
-    return [...latest.values()].map(({ rating }) => rating);
-}
-
 /** @param {{rating: number}} props */
 export function Stars({ rating }) {
     return html`<span class="stars" role="img" aria-label=${`${rating} out of ${RATING_MAX}`}>
@@ -25,12 +11,13 @@ export function Stars({ rating }) {
     </span>`;
 }
 
-/** @param {{notes: Annotation[]}} props */
-export function AverageRating({ notes }) {
-    const ratings = latestRatings(notes);
-    if (ratings.length === 0) return html`<span class="quiet">No ratings yet</span>`;
-    const average = ratings.reduce((sum, rating) => sum + rating, 0) / ratings.length;
-    return html`<strong>${average.toFixed(1).replace(/\.0$/, "")} out of ${RATING_MAX}</strong>, ${count(ratings.length, "rating")}`;
+/** @param {{rating: number | null, ratings: number, isShort?: boolean}} props */
+export function AverageRating({ rating, ratings, isShort }) {
+    if (rating === null) return html`<span class="quiet">No ratings yet</span>`;
+    const average = rating.toFixed(1).replace(/\.0$/, "");
+    const scale = `${average} out of ${RATING_MAX}`;
+    if (!isShort) return html`<strong>${scale}</strong>, ${count(ratings, "rating")}`;
+    return html`<span class="caution" role="img" aria-label=${scale} title=${count(ratings, "rating")}>★ ${average}</span>`;
 }
 
 const TOOLTIPS = ["No rating", "1: bad or fake", "2", "3", "4", "5: excellent"];

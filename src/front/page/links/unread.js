@@ -5,7 +5,7 @@ import { useResource } from "../base/api.js";
 import { useCallback, useEffect, useMemo, useState } from "../base/library.js";
 import { useAnnotationChanges } from "../base/live.js";
 
-const TRACKED_NOTES = 200;
+export const TRACKED_NOTES = 200;
 const STORAGE_KEY = "brusio read";
 
 /**

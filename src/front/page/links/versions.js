@@ -28,7 +28,7 @@ export function Versions({ note, isMine, onChanged }) {
     const all = [note, ...note.conflicts];
     const total = (note.conflicts_total ?? note.conflicts.length) + 1;
     return html`<section class="versions">
-        <p>This annotation has <strong>${count(total, "conflicting version")}</strong>.
+        <p>This note has <strong>${count(total, "conflicting version")}</strong>.
             ${isMine ? " Choose the one to keep." : " Only its author can resolve the conflict."}</p>
         <ul class="cards">${all.map((version) => html`<${Version} key=${version.version} ...${{ note, version, isMine, onChanged }} />`)}</ul>
     </section>`;

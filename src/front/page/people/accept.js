@@ -24,9 +24,10 @@ function useInvitation(secret) {
 /** @param {{token: string, next: string}} props */
 function Welcome({ token, next }) {
     return html`<h1>Welcome to Brusio</h1>
-        <p>This browser is now signed in. Save your personal token, for example in a password manager. You need it to sign in again or on another device, and it is shown only once.</p>
+        <p>This browser is now signed in. Save your personal token, for example in a password manager. You need it to sign in again, and it is shown only once.</p>
         <${CopyField} label="Your token" value=${token} />
-        <p><a class="button" href=${next}>Continue</a></p>`;
+        <p>${isSecureContext ? "You can install Brusio from the browser's menu and use it offline." : "This address does not use HTTPS, so the browser does not allow offline use."} To add another device, open Devices.</p>
+        <p><a class="button primary" href=${next}>Continue</a></p>`;
 }
 
 /** @param {{session: Session, onSignedIn: () => Promise<void>}} props */
@@ -62,6 +63,6 @@ export function Accept({ session, onSignedIn }) {
             <p><button class="primary">Accept invitation</button></p>
         <//>
         <h2>Or keep your own copy</h2>
-        <p>With Brusio installed on your computer, you can also read and write offline. Run this command instead of accepting here.</p>
+        <p>With Brusio installed on your computer, you can run a guest peer, which keeps all notes and also syncs with other guests. Run this command instead of accepting here.</p>
         <${CopyField} label="Command" value=${`brusio join '${location.href.replaceAll("'", "%27")}'`} />`;
 }

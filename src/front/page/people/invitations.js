@@ -6,6 +6,7 @@ import { Expiry } from "../base/format.js";
 import { html, useState } from "../base/library.js";
 import { hrefOf } from "../base/route.js";
 import { urlOf } from "../base/url.js";
+import { QrCode } from "./qr-code.js";
 import { ROLES } from "./roles.js";
 
 const LIFETIMES_S = { 3600: "1 hour", 86400: "1 day", 604800: "7 days", 2592000: "30 days" };
@@ -24,6 +25,7 @@ export async function invite(json) {
 /** @param {{link: string}} props */
 export function InvitationLink({ link }) {
     return html`<div role="status">
+        <${QrCode} text=${link} />
         <${CopyField} label="Invitation link" value=${link} />
         <p>Send the link privately, because anyone who has it can use it. It works once, and it is not shown again.</p>
         ${LOOPBACK.test(location.hostname) && html`<p class="warning">This link works only on this computer. For other computers, start the node with <code>--http</code> and <code>--guest-listen</code> addresses that they can reach, and open this page at that address.</p>`}

@@ -6,6 +6,7 @@ import { html } from "../base/library.js";
 import { useEvent } from "../base/live.js";
 import { hrefOf } from "../base/route.js";
 import { Author } from "../links/author.js";
+import { NoteText } from "../links/content.js";
 
 /** @param {{channel: string}} props */
 export function Moderation({ channel }) {
@@ -28,13 +29,13 @@ export function Moderation({ channel }) {
         ({ id, author, author_name: name, link, text }) => html`<li key=${id}>
             <div class="row"><${Author} author=${author} name=${name} />
                 <${ActionButton} class="plain" action=${undo(`hidden/${id}`)}>Show again<//></div>
-            <p class="address">${link ?? "This annotation has been deleted."}</p>
-            <p class="text">${text}</p></li>`,
+            <p class="address">${link ?? "This note has been deleted."}</p>
+            <${NoteText} text=${text ?? ""} isPreview /></li>`,
     );
     return html`<h1>Moderation of <a href=${hrefOf("links", "channel", channel)}>${channel}</a></h1>
-        <p>To hide an annotation or ban its author, open the annotation's link and use the buttons below the annotation.</p>
+        <p>To hide a note or ban its author, open the note's link and use the buttons below the note.</p>
         <h2>Banned authors</h2>
         ${bans.length === 0 ? html`<p>Nobody is banned.</p>` : html`<ul class="rows" aria-label="Banned authors">${bans}</ul>`}
-        <h2>Hidden annotations</h2>
-        ${hidden.length === 0 ? html`<p>No annotation is hidden.</p>` : html`<ul class="rows" aria-label="Hidden annotations">${hidden}</ul>`}`;
+        <h2>Hidden notes</h2>
+        ${hidden.length === 0 ? html`<p>No note is hidden.</p>` : html`<ul class="rows" aria-label="Hidden notes">${hidden}</ul>`}`;
 }

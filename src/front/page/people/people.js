@@ -11,7 +11,7 @@ import { ROLES } from "./roles.js";
 
 // No event reports that an invitation was accepted, so the view polls.
 const REFRESH_MS = 5000;
-const CREDENTIALS = { token: "Browser sign-in", device: "Own node" };
+const CREDENTIALS = { token: "Browser sign-in", device: "Guest peer" };
 
 /** @typedef {{person: Person, channels: string[], onChanged: () => void}} GuestProps */
 
@@ -60,7 +60,7 @@ function Guest(props) {
     const revoke = () => request("DELETE", `/v1/people/${person.id}`).then(onChanged);
     const actions = html`<button type="button" class="plain" aria-label=${`Manage ${person.name}`} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>Manage</button>
         <${ConfirmButton} name=${`Revoke ${person.name}`} title=${`Revoke ${person.name}?`} verb="Revoke" action=${revoke}>
-            <p>${person.name} will permanently lose access on all devices, but keeps any copy that is already there. Annotations that the cluster has confirmed stay visible. To hide them, also ban the author.</p>
+            <p>${person.name} will permanently lose access on all devices, but keeps any copy that is already there. Notes that the cluster has confirmed stay visible. To hide them, also ban the author.</p>
         <//>`;
     return html`<li>
         <div class="row"><${Author} author=${person.id} name=${person.name} />

@@ -94,7 +94,9 @@ TEST_WITH(test_annotations__are_refused_with_the_reason, annotation_testbed_setu
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\",\"replies_to\":\"1\"}",
          "\\\"replies_to\\\" must be an id"},
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\",\"id\":\"1\"}",
-         "no field \\\"id\\\""},
+         "must be an id"},
+        {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\",\"author\":\"1\"}",
+         "no field \\\"author\\\""},
         {"{\"channel\":\"films\",\"link\":\"http://a\",\"text\":\"a\",\"text\":\"b\"}",
          "not valid JSON"},
     };

@@ -105,6 +105,32 @@ TEST(test_openapi__holds_what_it_refers_to)
     json_decref(json);
 }
 
+// Client generators name their functions after the ids.
+TEST(test_openapi__has_a_server_and_unique_operation_ids)
+{
+    json_t *json = embedded();
+    json_t *ids = json_object();
+    const char *path;
+    const char *method;
+    json_t *item;
+    json_t *operation;
+    assert_true(json_array_size(json_object_get(json, "servers")) > 0);
+    json_object_foreach(json_object_get(json, "paths"), path, item)
+    {
+        json_object_foreach(item, method, operation)
+        {
+            if (!json_is_object(operation))
+                continue;
+            const char *id = json_string_value(json_object_get(operation, "operationId"));
+            if (id == NULL || json_object_get(ids, id) != NULL)
+                fail_msg("%s %s needs a unique operationId", method, path);
+            assert_int_equal(json_object_set(ids, id, json_true()), 0);
+        }
+    }
+    json_decref(ids);
+    json_decref(json);
+}
+
 TEST(test_openapi__is_served)
 {
     struct testbed t;

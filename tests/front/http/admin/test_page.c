@@ -8,7 +8,7 @@
 #include <strings.h>
 
 // All of it together: what somebody on a telephone waits for.
-enum { PAGE_BYTES_MAX = 230 * 1000 };
+enum { PAGE_BYTES_MAX = 320 * 1000 };
 
 #define BROWSER "Accept: text/html,application/xhtml+xml;q=0.9,*/*;q=0.8\r\n"
 
@@ -32,6 +32,8 @@ TEST_WITH(test_page__is_there_for_browsers, testbed_setup, testbed_teardown)
     assert_int_equal(ask(t, "GET /page/main.js", ""), 200);
     assert_true(testbed_has_header(t, "Content-Type: text/javascript; charset=utf-8"));
     assert_int_equal(ask(t, "GET /page/vendor/preact.js", ""), 200);
+    assert_int_equal(ask(t, "GET /service-worker.js", ""), 200);
+    assert_non_null(strstr(t->body, "\"main.js\":\""));
 }
 
 // What they got before there was a page.

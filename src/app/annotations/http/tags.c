@@ -1,0 +1,117 @@
+// GET /v1/tags: lists the tags of the annotations that a filter selects, the most frequent first.
+#include "app/annotations/http/annotation_handlers.h"
+#include "app/annotations/http/annotation_mutes.h"
+#include "app/annotations/http/annotation_scan.h"
+#include "base/check.h"
+#include "json/members.h"
+
+#include <stdlib.h>
+
+enum { TAGS_COUNTED_MAX = 20000, TAGS_LISTED_MAX = 200 };
+
+struct work {
+    struct annotation_scan scan;
+    struct annotation_query query;
+    json_t *counts; // maps a tag to its number of annotations
+};
+
+struct counted_tag {
+    const char *name; // borrowed from `counts`
+    json_int_t annotations;
+};
+
+static void end_work(void *context)
+{
+    struct work *work = context;
+    annotation_scan_release(&work->scan);
+    annotation_query_release(&work->query);
+    json_decref(work->counts);
+    free(work);
+}
+
+static void count_tag(json_t *counts, struct slice tag)
+{
+    const char *name = (const char *)tag.bytes;
+    json_t *count = json_object_getn(counts, name, tag.length);
+    if (count != NULL)
+        CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
+    else if (json_object_size(counts) < TAGS_COUNTED_MAX)
+        CHECK(json_object_setn_new_nocheck(counts, name, tag.length, json_integer(1)) == 0);
+}
+
+static bool visit(struct exchange *exchange, struct slice channel, const struct scan_entry *scanned)
+{
+    struct work *work = exchange->work;
+    struct annotation_entry entry;
+    if (annotation_entry_of_scan(channel, scanned, &entry) != ERR_OK ||
+        !annotation_query_matches(&work->query, &entry.annotation) ||
+        annotation_query_hides(&work->query, &entry.annotation))
+        return true;
+    for (unsigned i = 0; i < entry.annotation.tag_count; i++)
+        count_tag(work->counts, entry.annotation.tags[i]);
+    return true;
+}
+
+static int compare_tags(const void *left, const void *right)
+{
+    const struct counted_tag *a = left;
+    const struct counted_tag *b = right;
+    if (a->annotations != b->annotations)
+        return a->annotations > b->annotations ? -1 : 1;
+    return strcmp(a->name, b->name);
+}
+
+static void finish(struct exchange *exchange)
+{
+    const struct work *work = exchange->work;
+    struct counted_tag *tags = memory_zeroed(json_object_size(work->counts) + 1, sizeof *tags);
+    size_t count = 0;
+    const char *name;
+    json_t *value;
+    json_object_foreach(work->counts, name, value)
+    {
+        tags[count++] = (struct counted_tag){name, json_integer_value(value)};
+    }
+    qsort(tags, count, sizeof *tags, compare_tags);
+    json_t *answer = exchange_success();
+    json_t *items = json_array();
+    for (size_t i = 0; i < count && i < TAGS_LISTED_MAX; i++)
+        members_append(
+            items, json_pack("{ss,sI}", "name", tags[i].name, "annotations", tags[i].annotations));
+    members_put(answer, "tags", items);
+    free(tags);
+    exchange_answer(exchange, 200, answer);
+}
+
+static void respond_mutes(struct exchange *exchange, const struct reply *reply)
+{
+    struct work *work = exchange->work;
+    struct slice channel = annotation_query_channel(&work->query);
+    uint32_t family;
+    if (reply->error != ERR_OK) {
+        exchange_fail_reply(exchange, reply);
+        return;
+    }
+    annotation_mutes_take(&work->query, reply);
+    if (annotation_take_family(exchange, channel, &family))
+        annotation_scan_begin(exchange, family, channel);
+}
+
+void handle_tags(struct exchange *exchange)
+{
+    struct work *work = memory_zeroed(1, sizeof *work);
+    annotation_query_init(&work->query);
+    work->counts = json_object();
+    work->scan.visit = visit;
+    work->scan.end = finish;
+    exchange->work = work;
+    exchange->end_work = end_work;
+    if (!annotation_take_query(exchange, &work->query))
+        return;
+    if (annotation_query_is_filter(&work->query))
+        annotation_mutes_ask(exchange, respond_mutes);
+    else
+        exchange_fail(exchange, 400, "invalid",
+                      "the list of tags does not accept \"conflicts\", \"sort\", \"order\", "
+                      "\"limit\" or \"cursor\"");
+}

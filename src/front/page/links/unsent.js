@@ -1,0 +1,93 @@
+// Shows the changes in the outbox: those that wait for a connection, and those that the node has refused.
+import { ActionButton, ConfirmButton } from "../base/components.js";
+import { count, RelativeTime } from "../base/format.js";
+import { html, useEffect, useState } from "../base/library.js";
+import { hrefOf } from "../base/route.js";
+import { discard, resend } from "../offline/outbox.js";
+import { noteOf } from "../offline/query.js";
+import { useStored } from "../offline/storage.js";
+import { nameOf } from "./address.js";
+import { Content } from "./content.js";
+import { describeLoss } from "./lost.js";
+
+// With a working connection, a change is sent before the banner would appear.
+const BANNER_DELAY_MS = 3000;
+
+/** @param {Change} change */
+const isConflict = (change) => change.problem?.theirs !== undefined;
+
+/**
+ * Marks a note that is unsent or unconfirmed. Other notes have no mark.
+ * @param {{note: Annotation}} props
+ */
+export function StateMark({ note: { change, state } }) {
+    if (change?.problem) return html`<span class="state bad">${isConflict(change) ? "conflict" : "refused"}</span>`;
+    if (change) return html`<span class="state caution" title="Saved on this device only">unsent</span>`;
+    if (state !== "tentative") return null;
+    return html`<span class="state caution" title="Saved on this node, but not yet confirmed by the cluster">unconfirmed</span>`;
+}
+
+/** @param {{change: Change}} props */
+function DiscardButton({ change }) {
+    return html`<${ConfirmButton} label="Discard my change" title="Discard your change?" verb="Discard" action=${() => discard(change)}>
+        <p>The change exists only on this device and cannot be recovered.</p>
+    <//>`;
+}
+
+/**
+ * Explains why a change was not applied, and lets the user decide what happens to it.
+ * @param {{change?: Change}} props
+ */
+export function Problem({ change }) {
+    const lost = useStored("copy")?.channelList?.lost?.find(({ name }) => name === change?.channel);
+    if (!change?.problem) return null;
+    const { message, theirs } = change.problem;
+    return html`<div class="card notice">
+        <p class="error sentence">${lost ? describeLoss(lost) : message}</p>
+        <p>${change.content ? "Your version above is kept on this device." : "The note has not been deleted."}</p>
+        ${theirs && html`<p class="quiet">The other version:</p><${Content} note=${theirs} />`}
+        <div class="row">
+            <${ActionButton} action=${() => resend(change)}>${!isConflict(change) ? "Try again" : change.content ? "Keep my version" : "Delete it anyway"}<//>
+            <${DiscardButton} change=${change} />
+        </div>
+    </div>`;
+}
+
+/** @param {{change: Change}} props */
+function Entry({ change }) {
+    const note = noteOf(change);
+    const kind = !change.content ? "Deletion" : change.replaces[0] ? "Edit" : "New note";
+    return html`<li class="note">
+        <h2 class="title"><a href=${hrefOf("links", "thread", note.link.original)}>${nameOf(note.link)}</a></h2>
+        <p class="row byline">${kind} in ${note.channel} <${RelativeTime} time=${note.modified} /><${StateMark} note=${note} /></p>
+        <${Content} note=${note} />
+        ${change.problem ? html`<${Problem} change=${change} />` : html`<${DiscardButton} change=${change} />`}
+    </li>`;
+}
+
+export function UnsentList() {
+    const changes = useStored("outbox");
+    return html`<ol class="notes" aria-label="Unsent changes">${changes.map((change) => html`<${Entry} key=${change.id} change=${change} />`)}</ol>`;
+}
+
+export function Unsent() {
+    const isEmpty = useStored("outbox").length === 0;
+    return html`<h1>Unsent changes</h1>
+        <p>${isEmpty ? "All of your changes have been sent." : "These changes are saved on this device. Brusio sends them when it is open and connected."}</p>
+        <${UnsentList} />`;
+}
+
+export function UnsentBanner() {
+    const changes = useStored("outbox");
+    const [isOverdue, setOverdue] = useState(false);
+    const isEmpty = changes.length === 0;
+    useEffect(() => {
+        setOverdue(false);
+        const timer = setTimeout(() => setOverdue(!isEmpty), BANNER_DELAY_MS);
+        return () => clearTimeout(timer);
+    }, [isEmpty]);
+    const failed = changes.filter((change) => change.problem).length;
+    if (failed === 0 && (isEmpty || !isOverdue)) return null;
+    const text = failed > 0 ? `${count(failed, "change")} could not be sent` : count(changes.length, "unsent change");
+    return html`<p class=${failed > 0 ? "offline" : "offline calm"} role="status"><a href=${hrefOf("links", "unsent")}>${text}</a></p>`;
+}
