@@ -44,7 +44,7 @@
     X(UNKNOWN_SHARDS, "unknown_shards",                                                            \
       "the server refused CLUSTER NODES; if it is part of a Redis Cluster, only its own shard "    \
       "was imported")                                                                              \
-    X(FUNCTION, "function", "skipped because function libraries are not supported")                \
+    X(FUNCTION, "function", "skipped; load the function library with FUNCTION LOAD")               \
     X(MODULE_DATA, "module_data", "skipped because a Redis module's own data is not supported")
 
 enum key_warning_kind {
