@@ -3,6 +3,8 @@
 #include "scenario.h"
 #include "testing.h"
 
+#include <stdlib.h>
+
 enum { ASK_US = 50 * 1000 };
 
 // Pushes a job at P, and returns the request with which the gateway J has popped it.
@@ -69,4 +71,27 @@ TEST(test_receipts__a_node_that_loses_one_slot_keeps_those_of_its_other_slots)
     bench_run(bench);
     assert_true(bench_gave(bench, retry, "stays"));
     bench_free(bench);
+}
+
+TEST(test_receipts__large_replies_beyond_the_limit_are_left_out)
+{
+    enum { REPLY_BYTES = RECEIPTS_BYTES_MAX / 2 };
+    uint8_t *bytes = memory_zeroed(1, REPLY_BYTES);
+    struct receipts receipts;
+    struct list list;
+    struct reply reply;
+    list_init(&list);
+    receipts_init(&receipts);
+    struct receipt_data data = {.number = 1, .reply = slice_of(bytes, REPLY_BYTES)};
+    for (; data.number <= 2; data.number++)
+        assert_int_equal(receipts_add(&receipts, &list, &data)->data.reply.length, REPLY_BYTES);
+    const struct receipt *emptied = receipts_add(&receipts, &list, &data);
+    assert_ptr_equal(receipts_find(&receipts, data.gateway, data.number), emptied);
+    assert_int_equal(emptied->data.reply.length, 0);
+    assert_int_not_equal(reply_decode(emptied->data.reply, &reply), ERR_OK);
+    data = (struct receipt_data){.number = 4, .reply = slice_of(bytes, 10)};
+    assert_int_equal(receipts_add(&receipts, &list, &data)->data.reply.length, 10);
+    receipts_release(&receipts);
+    assert_int_equal(receipts.bytes, 0);
+    free(bytes);
 }

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-enum { ASK_INTERVAL_US = 50 * 1000 };
+enum { ASK_INTERVAL_US = 50 * 1000, SMALL_REPLY_BYTES_MAX = 256 };
 
 // A store entry that holds `count` saved replies. It is removed when the last of them is removed.
 struct receipt_note {
@@ -31,6 +31,7 @@ static bool gateway_equal(struct gateway a, struct gateway b)
 void receipts_init(struct receipts *receipts)
 {
     receipts->ask_us = 0;
+    receipts->bytes = 0;
     table_init(&receipts->table);
     list_init(&receipts->gateways);
     list_init(&receipts->unplaced);
@@ -53,6 +54,7 @@ static void remove_receipt(struct receipts *receipts, struct effects *effects,
                            struct receipt *receipt)
 {
     leave_note(effects, receipt);
+    receipts->bytes -= receipt->data.reply.length;
     table_remove(&receipts->table, &receipt->node);
     list_remove(&receipt->link);
     list_remove(&receipt->gateway_link);
@@ -141,10 +143,14 @@ struct receipt *receipts_add(struct receipts *receipts, struct list *list,
         list_init(&state->receipts);
         list_append(&receipts->gateways, &state->link);
     }
-    struct receipt *receipt = memory_new(sizeof *receipt + data->reply.length);
+    bool keeps_reply = data->reply.length <= SMALL_REPLY_BYTES_MAX ||
+                       receipts->bytes + data->reply.length <= RECEIPTS_BYTES_MAX;
+    struct slice reply = keeps_reply ? data->reply : slice_of(NULL, 0);
+    struct receipt *receipt = memory_new(sizeof *receipt + reply.length);
     uint8_t *at = receipt->bytes;
     *receipt = (struct receipt){.data = *data};
-    receipt->data.reply = slice_copy_to(&at, data->reply);
+    receipt->data.reply = slice_copy_to(&at, reply);
+    receipts->bytes += reply.length;
     table_add(&receipts->table, &receipt->node, hash_of(data->gateway, data->number));
     list_append(list, &receipt->link);
     list_append(&state->receipts, &receipt->gateway_link);

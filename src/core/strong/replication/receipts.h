@@ -34,7 +34,13 @@ struct receipt {
     uint8_t bytes[];
 };
 
+// Above this total, a node keeps receipts without their large replies. Such a write is still not
+// executed twice, but its retry is answered with ERR_UNKNOWN. The limit ensures that all receipts
+// fit into one message or store entry.
+#define RECEIPTS_BYTES_MAX (128u << 20)
+
 struct receipts {
+    size_t bytes; // the total size of the replies
     struct table table;
     struct list gateways;
     struct list unplaced;
