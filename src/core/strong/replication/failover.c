@@ -1,5 +1,6 @@
 #include "core/strong/replication/failover.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 #include "core/strong/replication/primary.h"
 #include "core/strong/replication/replica.h"
@@ -16,6 +17,8 @@ static struct shard *next_shard(const struct replication *replication, const str
 static void start_batches(struct replication *replication, struct effects *effects,
                           struct shard *shard)
 {
+    // Nothing is applied or committed in an epoch before its takeover is complete.
+    CHECK(shard->applied == 0 && shard->committed == 0 && shard_newest_batch(shard) <= 1);
     if (list_empty(&shard->queue.entries)) {
         shard->applied = shard->durable = 1;
         shard_commit(replication, effects, shard, 1);
@@ -31,6 +34,7 @@ static void start_batches(struct replication *replication, struct effects *effec
 
 static void finish(struct replication *replication, struct effects *effects)
 {
+    CHECK(replication->local->live && !replication->ready && replication->takeover_wanted == 0);
     for (struct shard *shard = NULL; (shard = next_shard(replication, shard)) != NULL;)
         if (shard->is_primary)
             start_batches(replication, effects, shard);

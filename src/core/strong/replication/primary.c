@@ -36,6 +36,8 @@ void primary_seal(struct replication *replication, struct effects *effects, stru
 {
     if (!shard->is_primary || shard->applied == 0 || shard_newest_batch(shard) <= shard->applied)
         return;
+    // At most one batch is open.
+    CHECK(shard_newest_batch(shard) == shard->applied + 1);
     for (struct list *link = entries_after(shard, shard->applied); link != &shard->queue.entries;
          link = link->next)
         shard_store(replication, effects, shard, LIST_ITEM(link, struct tail_entry, link));
@@ -61,6 +63,9 @@ static node_set send_range(struct replication *replication, struct effects *effe
                            struct shard *shard, node_set to, uint64_t sent)
 {
     struct buf *bytes = replication_scratch(replication);
+    // The message ends with the last sealed batch, so no record may belong to a later one.
+    CHECK(shard->is_primary && shard_newest_batch(shard) <= shard->applied);
+    CHECK((to & ~shard->followers) == 0);
     for (struct list *link = receipts_after(shard, sent); link != &shard->receipts;
          link = link->next)
         receipt_encode(bytes, &LIST_ITEM(link, struct receipt, link)->data);
@@ -70,7 +75,7 @@ static node_set send_range(struct replication *replication, struct effects *effe
         const struct tail_entry *entry = LIST_ITEM(link, struct tail_entry, link);
         tail_encode_write(bytes, &entry->write, entry->encoded);
     }
-    CHECK(!bytes->overflown);
+    CHECK(!bytes->overflown); // execute.c limits the records, and receipts.h the replies
     struct cursor parts = cursor_of(buf_slice(bytes));
     struct message_batch batch = {.first = sent + 1, .receipts = cursor_bytes(&parts, split)};
     batch.writes = cursor_bytes(&parts, cursor_left(&parts));
@@ -163,6 +168,7 @@ void primary_advance(struct replication *replication, struct effects *effects, s
     for (node_id id = node_set_first(needed); id != NODE_NONE; id = node_set_after(needed, id))
         if (shard->progress[id].acknowledged < number)
             number = shard->progress[id].acknowledged;
+    CHECK(shard->is_primary && number <= shard->applied);
     if (number > shard->committed)
         shard_commit(replication, effects, shard, number);
 }

@@ -1,10 +1,12 @@
 #include "core/strong/replication/replica.h"
 
+#include "base/check.h"
 #include "base/rule.h"
 
 static void send_ack(struct replication *replication, struct effects *effects,
                      const struct shard *shard, bool has_gap, uint64_t round)
 {
+    CHECK(!shard->is_primary && shard->durable <= shard->applied);
     struct message message = {.kind = MESSAGE_BATCH_ACK,
                               .batch_ack = {.keyspace = shard->keyspace,
                                             .slot = shard->slot,
@@ -51,6 +53,7 @@ static bool is_well_formed(const struct shard *shard, const struct message_batch
 static void apply(struct replication *replication, struct effects *effects, struct shard *shard,
                   const struct message_batch *batch)
 {
+    CHECK(batch->last > shard->applied && (batch->first <= shard->applied + 1 || !RULE(NO_GAPS)));
     // Each write in the message describes the record that it replaces. An in-sync replica that
     // receives exactly one new batch has the same previous state as the primary. It can therefore
     // use those descriptions instead of reading the old records from its store.

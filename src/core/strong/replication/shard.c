@@ -174,6 +174,8 @@ void shard_activate(struct replication *replication, struct shard *shard)
 struct tail_entry *shard_add(struct replication *replication, struct shard *shard,
                              struct tail_entry *old, const struct txn_write *write, uint64_t number)
 {
+    // A node never adds a record to a batch that it has already applied.
+    CHECK(number > shard->applied);
     struct tail_entry *entry = tail_put(&replication->storage->tail, old, write);
     struct slice name = entry->write.name;
     entry->epoch = local_epoch(replication->local);
@@ -219,6 +221,7 @@ void shard_finish_batch(struct replication *replication, struct effects *effects
 {
     struct shard_batch *batch = memory_new(sizeof *batch);
     CHECK(!shard->intent.overflown);
+    CHECK(number > shard->applied && (!shard->is_primary || number == shard->applied + 1));
     *batch = (struct shard_batch){.number = number,
                                   .is_complete = is_complete,
                                   .since_us = effects->now_us,
@@ -331,6 +334,9 @@ bool shard_update_durable(const struct replication *replication, struct shard *s
 void shard_commit(struct replication *replication, struct effects *effects, struct shard *shard,
                   uint64_t number)
 {
+    // A primary commits only what it has made durable itself.
+    CHECK(!shard->is_primary || number <= shard->durable);
+    CHECK(number <= shard->applied || number == 1);
     shard->committed = number > shard->committed ? number : shard->committed;
     while (!list_empty(&shard->queue.entries)) {
         struct tail_entry *entry = LIST_ITEM(shard->queue.entries.next, struct tail_entry, link);
