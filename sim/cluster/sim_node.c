@@ -10,9 +10,6 @@
 #include <stdlib.h>
 
 // When simulations begin.
-#define UTC_START_MS UINT64_C(1700000000000)
-
-enum { WALL_OFF_MS_MAX = 2000 };
 enum { TURN_US_MAX = 200, CLOCK_START_US_MAX = 1000000000, LATE_US_MAX = 2000 };
 
 // A request that the node has not answered.
@@ -175,8 +172,9 @@ static void make_stores(struct sim_node *node)
 // The time of day is this much off, from node to node, and goes on over a loss of power.
 static uint64_t draw_wall_ms(const struct sim_node *node)
 {
-    uint64_t off_ms = hash64(slice_of(&node->index, sizeof node->index), 0) % WALL_OFF_MS_MAX;
-    return UTC_START_MS + timeline_now_us(node->cluster->timeline) / 1000 + off_ms;
+    uint64_t off_ms =
+        hash64(slice_of(&node->index, sizeof node->index), 0) % SIM_NODE_WALL_OFF_MS_MAX;
+    return SIM_NODE_UTC_START_MS + timeline_now_us(node->cluster->timeline) / 1000 + off_ms;
 }
 
 uint64_t sim_node_wall_ms(const struct sim_node *node)

@@ -25,6 +25,10 @@
 // What a stopped node keeps at most; messages past it are lost, as in a full socket.
 #define SIM_NODE_KEPT_MAX 65536
 
+// At time 0, the wall clocks show this time, plus an offset below the maximum.
+#define SIM_NODE_UTC_START_MS UINT64_C(1700000000000)
+#define SIM_NODE_WALL_OFF_MS_MAX 2000
+
 struct cluster_sim;
 
 enum sim_node_state { SIM_NODE_RUNS, SIM_NODE_STOPPED, SIM_NODE_DEAD };

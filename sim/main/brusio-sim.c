@@ -157,6 +157,8 @@ static const struct sim_command strong_command = {
         "       brusio-sim check FILE    (see brusio-sim check --help)\n"
         "       brusio-sim liveness      (see brusio-sim liveness --help)\n"
         "       brusio-sim recovery      (see brusio-sim recovery --help)\n"
+        "       brusio-sim jobs          (see brusio-sim jobs --help)\n"
+        "       brusio-sim clocks        (see brusio-sim clocks --help)\n"
         "       brusio-sim sync          (see brusio-sim sync --help)\n"
         "       brusio-sim epidemic      (see brusio-sim epidemic --help)\n"
         "       brusio-sim guests        (see brusio-sim guests --help)\n"
@@ -401,11 +403,11 @@ int main(int count, char **arguments)
     static const struct {
         const char *name;
         int (*run)(int count, char **arguments); // the name is the first argument
-    } commands[] = {{"strong", run_cluster},   {"optimistic", run_cluster},
-                    {"--help", run_cluster},   {"check", sim_check},
-                    {"sync", sim_sync},        {"epidemic", sim_epidemic},
-                    {"guests", sim_guests},    {"liveness", sim_liveness},
-                    {"commands", run_cluster}, {"recovery", sim_recovery}};
+    } commands[] = {
+        {"strong", run_cluster},    {"optimistic", run_cluster}, {"--help", run_cluster},
+        {"check", sim_check},       {"sync", sim_sync},          {"epidemic", sim_epidemic},
+        {"guests", sim_guests},     {"liveness", sim_liveness},  {"commands", run_cluster},
+        {"recovery", sim_recovery}, {"jobs", sim_jobs},          {"clocks", sim_clocks}};
     for (size_t i = 0; count >= 2 && i < sizeof commands / sizeof *commands; i++)
         if (strcmp(arguments[1], commands[i].name) == 0)
             return commands[i].run(count - 1, arguments + 1);

@@ -1,6 +1,8 @@
 #include "sim/main/sim_scenarios.h"
 
 #include "sim/main/sim_command.h"
+#include "sim/runs/clock_run.h"
+#include "sim/runs/job_run.h"
 #include "sim/runs/liveness_run.h"
 #include "sim/runs/recovery_run.h"
 
@@ -57,6 +59,30 @@ static const struct sim_command recovery = {
     .take = take,
 };
 
+static const struct sim_command jobs = {
+    .name = "jobs",
+    .usage = "Usage: brusio-sim jobs --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Workers wait for jobs in blocking commands while nodes crash, stop and pause. Only\n"
+             "a crash may lose a job, and only one that was added before it.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
+static const struct sim_command clocks = {
+    .name = "clocks",
+    .usage = "Usage: brusio-sim clocks --seeds A..B [--verbose] [--trace]\n"
+             "\n"
+             "Each seed sets one node's wall clock forward or back. No key may expire early or\n"
+             "late, and no stream ID may be in the future.\n",
+    .notes = "Exit status: 0 all seeds passed; 1 a seed failed; 2 usage error.\n",
+    .options = options,
+    .option_count = OPTION_COUNT,
+    .take = take,
+};
+
 // Runs one seed, prints its result, and returns whether it has passed.
 typedef bool seed_run(uint64_t seed, bool traces, bool is_verbose);
 
@@ -89,6 +115,28 @@ static bool run_recovery(uint64_t seed, bool traces, bool is_verbose)
     return passed;
 }
 
+static bool report(uint64_t seed, const struct scripted_result *result, bool is_verbose)
+{
+    bool passed = has_passed(seed, result->fault, result->violation);
+    if (passed && is_verbose)
+        printf("seed %" PRIu64 " passed, ending with %s\n", seed, result->fault);
+    return passed;
+}
+
+static bool run_jobs(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    job_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
+static bool run_clocks(uint64_t seed, bool traces, bool is_verbose)
+{
+    struct scripted_result result;
+    clock_run(seed, traces, &result);
+    return report(seed, &result, is_verbose);
+}
+
 static int run_seeds(const struct sim_command *command, seed_run *run, int count, char **arguments)
 {
     uint64_t numbers[OPTION_COUNT] = {0};
@@ -114,4 +162,14 @@ int sim_liveness(int count, char **arguments)
 int sim_recovery(int count, char **arguments)
 {
     return run_seeds(&recovery, run_recovery, count, arguments);
+}
+
+int sim_jobs(int count, char **arguments)
+{
+    return run_seeds(&jobs, run_jobs, count, arguments);
+}
+
+int sim_clocks(int count, char **arguments)
+{
+    return run_seeds(&clocks, run_clocks, count, arguments);
 }

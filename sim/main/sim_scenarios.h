@@ -1,9 +1,11 @@
-// The commands `brusio-sim liveness` and `brusio-sim recovery`, which run one scenario per seed.
+// The commands of brusio-sim that run one scenario per seed.
 #ifndef BRUSIO_SIM_MAIN_SIM_SCENARIOS_H
 #define BRUSIO_SIM_MAIN_SIM_SCENARIOS_H
 
 // Each returns the exit status. `arguments` starts with the command's name.
 int sim_liveness(int count, char **arguments);
 int sim_recovery(int count, char **arguments);
+int sim_jobs(int count, char **arguments);
+int sim_clocks(int count, char **arguments);
 
 #endif

@@ -38,6 +38,7 @@
     X(TYPE, "type", "the key holds a value of another type")                                       \
     X(FORBIDDEN, "forbidden", "the token has no permission for this keyspace or key")              \
     X(HALTED, "halted", "the cluster has halted because a data directory was rolled back")         \
+    X(CONFIRM, "confirm", "the request has waited and must be sent again before it can run")       \
     IF_MADE_UP(X(MADE_UP, "made_up", "a test error that no release knows"))
 
 enum err {

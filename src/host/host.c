@@ -678,6 +678,14 @@ const struct gossip *host_gossip(const struct host *host)
     return host->node != NULL ? node_epidemic(host->node) : NULL;
 }
 
+uint64_t host_utc_ms(const struct host *host)
+{
+    const struct clock *clock = &host->ports.clock;
+    uint64_t now_ms =
+        host->node != NULL ? node_time(host->node, clock->ops->now_us(clock->self)).now_ms : 0;
+    return now_ms != 0 ? now_ms : clock->ops->wall_ms(clock->self);
+}
+
 void host_follow(struct host *host)
 {
     if (host->node != NULL)

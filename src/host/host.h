@@ -133,6 +133,9 @@ bool host_is_serving(const struct host *host);
 // until control returns to the event loop.
 const struct gossip *host_gossip(const struct host *host);
 
+// Returns the cluster time in UTC (rule 54), or the local wall clock while that is not known.
+uint64_t host_utc_ms(const struct host *host);
+
 // From now on their feed is kept, for readers who follow. Does nothing before the node begins.
 void host_follow(struct host *host);
 

@@ -143,7 +143,7 @@ struct list_request {
 struct run_request {
     bool for_primary;       // it may write or block; otherwise any in-sync replica can run it
     uint32_t wait_ms;       // for how long it may block before it must reply; RUN_WAIT_MS_MAX
-    uint64_t wait_since_ms; // UTC; blocked requests are served in the order of this time
+    uint64_t wait_since_ms; // UTC; orders the blocked requests; 0 if no command can block
     uint64_t tag;           // chosen by the caller, for REQUEST_CANCEL; never transmitted
     // The commands of a REQUEST_RUN as the caller has already looked them up (program.h). May be
     // empty, and is never transmitted.
@@ -163,6 +163,7 @@ struct write_identity {
     struct gateway gateway; // not transmitted, because the receiver knows the sender
     uint64_t number;
     uint64_t first_epoch; // the first in which a primary may have applied it already, or 0
+    bool is_lookup;       // asks for the reply of an earlier attempt, and must not run (rule 55)
 };
 
 // All slices and pointers are borrowed for the call that takes the request.

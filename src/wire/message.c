@@ -32,6 +32,8 @@ bool message_is_urgent(enum message_kind kind)
     case MESSAGE_REJOIN:
     case MESSAGE_HALT:
     case MESSAGE_HALT_CHOICE:
+    case MESSAGE_CLOCK_ASK:
+    case MESSAGE_CLOCK:
         return true;
     default:
         return false;

@@ -55,6 +55,20 @@ class WrongTimeOfDay(unittest.TestCase):
     def status(self, node: int, key: str) -> int:
         return self.cluster.client(node).get(key, keyspace="notes").status
 
+    def test_a_strong_keyspace_ignores_one_clock_that_steps_or_boots_wrong(self):
+        other = self.cluster.client(OTHERS[0])
+        self.cluster.settle()
+        key = next(key for key in map(str, range(1000)) if other.replicas(key)[0] == WRONG)
+        self.assertEqual(other.ask("PUT", f"/v1/kv/default/{key}?ttl={HOUR_S}", b"text").status, 201)
+        self.set_clock(2 * HOUR_S)
+        self.assertEqual(self.cluster.client(WRONG).get(key).status, 200)
+        cluster.wait_for("the log names the clock", lambda: "ahead of most other nodes" in self.cluster.log(WRONG))
+        self.cluster.kill(WRONG)
+        self.cluster.start_node(WRONG)
+        self.cluster.settle()
+        for node in (WRONG, *OTHERS):
+            self.assertEqual(self.cluster.client(node).get(key).status, 200)
+
     def test_most_clocks_count(self) -> None:
         asked = self.cluster.client(WRONG)
         created = asked.post("/v1/keyspaces", {"name": "notes", "mode": "optimistic"})

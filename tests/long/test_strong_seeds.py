@@ -53,6 +53,32 @@ class Liveness(seeds.SeedsTest):
         self.assertIn("failed with one slow disk", run.stdout)
 
 
+class Jobs(seeds.SeedsTest):
+    command = ["jobs"]
+
+    def test_only_a_crash_loses_a_job(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..30")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_a_pop_without_a_confirmation_is_found(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..4", "--break", "confirm-waiter")
+        self.assertIn("was acknowledged and is lost", run.stdout)
+
+
+class Clocks(seeds.SeedsTest):
+    command = ["clocks"]
+
+    def test_one_wrong_clock_does_not_move_the_cluster_time(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..30")
+        self.assertEqual(run.returncode, 0, run.stdout)
+
+    @seeds.needs_mutants
+    def test_expiry_by_the_primarys_clock_is_found(self):
+        run = self.simulate(seeds.FAST, "--seeds", "1..8", "--break", "cluster-time")
+        self.assertIn("ms early", run.stdout)
+
+
 class Recovery(seeds.SeedsTest):
     command = ["recovery"]
 

@@ -2,6 +2,7 @@
 
 import collections
 import itertools
+import signal
 import typing
 import unittest
 
@@ -87,6 +88,64 @@ class QueueTest(cluster.ClusterTest):
         writer.lpush("jobs", "a", "b")
         self.assertEqual(waiting.read(), [b"*", b"$jobs", b"$a"])
         self.assertEqual(writer.lrange("jobs", 0, -1), ["b"])
+
+    def test_the_idle_workers_of_a_killed_node_take_no_job(self):
+        victim, other = self.survivors
+        for _ in range(20):
+            self.block(victim, "BRPOP jobs 0")
+        waiting = self.block(other, "BRPOP jobs 0")
+        self.nodes.kill(victim)
+        writer = self.client(self.primary)
+        writer.lpush("jobs", "a", "b")
+        self.assertEqual(waiting.read(), [b"*", b"$jobs", b"$a"])
+        self.assertEqual(writer.lrange("jobs", 0, -1), ["b"])
+
+    def lose_no_flowing_job(self, victim, disturb):
+        """Workers at `victim` pop while a producer pushes through another node and `disturb` runs."""
+        threads = cluster.Threads()
+        numbers = itertools.count()
+        acknowledged, delivered = [], []
+        other = self.client(self.survivors[1])
+
+        def produce():
+            job = str(next(numbers))
+            other.lpush("jobs", job)
+            acknowledged.append(job)
+
+        def pop(client):
+            try:
+                if popped := client.brpop("jobs", timeout=1):
+                    delivered.append(popped[1])
+            except (redis.ResponseError, redis.ConnectionError):
+                threads.stopping.wait(0.05)
+
+        def repeat(function, *arguments):
+            while not threads.stopping.is_set():
+                function(*arguments)
+
+        threads.start(repeat, produce)
+        for _ in range(4):
+            threads.start(repeat, pop, self.client(victim))
+        try:
+            cluster.wait_for("jobs flow", lambda: len(delivered) >= JOBS_PER_PHASE)
+            disturb()
+        finally:
+            threads.stop()
+        self.assertEqual(sorted(delivered + other.lrange("jobs", 0, -1)), sorted(acknowledged))
+
+    def test_a_planned_stop_loses_no_job(self):
+        self.lose_no_flowing_job(self.survivors[0], lambda: self.nodes.stop_node(self.survivors[0]))
+
+    def test_a_pause_loses_no_job(self):
+        victim, writer = self.survivors[0], self.client(self.survivors[1])
+
+        def pause():
+            self.nodes.send(victim, signal.SIGSTOP)
+            self.await_writable(writer)
+            self.nodes.send(victim, signal.SIGCONT)
+            self.nodes.settle()
+
+        self.lose_no_flowing_job(victim, pause)
 
     def test_each_job_is_delivered_once_while_the_primary_is_killed(self) -> None:
         """The clients use the surviving nodes, so no reply may be lost and no outcome may be unknown."""

@@ -42,6 +42,13 @@ class Recovery(unittest.TestCase):
         self.assertEqual((ran.returncode, ran.stdout), (0, "3 seeds passed, 0 failed\n"), ran.stderr)
 
 
+class JobsAndClocks(unittest.TestCase):
+    def test_one_seed_of_each(self):
+        for name in ("jobs", "clocks"):
+            ran = subprocess.run([seeds.CHECKED, name, "--seeds", "1"], capture_output=True, text=True, check=False)
+            self.assertEqual((ran.returncode, ran.stdout), (0, "1 seeds passed, 0 failed\n"), ran.stderr)
+
+
 class Epidemic(seeds.SeedsTest):
     command = ["epidemic", "run"]
 

@@ -21,9 +21,11 @@ static bool refuse(struct call *call)
 bool expiry_time_parse(struct call *call, size_t i, enum time_form form, int64_t *at_ms)
 {
     int64_t unit_ms = form == TIME_EX || form == TIME_EXAT ? 1000 : 1;
-    int64_t base_ms = form == TIME_EX || form == TIME_PX ? (int64_t)call->txn->setting.now_ms : 0;
+    const struct txn_setting *setting = &call->txn->setting;
     if (!call_integer(call, i, at_ms))
         return false;
+    uint64_t start_ms = setting->now_ms + (*at_ms > 0 ? setting->doubt_ms : 0);
+    int64_t base_ms = form == TIME_EX || form == TIME_PX ? (int64_t)start_ms : 0;
     if (__builtin_mul_overflow(*at_ms, unit_ms, at_ms) ||
         __builtin_add_overflow(*at_ms, base_ms, at_ms))
         return refuse(call);

@@ -185,7 +185,7 @@ static void store_reply(struct txn *txn, struct slice name, uint64_t hash)
         txn_fail(txn, ERR_TOO_LARGE);
     txn_put(txn, name,
             &(struct record){.value = buf_slice(&value),
-                             .expiry_ms = txn->setting.now_ms + CONDITIONAL_REMEMBER_MS});
+                             .expiry_ms = key_expiry_after(txn, CONDITIONAL_REMEMBER_MS)});
     buf_release(&value);
 }
 

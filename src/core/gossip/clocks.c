@@ -2,9 +2,6 @@
 
 #include "base/rule.h"
 
-// Upper limit of accepted clock readings, which keeps the arithmetic below from overflowing.
-#define CLOCKS_MS_MAX (UINT64_C(1) << 52)
-
 // The median of `count` clocks, as an offset from the monotonic clock. A majority of the clocks is
 // at or after `reached_ms`, and a majority is at or before `unpassed_ms`. The two values differ
 // only if `count` is even.

@@ -21,6 +21,8 @@
 
 #define CLOCKS_OTHERS_MAX 15u
 #define CLOCKS_APART_MS 30000
+// Upper limit of accepted clock readings, which keeps the arithmetic on offsets from overflowing.
+#define CLOCKS_MS_MAX (UINT64_C(1) << 52)
 // A peer's clock reading is discarded after this time.
 #define CLOCKS_HEARD_US_MAX (UINT64_C(24) * 3600 * 1000 * 1000)
 // Maximum round-trip time of a peer's clock reading. A slower reading is too imprecise to use.

@@ -6,6 +6,7 @@
 #include "core/map/next_map.h"
 #include "core/node/redis_addresses.h"
 #include "core/node/bootstrap.h"
+#include "core/node/cluster_clock.h"
 #include "core/node/health_reporter.h"
 #include "core/node/message_order.h"
 #include "core/node/peering.h"
@@ -34,6 +35,7 @@ struct node {
     struct bootstrap bootstrap;
     struct rng rng; // of the first map, if this node comes to make one
     struct peering peering;
+    struct cluster_clock clock;
     struct message_order order;
     uint64_t epoch_seen; // the last map that every core heard of
     // When each member was last heard, also by a process that no map names yet.
@@ -98,6 +100,8 @@ static void hear_of_map(struct node *node, struct effects *effects)
         node->strong.replication.draining && membership_has_left(&node->membership);
     coordinator_on_map(&node->coordinator, &node->agreement.map, effects->now_us);
     set_script_budget(node);
+    cluster_clock_on_map(&node->clock, effects);
+    node->strong.execution.time = node_time(node, effects->now_us);
     strong_on_map(&node->strong, effects);
     router_on_map(&node->router, effects);
     peering_on_map(&node->peering, effects);
@@ -210,6 +214,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     error = strong_init(&node->strong, &node->agreement, stores->data, rng_u64(&rng));
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
+    cluster_clock_init(&node->clock, &node->agreement, &node->peering.gossip.clocks);
     node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
     node->strong.execution.executor = executor_open();
     if (config->sync_range_items != 0)
@@ -260,11 +265,11 @@ static bool is_agreement(enum message_kind kind)
 // Of requests, which go on when the map changes.
 static bool is_of_clients(enum message_kind kind)
 {
-    return kind == MESSAGE_FORWARD || kind == MESSAGE_ANSWER || kind == MESSAGE_FORWARD_ASK ||
-           kind == MESSAGE_FORWARD_STATE || kind == MESSAGE_FORWARD_CANCEL ||
-           kind == MESSAGE_REQUESTS_ASK || kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_POST ||
-           kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER ||
-           kind == MESSAGE_ENTRANCE;
+    return kind == MESSAGE_FORWARD || kind == MESSAGE_FORWARD_LOOKUP || kind == MESSAGE_ANSWER ||
+           kind == MESSAGE_FORWARD_ASK || kind == MESSAGE_FORWARD_STATE ||
+           kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_REQUESTS_ASK ||
+           kind == MESSAGE_REQUESTS_OPEN || kind == MESSAGE_POST || kind == MESSAGE_PUBSUB_QUERY ||
+           kind == MESSAGE_PUBSUB_ANSWER || kind == MESSAGE_ENTRANCE;
 }
 
 static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
@@ -282,9 +287,8 @@ static void hand_on(struct node *node, struct effects *effects, uint64_t peer,
         return;
     else if (message->kind == MESSAGE_ANSWER)
         router_on_answer(&node->router, effects, &message->answer);
-    else if (message->kind == MESSAGE_FORWARD)
-        router_on_forward(&node->router, effects, peer, message->from_incarnation,
-                          message->epoch == node->agreement.map.epoch, &message->forward);
+    else if (message->kind == MESSAGE_FORWARD || message->kind == MESSAGE_FORWARD_LOOKUP)
+        router_on_forward(&node->router, effects, peer, message);
     else if (message->kind == MESSAGE_FORWARD_ASK)
         router_on_forward_ask(&node->router, effects, peer, message);
     else if (message->kind == MESSAGE_FORWARD_STATE)
@@ -465,6 +469,10 @@ static void on_whole(struct node *node, struct effects *effects, uint64_t peer,
         peering_on_message(&node->peering, effects, peer, message);
         return;
     }
+    if (message->kind == MESSAGE_CLOCK_ASK || message->kind == MESSAGE_CLOCK) {
+        cluster_clock_on_message(&node->clock, effects, peer, message);
+        return;
+    }
     if (!passes_halt(node, effects, peer, message))
         return;
     hear(node, effects, peer, message);
@@ -566,6 +574,8 @@ static void tick_member(struct node *node, struct effects *effects)
     watermarks_tick(&node->watermarks, effects);
     agreement_tick(&node->agreement, effects);
     hear_of_map(node, effects);
+    cluster_clock_tick(&node->clock, effects);
+    node->strong.execution.time = node_time(node, effects->now_us);
     health_reporter_tick(&node->health_reporter, effects);
     coordinator_watch(&node->coordinator, &node->agreement, effects->now_us);
     strong_tick(&node->strong, effects);
@@ -645,7 +655,8 @@ void node_step(struct node *node, const struct node_event *event, struct effects
     bool slept = has_slept(node, effects);
     if (event->utc_ms != 0)
         peering_tell_utc(&node->peering, event->now_us, event->utc_ms);
-    node->strong.execution.utc_ms = peering_utc_ms(&node->peering, event->now_us);
+    cluster_clock_observe(&node->clock, event->now_us);
+    node->strong.execution.time = node_time(node, event->now_us);
     switch (event->kind) {
     case NODE_EVENT_TICK:
         tick(node, effects);
@@ -680,6 +691,7 @@ void node_step(struct node *node, const struct node_event *event, struct effects
         membership_stop(&node->membership, event->now_us);
         peering_on_stop(&node->peering, effects, membership_is_removed(&node->membership));
         node->strong.replication.draining = true;
+        node->router.is_stopping = true;
         break;
     case NODE_EVENT_DATA_FAILED:
         membership_stop(&node->membership, event->now_us);
@@ -713,7 +725,7 @@ bool node_read_now(struct node *node, uint64_t now_us, const struct request *req
         cluster_map_optimistic(&agreement->map, request->keyspace) != NULL)
         return false;
     agreement->lease.now_us = now_us;
-    node->strong.execution.utc_ms = peering_utc_ms(&node->peering, now_us);
+    node->strong.execution.time = node_time(node, now_us);
     return router_read_now(&node->router, now_us, request, reply);
 }
 
@@ -733,6 +745,11 @@ void node_end_batch(struct node *node, struct effects *effects)
 const struct cluster_map *node_map(const struct node *node)
 {
     return node->agreement.map.epoch > 0 ? &node->agreement.map : NULL;
+}
+
+struct cluster_time node_time(const struct node *node, uint64_t now_us)
+{
+    return cluster_clock_read(&node->clock, now_us);
 }
 
 void node_retune(struct node *node, const struct node_config *config)
@@ -765,7 +782,8 @@ bool node_is_removed(const struct node *node)
 
 bool node_has_left(const struct node *node)
 {
-    return membership_has_left(&node->membership) && handover_is_over(&node->peering.gossip);
+    return membership_has_left(&node->membership) && handover_is_over(&node->peering.gossip) &&
+           !router_has_open_writes(&node->router);
 }
 
 bool node_is_serving(const struct node *node)

@@ -17,6 +17,7 @@
 #include "core/map/voter_store.h"
 #include "core/node/posts.h"
 #include "core/strong/strong.h"
+#include "model/cluster_time.h"
 #include "port/net_survey.h"
 #include "port/script.h"
 
@@ -187,6 +188,9 @@ void node_end_batch(struct node *node, struct effects *effects);
 
 const struct cluster_map *node_map(const struct node *node);
 
+// Returns the cluster time at the monotonic time `now_us`.
+struct cluster_time node_time(const struct node *node, uint64_t now_us);
+
 // Takes the rates and the delay of repairs from `config`, and nothing else.
 void node_retune(struct node *node, const struct node_config *config);
 
@@ -206,7 +210,8 @@ bool node_went_back(const struct node *node);
 // keyspaces had here: it may end, and its stores may go.
 bool node_is_removed(const struct node *node);
 
-// Whether it was asked to stop, and the newest map does not call it up.
+// Whether it was asked to stop, the newest map does not call it up, and its clients have learned
+// the outcome of their writes.
 bool node_has_left(const struct node *node);
 
 struct node_status node_status(const struct node *node);

@@ -228,11 +228,6 @@ void peering_tell_utc(struct peering *peering, uint64_t now_us, uint64_t utc_ms)
     gossip_tell_utc(&peering->gossip, now_us, utc_ms);
 }
 
-uint64_t peering_utc_ms(const struct peering *peering, uint64_t now_us)
-{
-    return clocks_now_ms(&peering->gossip.clocks, now_us);
-}
-
 void peering_follow(struct peering *peering)
 {
     feed_follow(&peering->gossip.feed);

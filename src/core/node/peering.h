@@ -51,9 +51,6 @@ void peering_release(struct peering *peering);
 // has expired by it is not read. Requests that say the time tell it as well.
 void peering_tell_utc(struct peering *peering, uint64_t now_us, uint64_t utc_ms);
 
-// What it is by now: by the own clock, unless most others say that it is wrong. 0: not known.
-uint64_t peering_utc_ms(const struct peering *peering, uint64_t now_us);
-
 // From now on what changes is kept for readers who follow: in the epidemic's feed.
 void peering_follow(struct peering *peering);
 

@@ -30,6 +30,15 @@ uint64_t relay_moved_us(const struct router *router, const struct effects *effec
     return moved_us;
 }
 
+bool relay_is_at_primary(const struct router *router, const struct relay *relay)
+{
+    const struct cluster_map *map = &router->agreement->map;
+    const struct map_keyspace *keyspace = cluster_map_keyspace(map, relay->request.keyspace);
+    const struct map_node *holder = cluster_map_node(map, relay->sent_to);
+    return keyspace != NULL && holder != NULL && holder->incarnation == relay->sent_incarnation &&
+           map_keyspace_slot(keyspace, request_slot(&relay->request))->primary == relay->sent_to;
+}
+
 bool relay_is_patient(const struct router *router, struct effects *effects, struct relay *relay)
 {
     const struct cluster_map *map = &router->agreement->map;
@@ -41,7 +50,7 @@ bool relay_is_patient(const struct router *router, struct effects *effects, stru
         return router->now_us < relay->retry_us;
     }
     if ((!relay_is_large(relay) && relay->request.identity.number == 0) ||
-        map_keyspace_slot(keyspace, request_slot(&relay->request))->primary != relay->sent_to)
+        !relay_is_at_primary(router, relay))
         return false;
     relay->retry_us = router->now_us + WRITE_AGAIN_US;
     // Ask the primary whether the write has arrived, unless it is still being transferred. A small

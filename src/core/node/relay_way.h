@@ -20,6 +20,9 @@ bool relay_is_large(const struct relay *relay);
 uint64_t relay_moved_us(const struct router *router, const struct effects *effects,
                         const struct relay *relay);
 
+// Returns whether the process to which a request was forwarded is still the primary of its slot.
+bool relay_is_at_primary(const struct router *router, const struct relay *relay);
+
 // Returns true if a forwarded request must not be resent yet, because it or its reply may still be
 // in transit. For a write that is large or has a request number, this also asks the primary whether
 // the write has arrived.

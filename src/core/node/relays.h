@@ -27,10 +27,12 @@ struct relay {
     uint64_t retry_us; // when to retry, or to poll the primary about a large write
     enum relay_state state;
     node_id sent_to;
-    bool is_cancelled;      // its client no longer waits for the blocking command
-    bool for_primary;       // a replica could not serve this read, so it goes to the primary
-    uint64_t sent_sequence; // sequence number of the FORWARD message
-    uint64_t heard_us;      // when the primary last confirmed that it has the request
+    uint64_t sent_incarnation; // of `sent_to`
+    bool is_cancelled;         // its client no longer waits for the blocking command
+    bool is_outdated;          // the process has paused since it received this write
+    bool for_primary;          // a replica could not serve this read, so it goes to the primary
+    uint64_t sent_sequence;    // sequence number of the FORWARD message
+    uint64_t heard_us;         // when the primary last confirmed that it has the request
     // cluster map epoch of the last attempt; 0 once that attempt is answered
     uint64_t sent_epoch;
     struct buf entries; // the entries of a key listing collected so far

@@ -117,9 +117,14 @@ static void forward(struct router *router, struct effects *effects, struct relay
     request_encode(&bytes, &relay->request);
     struct message message = {.kind = MESSAGE_FORWARD,
                               .forward = {.id = relay->id, .request = buf_slice(&bytes)}};
+    if (relay->request.identity.is_lookup)
+        message =
+            (struct message){.kind = MESSAGE_FORWARD_LOOKUP,
+                             .forward_lookup = {.id = relay->id, .request = buf_slice(&bytes)}};
     agreement_send(router->agreement, effects, to, &message);
     buf_release(&bytes);
     relay->state = RELAY_SENT;
+    relay->sent_incarnation = cluster_map_node(&router->agreement->map, to)->incarnation;
     relay->sent_to = to;
     relay->sent_sequence = effects->sequence;
     uint64_t again_us = request_is_write(&relay->request) ? WRITE_AGAIN_US : READ_AGAIN_US;
@@ -261,11 +266,14 @@ static void try_change(struct router *router, struct effects *effects, struct re
     }
 }
 
-// A write that has not begun, while writes are held.
+// Returns whether this is a write that has not begun, and must not begin now. A node that is about
+// to stop holds its blocking commands until their connections close, because it might not deliver
+// what they pop.
 static bool is_held(const struct router *router, const struct relay *relay)
 {
-    return router->now_us < router->held_until_us && request_is_write(&relay->request) &&
-           relay->origin_peer == 0 && !may_be_applied(relay);
+    return (router->now_us < router->held_until_us ||
+            (router->is_stopping && request_wait_ms(&relay->request) > 0)) &&
+           request_is_write(&relay->request) && relay->origin_peer == 0 && !may_be_applied(relay);
 }
 
 static void try_relay(struct router *router, struct effects *effects, struct relay *relay)
@@ -383,37 +391,41 @@ static bool answers_anew(struct router *router, uint64_t peer, uint64_t id,
 }
 
 void router_on_forward(struct router *router, struct effects *effects, uint64_t peer,
-                       uint64_t to_incarnation, bool current, const struct message_forward *message)
+                       const struct message *message)
 {
+    bool is_lookup = message->kind == MESSAGE_FORWARD_LOOKUP;
+    uint64_t id = is_lookup ? message->forward_lookup.id : message->forward.id;
+    uint64_t to_incarnation = message->from_incarnation;
     struct request request;
     struct reply reply;
     look_at_time(router, effects->now_us);
-    if (request_decode(message->request, &request) != ERR_OK)
+    if (request_decode(is_lookup ? message->forward_lookup.request : message->forward.request,
+                       &request) != ERR_OK)
         return;
     request.identity.gateway = (struct gateway){peer, to_incarnation};
-    if (request_is_write(&request) && !current) {
+    request.identity.is_lookup = is_lookup;
+    if (request_is_write(&request) && message->epoch != router->agreement->map.epoch) {
         reply = (struct reply){.error = ERR_RETRY};
-        answer_origin(effects, peer, message->id, to_incarnation, &reply);
+        answer_origin(effects, peer, id, to_incarnation, &reply);
         return;
     }
     if (request_is_write(&request) && request.identity.first_epoch != 0 &&
-        answers_anew(router, peer, message->id, &request)) {
+        answers_anew(router, peer, id, &request)) {
         // While large batches are in transit, the gateway should extend the request's deadline.
         struct message state = {.kind = MESSAGE_FORWARD_STATE,
-                                .forward_state = {.id = message->id, .here = true}};
+                                .forward_state = {.id = id, .here = true}};
         if (effects->parcels != NULL &&
             router->now_us < effects->parcels->moved_us + WRITE_AGAIN_US)
             effects_send(effects, peer, to_incarnation, &state);
         return;
     }
     if (strong_read_now(router->strong, &request, &reply)) {
-        answer_origin(effects, peer, message->id, to_incarnation, &reply);
+        answer_origin(effects, peer, id, to_incarnation, &reply);
     } else if (is_busy(router)) {
         reply = (struct reply){.error = ERR_BUSY};
-        answer_origin(effects, peer, message->id, to_incarnation, &reply);
+        answer_origin(effects, peer, id, to_incarnation, &reply);
     } else {
-        try_relay(router, effects,
-                  relays_add(&router->relays, router->now_us, peer, message->id, &request));
+        try_relay(router, effects, relays_add(&router->relays, router->now_us, peer, id, &request));
     }
 }
 
@@ -458,6 +470,17 @@ static void on_page(struct router *router, struct effects *effects, struct relay
     }
 }
 
+// The primary has data for a blocking command, and asks whether its client still waits (rule 55).
+static void confirm(struct router *router, struct effects *effects, struct relay *relay)
+{
+    uint32_t wait_ms = request_wait_ms(&relay->request);
+    uint64_t waited_ms = (router->now_us - relay->since_us) / 1000;
+    if (wait_ms > 0)
+        relay->request.run.wait_ms = waited_ms < wait_ms ? wait_ms - (uint32_t)waited_ms : 1;
+    relay->since_us = router->now_us;
+    try_relay(router, effects, relay);
+}
+
 static void on_reply(struct router *router, struct effects *effects, struct relay *relay,
                      const struct reply *reply)
 {
@@ -467,13 +490,16 @@ static void on_reply(struct router *router, struct effects *effects, struct rela
     bool is_refused_read = reply->error == ERR_RETRY && !request_is_write(&relay->request) &&
                            relay->request.kind != REQUEST_LIST;
     bool was_here = relay->state == RELAY_HERE && !relay->for_primary;
+    bool has_not_run =
+        reply->error == ERR_RETRY || reply->error == ERR_CONFIRM || reply->error == ERR_TIMEOUT;
     relay->for_primary |= is_refused_read;
     if (is_refused_read && was_here && relay->origin_peer == 0 &&
         needs_other_primary(router, relay))
         try_relay(router, effects, relay);
-    else if (reply->error == ERR_RETRY && relay->is_cancelled &&
-             relay->request.identity.first_epoch == 0)
-        finish_error(router, effects, relay, ERR_TIMEOUT);
+    else if (has_not_run && (relay->is_cancelled || relay->is_outdated) && !may_be_applied(relay))
+        finish_error(router, effects, relay, relay->is_outdated ? ERR_RETRY : ERR_TIMEOUT);
+    else if (reply->error == ERR_CONFIRM && relay->origin_peer == 0)
+        confirm(router, effects, relay);
     else if (again && relay->origin_peer == 0)
         wait_and_retry(router, effects, relay);
     else if (reply->error == ERR_OK && relay->request.kind == REQUEST_LIST)
@@ -517,10 +543,20 @@ static enum err age_error(const struct relay *relay)
     return write_error(relay, ERR_UNAVAILABLE);
 }
 
+// Makes every further attempt of this node's write a lookup, unless the cluster's version has none.
+static bool allow_only_lookups(const struct router *router, struct relay *relay)
+{
+    relay->request.identity.is_lookup = relay->origin_peer == 0 &&
+                                        relay->request.identity.number != 0 &&
+                                        cluster_map_speaks(&router->agreement->map, LEVEL_0_2);
+    return relay->request.identity.is_lookup;
+}
+
 static void cancel(struct router *router, struct effects *effects, struct relay *relay)
 {
     struct message message = {.kind = MESSAGE_FORWARD_CANCEL, .forward_cancel = {.id = relay->id}};
     relay->is_cancelled = true;
+    (void)allow_only_lookups(router, relay);
     if (relay->request.kind == REQUEST_RUN)
         relay->request.run.wait_ms = 0;
     if (relay->state == RELAY_SENT)
@@ -609,9 +645,10 @@ static void hasten_astray(const struct router *router, struct relay *relay)
     const struct map_keyspace *keyspace = cluster_map_keyspace(map, relay->request.keyspace);
     const struct map_node *holder = cluster_map_node(map, relay->sent_to);
     if (relay->state != RELAY_SENT || !request_is_write(&relay->request) || keyspace == NULL ||
-        map_keyspace_slot(keyspace, request_slot(&relay->request))->primary == relay->sent_to)
+        relay_is_at_primary(router, relay))
         return;
-    bool runs = holder != NULL && holder->state != NODE_DOWN;
+    bool runs = holder != NULL && holder->state != NODE_DOWN &&
+                holder->incarnation == relay->sent_incarnation;
     // One that is down may have left in good order, and its answer may be on its way.
     uint64_t again_us = router->now_us + (runs ? ASTRAY_AGAIN_US : LEFT_AGAIN_US);
     if (again_us < relay->retry_us)
@@ -691,14 +728,31 @@ void router_on_woken(struct router *router, struct effects *effects)
     for (struct list *link = router->relays.all.next; link != &router->relays.all; link = next) {
         struct relay *relay = LIST_ITEM(link, struct relay, link);
         next = link->next;
+        relay->since_us = router->now_us; // the pause does not count against the deadline
         // What is still here was ordered before, and is on its way to a commit; what came from
         // another gateway is that one's to answer for.
         if (relay->state == RELAY_HERE || relay->origin_peer != 0)
             continue;
         bool may_be_done =
             relay->state == RELAY_CHANGE || write_error(relay, ERR_RETRY) != ERR_RETRY;
-        finish_error(router, effects, relay, may_be_done ? ERR_UNKNOWN : ERR_RETRY);
+        if (may_be_done && !relay_is_large(relay) && allow_only_lookups(router, relay)) {
+            relay->is_outdated = true;
+            cancel(router, effects, relay);
+        } else {
+            finish_error(router, effects, relay, may_be_done ? ERR_UNKNOWN : ERR_RETRY);
+        }
     }
+}
+
+bool router_has_open_writes(const struct router *router)
+{
+    for (const struct list *link = router->relays.all.next; link != &router->relays.all;
+         link = link->next) {
+        const struct relay *relay = LIST_ITEM(link, const struct relay, link);
+        if (relay->origin_peer == 0 && request_is_write(&relay->request) && may_be_applied(relay))
+            return true;
+    }
+    return false;
 }
 
 void router_wants(const struct router *router, struct wants *out)

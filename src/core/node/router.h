@@ -26,6 +26,7 @@ struct router {
     bool hears_voters;      // most of them, lately; the node sets it
     node_set unreachable;   // members to which nothing is forwarded; the node sets it
     uint64_t held_until_us; // no write of this node's own clients begins before; the node sets it
+    bool is_stopping;       // blocking commands neither begin nor resume; the node sets it
     struct relays relays;
     uint64_t last_number; // of this process's writes (rule 26)
     bool changes_dirty;   // a change was added: wishes are to be told
@@ -47,11 +48,10 @@ bool router_read_now(struct router *router, uint64_t now_us, const struct reques
 void router_request(struct router *router, struct effects *effects, uint64_t handle,
                     const struct request *request);
 
-// A request that another gateway forwards (`current`: in this epoch), and the answer to one that
-// this node forwarded.
+// A FORWARD or FORWARD_LOOKUP of another gateway, and the answer to a request that this node
+// forwarded.
 void router_on_forward(struct router *router, struct effects *effects, uint64_t peer,
-                       uint64_t to_incarnation, bool current,
-                       const struct message_forward *forward);
+                       const struct message *message);
 void router_on_answer(struct router *router, struct effects *effects,
                       const struct message_answer *answer);
 
@@ -80,8 +80,13 @@ void router_on_map(struct router *router, struct effects *effects);
 void router_tick(struct router *router, struct effects *effects);
 
 // This process was stopped for so long that its lease ran out. Its clients may have given up, and
-// written elsewhere: whatever they asked before has no effect from now on, or is unknown.
+// written elsewhere: nothing that they asked before is executed from now on. A write that may
+// have been executed already gets its reply, if the primary has one (rule 55).
 void router_on_woken(struct router *router, struct effects *effects);
+
+// Returns whether a client of this node waits for the outcome of a write that may have taken
+// effect.
+bool router_has_open_writes(const struct router *router);
 
 // For how long this node has held no lease, if that is long enough to call it cut off; else 0.
 uint64_t router_cut_off_us(const struct router *router);

@@ -61,7 +61,8 @@ static void write_staging(struct collection *collection, struct slice name, uint
         collection_encode(collection, &value);
     txn_put(txn, name,
             &(struct record){.value = buf_slice(&value),
-                             .expiry_ms = txn->setting.now_ms + STAGING_PATIENCE_MS});
+                             .expiry_ms = txn->setting.now_ms + txn->setting.doubt_ms +
+                                          STAGING_PATIENCE_MS});
     buf_release(&value);
 }
 

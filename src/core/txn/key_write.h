@@ -36,7 +36,7 @@ void key_write_string(struct txn *txn, struct key *key, struct slice value, uint
 // Returns the expiry time of a key that the transaction writes with this TTL; 0 stands for none.
 static inline uint64_t key_expiry_after(const struct txn *txn, uint64_t ttl_ms)
 {
-    return ttl_ms == 0 ? 0 : txn->setting.now_ms + ttl_ms;
+    return ttl_ms == 0 ? 0 : txn->setting.now_ms + txn->setting.doubt_ms + ttl_ms;
 }
 
 #endif

@@ -94,6 +94,7 @@ struct txn_setting {
     bool may_wait;      // a blocking command may call key_wait
     bool is_full;       // a replica is low on space, so only commands that free space may write
     uint64_t now_ms;    // the UTC time; it does not advance during a request
+    uint64_t doubt_ms;  // how much later it may be (cluster_time.h); added to every TTL
     struct stamp stamp; // the version of the next transaction that writes
 };
 

@@ -321,6 +321,8 @@ void batch_continue(struct client *client)
                               .keyspace = batch->keyspace,
                               .slot = first_slot(client->resp, batch),
                               .run.for_primary = (batch->flags & (WRITES | BLOCKS | SCRIPTED)) != 0,
+                              .run.wait_since_ms =
+                                  (batch->flags & BLOCKS) != 0 ? resp_utc_ms(client->resp) : 0,
                               .run.resolved = buf_slice(&batch->resolved),
                               .value = buf_slice(&batch->program)};
     request.run.tag = client->id;

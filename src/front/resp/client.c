@@ -83,10 +83,13 @@ void client_outdate(struct client *client)
 {
     client->batch.is_stale = client->batch.count > 0;
     // With TLS, FIONREAD counts encrypted bytes. It cannot tell how much plaintext arrived before
-    // the process resumed from its pause, so disconnect the client instead.
+    // the process resumed from its pause, so disconnect the client instead. A request that is
+    // under way gets its reply first, because it may have popped an element.
     if (client->resp->pipes != NULL) {
         client->stale = ALL_INPUT;
-        client_disconnect(client);
+        client->ends_when_idle = true;
+        if (!client->under_way)
+            client_disconnect(client);
     } else if (!client->ends_when_idle) {
         client->stale = pending_input(client);
     }

@@ -158,7 +158,7 @@ static void append_count(struct buf *out, const struct resp *resp, const struct 
     const struct strong *strong = host_strong(resp->host);
     uint64_t keys = resp->key_counts[database->number];
     uint64_t expiring = resp->expiring_counts[database->number];
-    struct lives lives = {.now_ms = resp->clock.ops->wall_ms(resp->clock.self),
+    struct lives lives = {.now_ms = resp_utc_ms(resp),
                           .most = keys < EXPIRIES_SEEN_MAX ? keys : EXPIRIES_SEEN_MAX};
     buf_append_format(out, "db%" PRIu32 ":keys=%" PRIu64, database->number, keys);
     // Optimistic (eventually consistent) keyspaces have no expiry index.

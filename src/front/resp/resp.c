@@ -55,9 +55,7 @@ void spares_return(struct spares *spares, struct buf *buf)
 
 uint64_t resp_utc_ms(const struct resp *resp)
 {
-    const struct gossip *gossip = host_gossip(resp->host);
-    return gossip != NULL ? clocks_now_ms(&gossip->clocks, resp_now_us(resp))
-                          : resp->clock.ops->wall_ms(resp->clock.self);
+    return host_utc_ms(resp->host);
 }
 
 static void ignore_reply(void *context, const struct reply *reply)

@@ -256,7 +256,7 @@ uint64_t scenario_poll_feed(struct strong_bench *bench, node_id id, uint64_t pos
 void scenario_set_clocks(struct strong_bench *bench, node_set nodes, uint64_t utc_ms)
 {
     for (node_id id = node_set_first(nodes); id != NODE_NONE; id = node_set_after(nodes, id))
-        strong_of(bench, id)->execution.utc_ms = utc_ms;
+        strong_of(bench, id)->execution.time.now_ms = utc_ms;
 }
 
 void scenario_set_full(struct strong_bench *bench, node_id id, bool is_full)

@@ -63,7 +63,7 @@ static void pass_seconds(struct strong_bench *bench, unsigned seconds)
 {
     for (unsigned i = 0; i < seconds; i++) {
         for (unsigned id = 1; id <= bench->node_count; id++)
-            bench->nodes[id]->strong.execution.utc_ms += 1000;
+            bench->nodes[id]->strong.execution.time.now_ms += 1000;
         bench_live(bench, 1, UINT64_C(1000) * 1000);
     }
 }

@@ -490,6 +490,11 @@ const struct gossip *host_gossip(const struct host *host)
     return host->has_epidemic ? &host->gossip : NULL;
 }
 
+uint64_t host_utc_ms(const struct host *host)
+{
+    return host->wall_ms;
+}
+
 void host_follow(struct host *host)
 {
     feed_follow(&host->gossip.feed);

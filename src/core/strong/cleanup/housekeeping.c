@@ -84,7 +84,7 @@ static enum progress take_entry(struct cleanup *cleanup, struct effects *effects
     store_key_of(&store_key, expiry->keyspace, expiry->kind, expiry->slot, expiry->key);
     struct slice name = store_key_slice(&store_key);
     struct shard *shard = shard_of(cleanup->replication, expiry->keyspace, expiry->slot);
-    if (!shard->is_primary && expiry->at_ms + STALE_MS >= cleanup->execution->utc_ms)
+    if (!shard->is_primary && expiry->at_ms + STALE_MS >= cleanup->execution->time.now_ms)
         return SKIPPED;
     const struct tail_entry *entry = tail_find(&cleanup->storage->tail, name);
     if (tail_former(&cleanup->storage->tail, entry, name).expiry_ms == expiry->at_ms)
@@ -121,8 +121,8 @@ static bool visit(void *context, struct slice name, struct slice value)
 static void scan_due(const struct cleanup *cleanup, uint32_t keyspace, struct pass *pass,
                      struct step *step)
 {
-    if (pass->next_length == 0 && cleanup->execution->utc_ms - pass->full_ms >= FULL_PASS_MS) {
-        pass->full_ms = cleanup->execution->utc_ms;
+    if (pass->next_length == 0 && cleanup->execution->time.now_ms - pass->full_ms >= FULL_PASS_MS) {
+        pass->full_ms = cleanup->execution->time.now_ms;
         pass->from_ms = 0;
     }
     if (expiries_scan_from(cleanup->storage->data, keyspace, pass->from_ms,
@@ -154,8 +154,8 @@ static uint64_t step_keyspace(struct cleanup *cleanup, struct effects *effects, 
     }
     buf_release(&step.due);
     if (pass->next_length == 0)
-        pass->from_ms = cleanup->execution->utc_ms - OVERLAP_MS;
-    return step.visits > 0 ? cleanup->execution->utc_ms : step.next_ms;
+        pass->from_ms = cleanup->execution->time.now_ms - OVERLAP_MS;
+    return step.visits > 0 ? cleanup->execution->time.now_ms : step.next_ms;
 }
 
 // --- giving the slots of a single-primary keyspace separate primaries
@@ -221,7 +221,7 @@ static void step_all(struct cleanup *cleanup, struct effects *effects)
 {
     const struct cluster_map *map = &cleanup->local->agreement->map;
     struct housekeeping *housekeeping = cleanup->housekeeping;
-    uint64_t next_ms = cleanup->execution->utc_ms + FULL_PASS_MS;
+    uint64_t next_ms = cleanup->execution->time.now_ms + FULL_PASS_MS;
     bool has_worked = false;
     for (unsigned i = 0; i < map->keyspace_count; i++) {
         uint32_t keyspace = map->keyspaces[i].keyspace.id;
@@ -233,7 +233,7 @@ static void step_all(struct cleanup *cleanup, struct effects *effects)
     }
     cleanup->storage->expiries.next_ms = next_ms;
     housekeeping->earliest_ms =
-        cleanup->execution->utc_ms + (has_worked ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
+        cleanup->execution->time.now_ms + (has_worked ? BUSY_AGAIN_MS : IDLE_AGAIN_MS);
 }
 
 // Returns the time of the next scan for expired keys. If the clock was set back, the scan is
@@ -242,21 +242,22 @@ static uint64_t next_step_ms(const struct cleanup *cleanup)
 {
     uint64_t due_ms =
         latest_us(cleanup->storage->expiries.next_ms, cleanup->housekeeping->earliest_ms, 0);
-    return due_ms > cleanup->execution->utc_ms + FULL_PASS_MS ? cleanup->execution->utc_ms : due_ms;
+    return due_ms > cleanup->execution->time.now_ms + FULL_PASS_MS ? cleanup->execution->time.now_ms
+                                                                   : due_ms;
 }
 
 static bool may_expire(const struct cleanup *cleanup)
 {
     return cleanup->replication->ready && cleanup->storage->expiries.count > 0 &&
-           cleanup->execution->utc_ms != 0;
+           cleanup->execution->time.now_ms != 0;
 }
 
 void housekeeping_schedule(const struct cleanup *cleanup, struct effects *effects)
 {
     if (!may_expire(cleanup))
         return;
-    uint64_t due_ms = latest_us(next_step_ms(cleanup), cleanup->execution->utc_ms, 0);
-    effects_wake(effects, effects->now_us + (due_ms - cleanup->execution->utc_ms) * 1000);
+    uint64_t due_ms = latest_us(next_step_ms(cleanup), cleanup->execution->time.now_ms, 0);
+    effects_wake(effects, effects->now_us + (due_ms - cleanup->execution->time.now_ms) * 1000);
 }
 
 void housekeeping_tick(struct cleanup *cleanup, struct effects *effects)
@@ -268,6 +269,6 @@ void housekeeping_tick(struct cleanup *cleanup, struct effects *effects)
         if (is_parting(&map->keyspaces[i].keyspace))
             prepare_parting(cleanup, effects,
                             shard_of(cleanup->replication, map->keyspaces[i].keyspace.id, 0));
-    if (may_expire(cleanup) && cleanup->execution->utc_ms >= next_step_ms(cleanup))
+    if (may_expire(cleanup) && cleanup->execution->time.now_ms >= next_step_ms(cleanup))
         step_all(cleanup, effects);
 }

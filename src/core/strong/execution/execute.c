@@ -12,7 +12,15 @@
 // A node refuses requests while its waiting requests and held replies take this much memory.
 #define WAITING_BYTES_MAX (1u << 30)
 
-enum outcome { ANSWERED, PARKED, BLOCKED };
+// A blocking command that another node has forwarded counts as confirmed for this long while it is
+// parked, and not at all once it has blocked (rule 55).
+#define CONFIRMED_US (100 * 1000)
+// How long the other waiters for a key wait for a confirmation.
+#define OFFER_US (20 * 1000)
+#define OFFER_DOUBLINGS_MAX 16
+
+// OFFERED: the request was answered with ERR_CONFIRM.
+enum outcome { ANSWERED, OFFERED, PARKED, BLOCKED };
 
 struct call {
     struct execution *execution;
@@ -20,6 +28,7 @@ struct call {
     uint64_t handle;
     const struct request *request;
     uint64_t deadline_us;
+    bool needs_confirmation;
     struct shard *shard;
     uint16_t slot;
 };
@@ -62,7 +71,8 @@ static uint64_t run(const struct call *call, bool may_write, struct reply *reply
 {
     struct execution *execution = call->execution;
     struct shard_view view;
-    bool may_wait = may_write && call->effects->now_us < call->deadline_us;
+    bool may_wait =
+        (may_write || call->needs_confirmation) && call->effects->now_us < call->deadline_us;
     struct txn *txn =
         shard_view_begin(&view, execution, call->shard, call->slot, may_write, may_wait);
     execution->executor.run(execution->executor.context, txn, call->request, reply);
@@ -70,11 +80,22 @@ static uint64_t run(const struct call *call, bool may_write, struct reply *reply
     return view.batch;
 }
 
+static enum outcome offer(const struct call *call)
+{
+    (void)answer(call, &(struct reply){.error = ERR_CONFIRM});
+    return OFFERED;
+}
+
 static enum outcome run_on_primary(const struct call *call)
 {
     const struct txn *txn = &call->execution->txn;
     struct reply reply;
-    uint64_t batch = run(call, true, &reply);
+    // A request that may block consists of one command, so a trial shows whether it would write.
+    if (call->needs_confirmation && call->deadline_us == 0)
+        return offer(call);
+    uint64_t batch = run(call, !call->needs_confirmation, &reply);
+    if (reply.error == ERR_RETRY && call->needs_confirmation)
+        return offer(call);
     if (reply.error == ERR_BUSY)
         return PARKED;
     if (txn->waits.length > 0 && reply.error == ERR_OK)
@@ -135,7 +156,7 @@ static enum outcome try_write(const struct call *call)
             &execution->replication->receipts, request->identity.gateway, request->identity.number);
         if (receipt != NULL)
             return repeat_reply(call, receipt);
-        if (!is_awaited(execution, request))
+        if (request->identity.is_lookup || !is_awaited(execution, request))
             return refuse(call, ERR_UNKNOWN);
     }
     if (!call->shard->has_min_in_sync) {
@@ -169,9 +190,7 @@ static enum outcome try_read(const struct call *call)
         return refuse(call, call->shard->is_primary && call->execution->replication->ready
                                 ? ERR_UNAVAILABLE
                                 : ERR_RETRY);
-    // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
-    // that, this node may have only part of the writes that an older release was replicating,
-    // because that release replicated each key independently.
+    // Postpone a read of uncommitted data until the first batch of this epoch is committed.
     if (reply.error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
         return PARKED;
     return hold(call, &reply, batch);
@@ -180,6 +199,8 @@ static enum outcome try_read(const struct call *call)
 static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
+    if (call->execution->time.is_pending && request->consistency != CONSISTENCY_LOCAL)
+        return PARKED;
     if (request_kinds[request->kind].is_listing)
         return key_listing_run(call->execution->listings, call->effects, call->handle, request)
                    ? ANSWERED
@@ -191,21 +212,39 @@ static enum outcome try_call(struct call *call)
     return request_is_write(request) ? try_write(call) : try_read(call);
 }
 
-static void try_waiter(struct execution *execution, struct effects *effects,
-                       struct queued_request *waiter)
+static bool is_blocking(const struct request *request)
+{
+    return request->kind == REQUEST_RUN && request->run.wait_since_ms != 0;
+}
+
+static bool needs_confirmation(const struct execution *execution, uint64_t now_us,
+                               const struct queued_request *waiter)
+{
+    const struct request *request = &waiter->request;
+    return is_blocking(request) && request_is_write(request) &&
+           request->identity.gateway.store_id != execution->local->agreement->identity.store_id &&
+           (waiter->has_blocked || now_us > waiter->since_us + CONFIRMED_US) &&
+           RULE(CONFIRM_WAITER);
+}
+
+static enum outcome try_waiter(struct execution *execution, struct effects *effects,
+                               struct queued_request *waiter)
 {
     struct call call = {.execution = execution,
                         .effects = effects,
                         .handle = waiter->handle,
                         .request = &waiter->request,
-                        .deadline_us = waiter->deadline_us};
+                        .deadline_us = waiter->deadline_us,
+                        .needs_confirmation =
+                            needs_confirmation(execution, effects->now_us, waiter)};
     enum outcome outcome = try_call(&call);
-    if (outcome == ANSWERED)
+    if (outcome == ANSWERED || outcome == OFFERED)
         waiting_remove(&execution->waiting, waiter);
     else if (outcome == PARKED)
         waiting_park(&execution->waiting, waiter);
     else if (waiter->place_count == 0)
         waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
+    return outcome;
 }
 
 static bool was_deleted(const struct execution *execution, const struct wait_queue *queue)
@@ -215,18 +254,33 @@ static bool was_deleted(const struct execution *execution, const struct wait_que
     return entry != NULL && entry->write.record.dead;
 }
 
-// For each key that was written, runs the blocking commands that wait for it, in arrival order.
-// Stops for a key as soon as a command has deleted it.
+// Runs the blocking commands that wait for one key, in arrival order. Stops as soon as a command
+// has deleted the key, or has been offered the key's data. The number of offers doubles each time
+// that none is confirmed, so that the many waiters of a crashed node are passed quickly.
+static void serve_queue(struct execution *execution, struct effects *effects,
+                        struct wait_queue *queue)
+{
+    unsigned offers = 1u << (queue->missed_offers < OFFER_DOUBLINGS_MAX ? queue->missed_offers
+                                                                        : OFFER_DOUBLINGS_MAX);
+    struct list *link = queue->places.next;
+    while (link != &queue->places && !was_deleted(execution, queue)) {
+        struct queued_request *waiter = LIST_ITEM(link, struct wait_place, link)->waiter;
+        const struct write_identity identity = waiter->request.identity;
+        link = link->next;
+        if (try_waiter(execution, effects, waiter) == OFFERED && --offers == 0) {
+            waiting_suspend_queue(&execution->waiting, queue, &identity,
+                                  effects->now_us + OFFER_US);
+            effects_wake(effects, queue->resume_us);
+            return;
+        }
+    }
+}
+
 static void serve_blocked(struct execution *execution, struct effects *effects)
 {
     struct wait_queue *queue;
     while ((queue = waiting_open_queue(&execution->waiting)) != NULL) {
-        struct list *link = queue->places.next;
-        while (link != &queue->places && !was_deleted(execution, queue)) {
-            struct queued_request *waiter = LIST_ITEM(link, struct wait_place, link)->waiter;
-            link = link->next;
-            try_waiter(execution, effects, waiter);
-        }
+        serve_queue(execution, effects, queue);
         waiting_close_queue(&execution->waiting, queue);
     }
 }
@@ -242,12 +296,14 @@ void execute_request(struct execution *execution, struct effects *effects, uint6
         (void)answer(&call, &(struct reply){.error = ERR_BUSY});
         return;
     }
+    if (is_blocking(request))
+        waiting_on_confirmed(&execution->waiting, &request->identity);
     // Read now, because sending the reply frees `request`.
     bool is_listing = request->kind == REQUEST_LIST;
     enum outcome outcome = try_call(&call);
     if (outcome != ANSWERED) {
         struct queued_request *waiter =
-            waiting_add(&execution->waiting, handle, request, call.deadline_us);
+            waiting_add(&execution->waiting, handle, request, effects->now_us, call.deadline_us);
         if (outcome == BLOCKED)
             waiting_block(&execution->waiting, waiter, buf_slice(&execution->txn.waits));
     }
@@ -268,7 +324,7 @@ void execute_waiting(struct execution *execution, struct effects *effects)
     waiting->may_proceed = execution->replication->has_advanced = false;
     serve_blocked(execution, effects);
     while (!effects_over_budget(effects) && (link = list_take_first(&parked)) != NULL) {
-        try_waiter(execution, effects, LIST_ITEM(link, struct queued_request, link));
+        (void)try_waiter(execution, effects, LIST_ITEM(link, struct queued_request, link));
         serve_blocked(execution, effects);
     }
     if (!list_empty(&parked)) {
@@ -284,6 +340,7 @@ void execute_tick(struct execution *execution, struct effects *effects)
     struct waiting *waiting = &execution->waiting;
     struct list *next;
     waiting->may_proceed = true;
+    effects_wake(effects, waiting_resume_queues(waiting, effects->now_us));
     if (effects->now_us < waiting->deadline_us)
         return;
     waiting->deadline_us = UINT64_MAX;

@@ -5,6 +5,7 @@
 
 #include "core/strong/execution/waiting.h"
 #include "core/strong/listing/listings.h"
+#include "model/cluster_time.h"
 
 struct execution {
     const struct local_node *local;
@@ -15,8 +16,8 @@ struct execution {
     struct txn txn;           // reused by all requests
     struct rng rng;
     struct waiting waiting;
-    node_set full;   // the members that have reported a full store
-    uint64_t utc_ms; // the time by which records expire, or 0 if it is unknown; set by the node
+    node_set full;            // the members that have reported a full store
+    struct cluster_time time; // set by the node
 };
 
 // `listings` is borrowed until execution_release.
@@ -26,7 +27,7 @@ void execution_release(struct execution *execution);
 // Returns whether a record with this expiry time has expired. 0 stands for no expiry.
 static inline bool execution_is_due(const struct execution *execution, uint64_t expiry_ms)
 {
-    return expiry_ms != 0 && expiry_ms <= execution->utc_ms;
+    return expiry_ms != 0 && expiry_ms <= execution->time.now_ms;
 }
 
 #endif

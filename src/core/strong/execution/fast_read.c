@@ -13,8 +13,7 @@ static struct reply reply_of(const struct record *record)
                           .expiry_ms = record->expiry_ms};
 }
 
-uint64_t fast_read_watermark(const struct execution *execution, uint32_t keyspace,
-                              struct slice key)
+uint64_t fast_read_watermark(const struct execution *execution, uint32_t keyspace, struct slice key)
 {
     uint64_t epoch_start =
         stamp_make(local_epoch(execution->local), 0, execution->local->self).counter;
@@ -42,7 +41,7 @@ static bool is_settled(const struct shard *shard, const struct tail_entry *entry
 }
 
 bool fast_read(const struct execution *execution, const struct request *request,
-                struct reply *reply)
+               struct reply *reply)
 {
     struct store_key name;
     struct record record;
@@ -62,6 +61,8 @@ bool fast_read(const struct execution *execution, const struct request *request,
     if (reply->error == ERR_OK)
         *reply = reply_of(&record);
     add_watermark(execution, request, reply);
+    if (reply->expiry_ms != 0 && execution->time.is_pending)
+        return false;
     if (!execution_is_due(execution, reply->expiry_ms))
         return true;
     // A local read treats a record as absent once it has expired by this node's clock.

@@ -119,7 +119,8 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
         .may_wait = may_wait,
         .is_full = may_write && ((shard->followers & execution->full) != 0 ||
                                  storage_is_full(execution->storage)),
-        .now_ms = execution->utc_ms,
+        .now_ms = execution->time.now_ms,
+        .doubt_ms = execution->time.doubt_ms,
         .stamp = stamp_make(local_epoch(execution->local), execution->replication->sequence + 1,
                             execution->local->self)};
     txn_begin(&execution->txn, &setting);

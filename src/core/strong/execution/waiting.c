@@ -11,6 +11,7 @@ void waiting_init(struct waiting *waiting)
     list_init(&waiting->parked);
     list_init(&waiting->blocked);
     list_init(&waiting->ready);
+    list_init(&waiting->suspended);
     table_init(&waiting->queues);
 }
 
@@ -24,11 +25,13 @@ void waiting_release(struct waiting *waiting)
 }
 
 struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
-                                   const struct request *request, uint64_t deadline_us)
+                                   const struct request *request, uint64_t now_us,
+                                   uint64_t deadline_us)
 {
     size_t size = sizeof(struct queued_request) + request_copy_bytes(request);
     struct queued_request *waiter = memory_new(size);
-    *waiter = (struct queued_request){.handle = handle, .deadline_us = deadline_us, .size = size};
+    *waiter = (struct queued_request){
+        .handle = handle, .deadline_us = deadline_us, .since_us = now_us, .size = size};
     waiter->request = request_copy(request, waiter->bytes);
     list_append(&waiting->parked, &waiter->link);
     waiting->bytes += size;
@@ -41,6 +44,7 @@ static void free_queue_if_unused(struct waiting *waiting, struct wait_queue *que
         return;
     table_remove(&waiting->queues, &queue->node);
     list_remove(&queue->ready_link);
+    list_remove(&queue->suspended_link);
     free(queue);
 }
 
@@ -88,6 +92,7 @@ static void enqueue(struct waiting *waiting, struct queued_request *waiter, stru
         queue = memory_zeroed(1, sizeof *queue);
         store_key_copy(&queue->name, name);
         list_init(&queue->ready_link);
+        list_init(&queue->suspended_link);
         list_init(&queue->places);
         table_add(&waiting->queues, &queue->node, hash64(name, 0));
     }
@@ -110,6 +115,7 @@ void waiting_block(struct waiting *waiting, struct queued_request *waiter, struc
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0; count++)
         (void)cursor_counted(&in);
     unblock(waiting, waiter);
+    waiter->has_blocked = true;
     waiter->places = memory_zeroed(count, sizeof *waiter->places);
     for (struct cursor in = cursor_of(names); cursor_left(&in) > 0;)
         enqueue(waiting, waiter, cursor_counted(&in));
@@ -132,11 +138,19 @@ struct queued_request *waiting_find(const struct waiting *waiting, uint64_t hand
     return waiter != NULL ? waiter : find_in(&waiting->blocked, handle);
 }
 
+static void make_ready(struct waiting *waiting, struct wait_queue *queue, unsigned missed_offers)
+{
+    queue->missed_offers = missed_offers;
+    list_remove(&queue->suspended_link);
+    if (list_empty(&queue->ready_link))
+        list_append(&waiting->ready, &queue->ready_link);
+}
+
 void waiting_on_write(struct waiting *waiting, struct slice name)
 {
     struct wait_queue *queue = waiting->queues.count > 0 ? find_queue(waiting, name) : NULL;
-    if (queue != NULL && list_empty(&queue->ready_link))
-        list_append(&waiting->ready, &queue->ready_link);
+    if (queue != NULL)
+        make_ready(waiting, queue, 0);
 }
 
 struct wait_queue *waiting_open_queue(struct waiting *waiting)
@@ -153,4 +167,39 @@ void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue)
 {
     queue->is_in_use = false;
     free_queue_if_unused(waiting, queue);
+}
+
+void waiting_suspend_queue(struct waiting *waiting, struct wait_queue *queue,
+                           const struct write_identity *offered, uint64_t resume_us)
+{
+    CHECK(queue->is_in_use);
+    queue->offered = *offered;
+    queue->resume_us = resume_us;
+    list_remove(&queue->suspended_link);
+    list_append(&waiting->suspended, &queue->suspended_link);
+}
+
+void waiting_on_confirmed(struct waiting *waiting, const struct write_identity *identity)
+{
+    for (struct list *link = waiting->suspended.next; link != &waiting->suspended;
+         link = link->next) {
+        struct wait_queue *queue = LIST_ITEM(link, struct wait_queue, suspended_link);
+        if (queue->offered.number == identity->number &&
+            queue->offered.gateway.store_id == identity->gateway.store_id) {
+            make_ready(waiting, queue, 0);
+            return;
+        }
+    }
+}
+
+uint64_t waiting_resume_queues(struct waiting *waiting, uint64_t now_us)
+{
+    while (!list_empty(&waiting->suspended)) {
+        struct wait_queue *queue =
+            LIST_ITEM(waiting->suspended.next, struct wait_queue, suspended_link);
+        if (now_us < queue->resume_us)
+            return queue->resume_us;
+        make_ready(waiting, queue, queue->missed_offers + 1);
+    }
+    return UINT64_MAX;
 }

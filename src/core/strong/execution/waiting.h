@@ -19,6 +19,8 @@ struct queued_request {
     struct list link; // links the request into the `parked` or `blocked` list of struct waiting
     uint64_t handle;
     uint64_t deadline_us; // when a blocking command must stop waiting
+    uint64_t since_us;
+    bool has_blocked;
     size_t size;
     size_t place_count;
     struct wait_place *places; // the request's position in the queue of each key that it waits for
@@ -35,9 +37,13 @@ struct wait_place {
 // The blocking commands that wait for one key, ordered by when they started waiting.
 struct wait_queue {
     struct table_node node;
-    struct list ready_link; // links the queue into `waiting->ready` after a write to the key
+    struct list ready_link;     // links the queue into `waiting->ready` after a write to the key
+    struct list suspended_link; // links the queue into `waiting->suspended`
     struct list places;
-    bool is_in_use; // the queue is being served, so it must not be freed
+    struct write_identity offered; // the request whose confirmation a suspended queue waits for
+    uint64_t resume_us;            // when a suspended queue stops waiting for it
+    unsigned missed_offers;        // suspensions in a row that ended without a confirmation
+    bool is_in_use;                // the queue is being served, so it must not be freed
     struct store_key name;
 };
 
@@ -46,9 +52,10 @@ struct waiting {
     struct list blocked;
     struct table queues;
     struct list ready;
-    size_t bytes;         // total size of all waiting requests
-    uint64_t deadline_us; // no blocked request has an earlier deadline
-    bool may_proceed;     // the postponed ("parked") requests should be tried again
+    struct list suspended; // ordered by `resume_us`
+    size_t bytes;          // total size of all waiting requests
+    uint64_t deadline_us;  // no blocked request has an earlier deadline
+    bool may_proceed;      // the postponed ("parked") requests should be tried again
 };
 
 void waiting_init(struct waiting *waiting);
@@ -57,7 +64,8 @@ void waiting_release(struct waiting *waiting);
 
 // Copies the request into the list of postponed ("parked") requests, and returns the copy.
 struct queued_request *waiting_add(struct waiting *waiting, uint64_t handle,
-                                   const struct request *request, uint64_t deadline_us);
+                                   const struct request *request, uint64_t now_us,
+                                   uint64_t deadline_us);
 void waiting_remove(struct waiting *waiting, struct queued_request *waiter);
 void waiting_park(struct waiting *waiting, struct queued_request *waiter);
 // Makes a request wait for a write to any of the keys in `names`, a list of length-prefixed store
@@ -72,5 +80,13 @@ void waiting_on_write(struct waiting *waiting, struct slice name);
 // must pass the queue to waiting_close_queue afterwards.
 struct wait_queue *waiting_open_queue(struct waiting *waiting);
 void waiting_close_queue(struct waiting *waiting, struct wait_queue *queue);
+
+// Stops serving an open queue until the gateway confirms the request `offered` by sending it again,
+// the key is written, or `resume_us` has come (rule 55).
+void waiting_suspend_queue(struct waiting *waiting, struct wait_queue *queue,
+                           const struct write_identity *offered, uint64_t resume_us);
+void waiting_on_confirmed(struct waiting *waiting, const struct write_identity *identity);
+// Marks the suspended queues whose time has come as ready, and returns the next such time.
+uint64_t waiting_resume_queues(struct waiting *waiting, uint64_t now_us);
 
 #endif

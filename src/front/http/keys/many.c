@@ -148,7 +148,6 @@ void handle_kv_post(struct exchange *exchange)
     uint32_t keyspace = named.strong != NULL ? named.strong->keyspace.id : named.optimistic->id;
     if (!is_allowed(exchange, keyspace))
         return;
-    struct clock clock = exchange->front->clock;
     struct work *work = memory_zeroed(1, sizeof *work);
     work->keyspace = keyspace;
     if (named.strong == NULL && named.channel.length > 0) {
@@ -156,7 +155,7 @@ void handle_kv_post(struct exchange *exchange)
         memcpy(work->channel_bytes, named.channel.bytes, named.channel.length);
         work->channel = slice_of(work->channel_bytes, named.channel.length);
     }
-    work->now_ms = clock.ops->wall_ms(clock.self);
+    work->now_ms = host_utc_ms(exchange->front->host);
     work->in = cursor_of(buf_slice(&exchange->body));
     exchange->work = work;
     exchange->end_work = free;

@@ -81,8 +81,7 @@ static void append_cursor(struct buf *out, const struct key_position *next)
 
 static void send_page(struct exchange *exchange, const struct range_merge *merge)
 {
-    struct clock clock = exchange->front->clock;
-    uint64_t now_ms = clock.ops->wall_ms(clock.self);
+    uint64_t now_ms = host_utc_ms(exchange->front->host);
     struct buf *out = exchange_json(exchange, 200, 128 + merge->entries.length * 2);
     json_append_raw(out, "{\"status\":\"success\",\"sorted\":true,\"keys\":");
     append_entries(out, merge, false, now_ms);

@@ -108,6 +108,7 @@ static const struct outcome OUTCOMES[ERR_COUNT] = {
     [ERR_ROAMING] = {503, 0,
                      "/v1/nodes lists the members; this node serves only optimistic keyspaces"},
     [ERR_RETRY] = {503, RETRY_AFTER_S, "send the same request again"},
+    [ERR_CONFIRM] = {503, RETRY_AFTER_S, "send the same request again"},
     [ERR_UNDECIDED] =
         {504, 0, "it may still take effect later; a retry is safe with the same Idempotency-Key"},
     [ERR_UNKNOWN] =

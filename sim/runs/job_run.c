@@ -1,0 +1,196 @@
+#include "sim/runs/job_run.h"
+
+#include "base/check.h"
+#include "sim/runs/redis_call.h"
+
+#include <stdlib.h>
+
+enum {
+    ROUNDS = 4,
+    JOBS_MAX = 8192,
+    WORKERS_PER_NODE = 3,
+    RECONNECT_US = 30 * 1000,
+    // A request of a crashed node may still be in transit for this long.
+    TRANSIT_US = 10 * 1000
+};
+
+static const struct queue_kind {
+    const char *create;
+    const char *push; // followed by the job
+    const char *pop;
+} queue_kinds[] = {{"del q", "lpush q", "brpop q 0"},
+                   {"del q", "zadd q 1", "bzpopmin q 0"},
+                   {"xgroup create q g 0 mkstream", "xadd q * f",
+                    "xreadgroup group g w count 1 block 0 streams q >"}};
+
+struct job {
+    uint64_t sent_us;
+    bool is_acknowledged;
+    bool is_delivered;
+};
+
+struct worker {
+    struct run *run;
+    struct sim_node *node;
+    uint64_t blocked_ms; // when the current command first found nothing; 0 before that
+};
+
+struct run {
+    struct scripted_run script;
+    const struct queue_kind *queue;
+    struct worker workers[CLUSTER_SIM_NODES_MAX * WORKERS_PER_NODE];
+    struct job jobs[JOBS_MAX];
+    unsigned job_count;
+    bool has_ended;
+};
+
+static struct request queue_request(void)
+{
+    return (struct request){
+        .kind = REQUEST_RUN, .slot = slot_of_key(slice_of_text("q")), .run.for_primary = true};
+}
+
+// --- workers
+
+static void pop(void *context, void *argument);
+
+static void deliver(struct run *run, struct slice reply)
+{
+    const char *name = memmem(reply.bytes, reply.length, "job-", strlen("job-"));
+    CHECK(name != NULL);
+    unsigned long number = strtoul(name + strlen("job-"), NULL, 10);
+    CHECK(number < run->job_count);
+    cluster_sim_trace(&run->script.cluster, "job %lu is delivered", number);
+    if (run->jobs[number].is_delivered)
+        cluster_sim_violation(&run->script.cluster, "job %lu was delivered twice", number);
+    run->jobs[number].is_delivered = true;
+}
+
+static void on_popped(void *context, const struct reply *reply)
+{
+    struct worker *worker = context;
+    struct scripted_run *script = &worker->run->script;
+    struct result result;
+    enum err error = redis_call_result(reply, &result);
+    bool is_blocked = error == ERR_OK && result.kind == RESULT_BLOCKED;
+    if (error == ERR_OK && !is_blocked)
+        deliver(worker->run, result.body);
+    else if (error != ERR_OK)
+        cluster_sim_trace(&script->cluster, "a pop at node %u fails: %s", worker->node->index + 1,
+                          err_name(error));
+    if (!is_blocked)
+        worker->blocked_ms = 0;
+    else if (worker->blocked_ms == 0)
+        worker->blocked_ms = sim_node_wall_ms(worker->node);
+    if (!worker->run->has_ended)
+        timeline_add(script->cluster.timeline,
+                     scripted_run_now_us(script) + (error == ERR_OK ? 1 : RECONNECT_US), pop,
+                     worker, NULL);
+}
+
+// As in front/resp, the first attempt of a blocking command does not wait.
+static void pop(void *context, void *argument)
+{
+    struct worker *worker = context;
+    struct request request = queue_request();
+    (void)argument;
+    request.run.wait_ms = worker->blocked_ms != 0 ? RUN_WAIT_MS_MAX : 0;
+    request.run.wait_since_ms =
+        worker->blocked_ms != 0 ? worker->blocked_ms : sim_node_wall_ms(worker->node);
+    redis_call_send(worker->node, &request, on_popped, worker, "%s", worker->run->queue->pop);
+}
+
+// --- producers
+
+static void on_pushed(void *context, const struct reply *reply)
+{
+    struct job *job = context;
+    struct result result;
+    job->is_acknowledged = redis_call_result(reply, &result) == ERR_OK;
+}
+
+// Adds jobs for about this long. The workers are idle between the bursts.
+static void produce(struct run *run, uint64_t duration_ms)
+{
+    struct scripted_run *script = &run->script;
+    const struct request request = queue_request();
+    uint64_t end_us = scripted_run_now_us(script) + duration_ms * 1000;
+    uint64_t gap_ms_max = rng_one_in(&script->rng, 2) ? 20 : 200;
+    while (scripted_run_now_us(script) < end_us) {
+        scripted_run_wait(script, 0, gap_ms_max);
+        for (uint64_t left = 1 + rng_below(&script->rng, 4); left > 0; left--) {
+            CHECK(run->job_count < JOBS_MAX);
+            unsigned number = run->job_count++;
+            run->jobs[number].sent_us = scripted_run_now_us(script);
+            redis_call_send(scripted_run_any_node(script), &request, on_pushed, &run->jobs[number],
+                            "%s job-%u", run->queue->push, number);
+        }
+    }
+    scripted_run_wait(script, 0, 6);
+}
+
+// --- the run
+
+static void check_jobs(struct run *run, unsigned first, uint64_t crash_us)
+{
+    unsigned lost = 0;
+    for (unsigned i = first; i < run->job_count; i++) {
+        const struct job *job = &run->jobs[i];
+        if (job->is_acknowledged && !job->is_delivered &&
+            (crash_us == 0 || job->sent_us > crash_us + TRANSIT_US || ++lost > WORKERS_PER_NODE))
+            cluster_sim_violation(&run->script.cluster, "job %u was acknowledged and is lost", i);
+    }
+}
+
+// Returns the name of the fault.
+static const char *run_round(struct run *run)
+{
+    static const char *const names[] = {"a crash", "a planned stop", "a pause"};
+    enum { CRASH, SHUT_DOWN, PAUSE, FAULT_COUNT };
+    struct scripted_run *script = &run->script;
+    struct sim_node *victim = scripted_run_any_node(script);
+    uint64_t fault = rng_below(&script->rng, FAULT_COUNT);
+    unsigned first = run->job_count;
+    produce(run, 200);
+    uint64_t fault_us = scripted_run_now_us(script);
+    cluster_sim_trace(&script->cluster, "%s of node %u", names[fault], victim->index + 1);
+    if (fault == CRASH)
+        sim_node_crash(victim);
+    else if (fault == SHUT_DOWN)
+        sim_node_shut_down(victim);
+    else
+        sim_node_stop(victim);
+    produce(run, 300 + rng_below(&script->rng, 2000));
+    scripted_run_wait(script, 0, rng_one_in(&script->rng, 4) ? 10000 : 0);
+    if (fault == PAUSE)
+        sim_node_continue(victim);
+    produce(run, 300);
+    scripted_run_repair(script);
+    scripted_run_wait(script, 3000, 3000);
+    check_jobs(run, first, fault == CRASH ? fault_us : 0);
+    return names[fault];
+}
+
+void job_run(uint64_t seed, bool traces, struct scripted_result *out)
+{
+    struct run *run = memory_zeroed(1, sizeof *run);
+    struct cluster_sim *cluster = &run->script.cluster;
+    const struct request request = queue_request();
+    struct job creation = {0};
+    scripted_run_begin(&run->script, seed, traces);
+    run->queue = &queue_kinds[seed % (sizeof queue_kinds / sizeof *queue_kinds)];
+    redis_call_send(&cluster->nodes[0], &request, on_pushed, &creation, "%s", run->queue->create);
+    scripted_run_wait(&run->script, 1000, 1000);
+    CHECK(creation.is_acknowledged);
+    for (unsigned i = 0; i < cluster->node_count * WORKERS_PER_NODE; i++) {
+        run->workers[i] =
+            (struct worker){.run = run, .node = &cluster->nodes[i / WORKERS_PER_NODE]};
+        pop(&run->workers[i], NULL);
+    }
+    out->fault = "no fault";
+    for (unsigned i = 0; i < ROUNDS && cluster->violation == NULL; i++)
+        out->fault = run_round(run);
+    run->has_ended = true;
+    scripted_run_end(&run->script, out);
+    free(run);
+}
