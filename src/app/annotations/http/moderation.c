@@ -51,10 +51,7 @@ bool moderation_hides_read(const struct host *host, struct slice channel,
 // --- requests
 
 struct work {
-    struct moderation moderation;
-    // When hiding a note that was restored from a backup, the note's ID in the source cluster.
-    // Otherwise unset.
-    struct annotation_id original;
+    struct decision decision;
     uint32_t family;
     struct slice action; // the rest of the path after the channel; borrowed
     uint16_t slot;       // with `after`, the cursor for listing bans and hidden notes
@@ -72,7 +69,7 @@ static void end_work(void *context)
 
 static struct slice channel_of(const struct work *work)
 {
-    return slice_of_text(work->moderation.channel.name);
+    return slice_of_text(work->decision.moderation.channel.name);
 }
 
 // Allocates the request's state for the channel in the URL path, and checks that the client may
@@ -87,8 +84,8 @@ static struct work *take_channel(struct exchange *exchange)
     exchange->work = work;
     exchange->end_work = end_work;
     work->action = slice_of(rest.bytes + length, rest.length - length);
-    enum err error =
-        person_json_read_channel(slice_of(rest.bytes, length), &work->moderation.channel, &problem);
+    enum err error = person_json_read_channel(slice_of(rest.bytes, length),
+                                              &work->decision.moderation.channel, &problem);
     if (error != ERR_OK) {
         annotation_fail(exchange, error, &problem);
         return NULL;
@@ -215,8 +212,7 @@ static bool skip(struct slice *text, const char *prefix)
     return true;
 }
 
-// If the note was restored from a backup, sets `work->original` to its ID in the source cluster.
-// The note is then also hidden under that ID, which stays the same in every later restore.
+// If the note was restored from a backup, adds its ID in the source cluster to the decision.
 static void take_original(struct exchange *exchange, const struct annotation_id *id)
 {
     struct work *work = exchange->work;
@@ -224,8 +220,10 @@ static void take_original(struct exchange *exchange, const struct annotation_id 
     struct buf value;
     read_note(exchange, id, &value);
     struct slice proof = annotation_value_proof(buf_slice(&value));
-    if (annotation_proof_read(proof, &original) == ERR_OK && annotation_proof_is_good(proof))
-        work->original = original.id;
+    work->decision.has_original =
+        annotation_proof_read(proof, &original) == ERR_OK && annotation_proof_is_good(proof);
+    if (work->decision.has_original)
+        memcpy(work->decision.original, &original.id, sizeof original.id);
     buf_release(&value);
 }
 
@@ -252,35 +250,23 @@ static bool take_subject(struct exchange *exchange, struct control_record *out)
 static void answer_changed(struct exchange *exchange)
 {
     const struct work *work = exchange->work;
-    const struct control_record *record = &work->moderation.record;
-    log_line(LOG_INFO, "moderation in \"%s\": %s %.*s by \"%s\"", work->moderation.channel.name,
-             record->active ? "added" : "removed", (int)work->action.length,
-             (const char *)work->action.bytes, access_name(&exchange->access));
+    const struct control_record *record = &work->decision.moderation.record;
+    log_line(LOG_INFO, "moderation in \"%s\": %s %.*s by \"%s\"",
+             work->decision.moderation.channel.name, record->active ? "added" : "removed",
+             (int)work->action.length, (const char *)work->action.bytes,
+             access_name(&exchange->access));
     json_t *answer = exchange_success();
-    members_put(answer, "channel", json_string(work->moderation.channel.name));
+    members_put(answer, "channel", json_string(work->decision.moderation.channel.name));
     members_put(answer, record->kind == CONTROL_BAN ? "banned" : "hidden",
                 json_boolean(record->active));
     exchange_answer(exchange, 200, answer);
 }
 
-// Stores a moderation decision in the registry transaction `draft`. `argument` is the request's
-// struct work.
-static enum err moderate(struct draft *draft, void *argument, struct errmsg *detail)
-{
-    struct work *work = argument;
-    struct moderation original = work->moderation;
-    enum err error = change_moderate(draft, &work->moderation, detail);
-    if (error != ERR_OK || annotation_id_is_none(&work->original))
-        return error;
-    memcpy(original.record.subject, &work->original, sizeof work->original);
-    return change_moderate(draft, &original, detail);
-}
-
 void handle_moderation_change(struct exchange *exchange)
 {
     struct work *work = take_channel(exchange);
-    if (work == NULL || !take_subject(exchange, &work->moderation.record))
+    if (work == NULL || !take_subject(exchange, &work->decision.moderation.record))
         return;
-    work->moderation.record.active = exchange->method == METHOD_PUT;
-    registry_call_change(exchange, moderate, work, answer_changed);
+    work->decision.moderation.record.active = exchange->method == METHOD_PUT;
+    registry_call_decide(exchange, &work->decision, answer_changed);
 }

@@ -4,6 +4,7 @@
 #include "app/annotations/author_name.h"
 #include "base/text.h"
 #include "core/gossip/control.h"
+#include "core/gossip/presence.h"
 #include "json/members.h"
 
 #include <inttypes.h>
@@ -98,17 +99,21 @@ static json_t *grants_to_json(const struct gossip *gossip, const struct person *
     return channels;
 }
 
-static json_t *credentials_to_json(const struct person *person)
+static json_t *credentials_to_json(const struct gossip *gossip, const struct person *person)
 {
     json_t *credentials = json_array();
     for (unsigned i = 0; i < person->credential_count; i++) {
         const struct credential *credential = &person->credentials[i];
-        if (!credential->is_revoked)
-            members_append(credentials,
-                           json_pack("{so,ss,so}", "id",
-                                     json_sprintf("%016" PRIx64, credential->id), "kind",
-                                     credential->kind == CREDENTIAL_TOKEN ? "token" : "device",
-                                     "created", members_new_time(credential->created_ms)));
+        bool is_token = credential->kind == CREDENTIAL_TOKEN;
+        if (credential->is_revoked)
+            continue;
+        json_t *json = json_pack("{so,ss,so}", "id", json_sprintf("%016" PRIx64, credential->id),
+                                 "kind", is_token ? "token" : "device", "created",
+                                 members_new_time(credential->created_ms));
+        uint64_t synced_ms = is_token ? 0 : presence_ms(gossip, credential->id);
+        if (synced_ms != 0)
+            members_put(json, "last_synced", members_new_time(synced_ms));
+        members_append(credentials, json);
     }
     return credentials;
 }
@@ -121,7 +126,7 @@ json_t *person_to_json(const struct gossip *gossip, const struct person *person)
     members_put(json, "created", members_new_time(person->created_ms));
     members_put(json, "revoked", json_boolean(!person_can_sign_in(person)));
     members_put(json, "channels", grants_to_json(gossip, person));
-    members_put(json, "credentials", credentials_to_json(person));
+    members_put(json, "credentials", credentials_to_json(gossip, person));
     return json;
 }
 

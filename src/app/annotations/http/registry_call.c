@@ -32,6 +32,9 @@ static void resume(struct exchange *exchange, void *context)
     case ERR_EXISTS:
         exchange_fail(exchange, 409, "exists", "%s", text);
         break;
+    case ERR_NETWORK:
+        exchange_fail(exchange, 503, "unavailable", "%s", text);
+        break;
     case ERR_TOO_LARGE:
         exchange_fail(exchange, 409, "full", "%s", text);
         break;
@@ -68,6 +71,12 @@ void registry_call_change(struct exchange *exchange, registry_change *change, vo
     if (begin(exchange, then))
         CHECK(registry_submit(exchange->front->registry, change, argument, on_done, exchange) ==
               ERR_OK);
+}
+
+void registry_call_decide(struct exchange *exchange, struct decision *decision, exchange_step *then)
+{
+    if (begin(exchange, then))
+        registry_decide(exchange->front->registry, decision, on_done, exchange);
 }
 
 void registry_call_list(struct exchange *exchange, struct registry_page *page, exchange_step *then)

@@ -11,6 +11,8 @@
 
 void registry_call_change(struct exchange *exchange, registry_change *change, void *argument,
                           exchange_step *then);
+void registry_call_decide(struct exchange *exchange, struct decision *decision,
+                          exchange_step *then);
 void registry_call_list(struct exchange *exchange, struct registry_page *page, exchange_step *then);
 
 // Sets the position and kind of the listing `page` from the query argument "cursor". Leaves `page`

@@ -171,9 +171,10 @@ static enum channel_role role_of_person(const struct gossip *gossip, const struc
 }
 
 // Returns this node's role in a channel when the node is not a cluster member. Such a node can
-// never moderate. It can write, unless its signing key belongs to a registered person (as on a
-// guest's device) who has no write permission for the channel.
-static enum channel_role role_of_roaming_peer(const struct gossip *gossip, struct slice channel)
+// write, unless its signing key belongs to a registered person (as on a guest's device) who has no
+// write permission for the channel. It can moderate if `may_moderate` is set and that person can.
+static enum channel_role role_of_roaming_peer(const struct gossip *gossip, struct slice channel,
+                                              bool may_moderate)
 {
     struct replica *control = control_find(gossip, channel);
     uint8_t author[PERSON_ID_BYTES];
@@ -182,6 +183,8 @@ static enum channel_role role_of_roaming_peer(const struct gossip *gossip, struc
     struct signing_key key = signing_key_of(gossip->author);
     space_fingerprint(&key, author);
     struct control_access access = control_access_of_author(control, author);
+    if (may_moderate && access.role == CHANNEL_ROLE_MODERATE)
+        return CHANNEL_ROLE_MODERATE;
     return access.number > 0 && access.role < CHANNEL_ROLE_WRITE ? CHANNEL_ROLE_READ
                                                                  : CHANNEL_ROLE_WRITE;
 }
@@ -198,7 +201,8 @@ enum channel_role personal_role(const struct exchange *exchange, struct slice ch
     if (!role_includes(role, ROLE_WRITE))
         return CHANNEL_ROLE_READ;
     if (cluster_map_node_of_store(host_map(host), gossip->config.self) == NULL)
-        return role_of_roaming_peer(gossip, channel);
+        return role_of_roaming_peer(gossip, channel,
+                                    exchange->front->is_guest && role == ROLE_ADMIN);
     return role == ROLE_ADMIN ? CHANNEL_ROLE_MODERATE : CHANNEL_ROLE_WRITE;
 }
 
