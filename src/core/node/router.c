@@ -566,6 +566,17 @@ static void cancel(struct router *router, struct effects *effects, struct relay 
         on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
 }
 
+static void give_up(struct router *router, struct effects *effects, struct relay *relay)
+{
+    if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id)) {
+        relay->state = RELAY_WAITING;
+        relay->sent_epoch = 0;
+    }
+    finish_error(router, effects, relay, age_error(relay));
+}
+
+// Without a lease, the request is not tried again either. Its client may continue on another node,
+// and a retry after this node's return could overwrite that client's newer writes.
 void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
 {
     look_at_time(router, effects->now_us);
@@ -574,7 +585,10 @@ void router_cancel(struct router *router, struct effects *effects, uint64_t tag)
         struct relay *relay = LIST_ITEM(link, struct relay, link);
         if (relay->origin_peer == 0 && relay->request.kind == REQUEST_RUN &&
             relay->request.run.tag == tag) {
-            cancel(router, effects, relay);
+            if (lease_is_held(&router->agreement->lease))
+                cancel(router, effects, relay);
+            else
+                give_up(router, effects, relay);
             return;
         }
     }
@@ -656,15 +670,6 @@ static void hasten_astray(const struct router *router, struct relay *relay)
 }
 
 // A request that is still waiting to run on this node is withdrawn, so its outcome is known.
-static void give_up(struct router *router, struct effects *effects, struct relay *relay)
-{
-    if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id)) {
-        relay->state = RELAY_WAITING;
-        relay->sent_epoch = 0;
-    }
-    finish_error(router, effects, relay, age_error(relay));
-}
-
 // Looks at every relay; those that have an answer now are gone afterwards.
 static void look_at_all(struct router *router, struct effects *effects, bool new_map)
 {

@@ -373,6 +373,9 @@ static void deliver_commit(const struct topics *topics, uint32_t database,
                                        [COMMIT_EXPIRED] = KEY_EVENT_EXPIRED,
                                        [COMMIT_MISSED] = KEY_EVENT_NONE};
     uint64_t events = commit->events != 0 ? commit->events : defaults[commit->kind];
+    // Unlike the other events, "new" must always be enabled, and the class 'A' does not include it.
+    if (commit->is_new && strchr(topics->notices, 'n') != NULL)
+        deliver_event(topics, database, commit, (struct event_description){"new", 'n'});
     for (int shift = 56; shift >= 0; shift -= 8)
         deliver_event(topics, database, commit, event_describe((uint8_t)(events >> shift)));
 }

@@ -662,10 +662,20 @@ static void tell_ready(struct daemon *daemon)
         uv_timer_start(&daemon->watchdog_timer, on_watchdog, watchdog_ms, watchdog_ms);
 }
 
+static bool refuses_connections(void *context, uint64_t store_id)
+{
+    const struct daemon *daemon = context;
+    return daemon->net != NULL && net_tcp_was_refused(daemon->net, store_id);
+}
+
 static enum err open_redis(struct daemon *daemon, struct errmsg *detail)
 {
     struct resp_server_config config = {.listen_address = daemon->options->redis_listen,
                                         .cluster_address = daemon->options->redis_cluster_listen,
+                                        .advertised_address = daemon->options->sentinel_advertised,
+                                        .sentinel_name = daemon->options->sentinel_name,
+                                        .has_exited = refuses_connections,
+                                        .context = daemon,
                                         .token = daemon->options->token,
                                         .host = daemon->host,
                                         .clock = clock_os_port(daemon->clock)};

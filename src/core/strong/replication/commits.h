@@ -21,6 +21,7 @@ enum commit_kind {
 
 struct commit {
     enum commit_kind kind;
+    bool is_new; // the commit has created the key
     uint32_t keyspace;
     struct slice key; // valid until the next commit is added; empty for COMMIT_MISSED
     struct stamp stamp;

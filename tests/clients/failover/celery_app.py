@@ -1,0 +1,42 @@
+"""A Celery producer or worker, for tests/long/test_redis_failover.py.
+
+The worker prints the time at which each finished task was sent. The options are those of docs/high-availability.md.
+
+usage: celery_app.py producer|worker sentinel|proxy TOKEN HOST:PORT...
+"""
+
+import os
+import socket
+import sys
+import time
+
+import celery
+
+part, way, token, *addresses = sys.argv[1:]
+scheme = "sentinel" if way == "sentinel" else "redis"
+app = celery.Celery("tasks", broker=";".join(f"{scheme}://:{token}@{address}" for address in addresses))
+app.conf.task_default_queue = f"celery-{way}"
+if way == "sentinel":
+    app.conf.broker_transport_options = {
+        "master_name": "mymaster",
+        "sentinel_kwargs": {"password": token, "socket_connect_timeout": 0.1, "socket_timeout": 0.5},
+        "socket_timeout": 5,
+        "socket_connect_timeout": 0.25,
+        "socket_keepalive": True,
+        "socket_keepalive_options": {socket.TCP_KEEPIDLE: 1, socket.TCP_KEEPINTVL: 1, socket.TCP_USER_TIMEOUT: 1000},
+    }
+
+
+@app.task(name="tick")
+def tick(sent: float) -> None:
+    os.write(1, f"done {sent}\n".encode())
+
+
+if part == "worker":
+    app.worker_main(["--quiet", "worker", "--pool=solo", "--without-mingle", f"--hostname={way}@test"])
+while part == "producer":
+    try:
+        tick.delay(time.time())
+    except Exception as error:  # noqa: BLE001 (an application would report any failure and go on)
+        print(error, file=sys.stderr)
+    time.sleep(0.1)

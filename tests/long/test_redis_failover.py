@@ -1,0 +1,131 @@
+"""Sidekiq, Celery and BullMQ resume after their node fails, through Sentinel and through HAProxy.
+
+BRUSIO_FAILURES selects the failures, separated by spaces: cut (the default), kill and power.
+"""
+
+import contextlib
+import importlib.util
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import time
+import unittest
+
+import cluster
+import daemons
+import namespaces
+
+PORT = 6379
+START_SECONDS = 120
+# The outage is below 5 s on a quiet machine. Tests share a loaded one.
+OUTAGE_SECONDS_MAX = 15
+APPLICATIONS = os.path.join(cluster.ROOT, "tests", "clients", "failover")
+HAS_ALL = (importlib.util.find_spec("celery") and shutil.which("sidekiq") and shutil.which("haproxy")
+           and os.path.isdir(os.path.join(cluster.ROOT, "tools", "npm", "node_modules", "bullmq")))
+
+
+def end_group(process):
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
+
+
+@unittest.skipUnless(HAS_ALL, "Celery, Sidekiq, BullMQ or HAProxy is not installed: run tools/install-deps test-long")
+class Failover(cluster.ClusterTest):
+    def start_nodes(self, cleanups):
+        try:
+            self.network = namespaces.Network(3)
+        except namespaces.Impossible as why:
+            self.skipTest(f"no network of its own for each node: {why}")
+        cleanups.callback(self.network.end)
+        self.nodes = daemons.Daemons(3, "--durability", "interval", hosts=self.network.hosts(),
+                                     prefixes=self.network.prefixes(), redis_ports=[PORT] * 3,
+                                     lease_ms=cluster.DEFAULT_LEASE_MS)
+        self.own_clusters = [self.nodes]
+        cleanups.callback(self.nodes.end)
+        self.nodes.start()
+
+    def spawn(self, cleanups, name, *command, **environment):
+        """Starts a program, and records when it finishes each job and when that job was added."""
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                   env={**os.environ, **environment}, text=True, start_new_session=True)
+        cleanups.callback(end_group, process)
+
+        def follow():
+            with process.stdout:
+                for line in process.stdout:
+                    if line.startswith("done "):
+                        self.finished.setdefault(name, []).append((time.time(), float(line.split()[1])))
+                    elif "INFO" not in line and "Redis#sadd" not in line:
+                        self.output.append(f"{time.time():.1f} {name}: {line}")
+        threading.Thread(target=follow, daemon=True).start()
+
+    def start_proxy(self, cleanups):
+        """Starts HAProxy with the manual's configuration, except that all clients begin on node 1."""
+        with open(os.path.join(cluster.ROOT, "docs", "high-availability.md"), encoding="utf-8") as page:
+            text = re.search(r"```haproxy\n(.*?)```", page.read(), re.DOTALL).group(1)
+        text = text.replace("balance leastconn", "balance first").replace("bind :", "bind 127.0.0.1:")
+        for node in self.nodes.numbers():
+            text = text.replace(f"node-{node}.example:{PORT} port 5000",
+                                f"{self.network.host(node)}:{PORT} port {self.nodes.http_port(node)}")
+        with open(self.nodes.path("haproxy.cfg"), "w", encoding="utf-8") as file:
+            file.write(text)
+        self.spawn(cleanups, "HAProxy", "haproxy", "-db", "-f", file.name)
+
+    def start_applications(self, cleanups, way, addresses):
+        arguments = [way, self.nodes.token, *addresses]
+        self.spawn(cleanups, f"BullMQ, {way}", "node", os.path.join(APPLICATIONS, "bullmq.mjs"), *arguments)
+        for part in "producer", "worker":
+            self.spawn(cleanups, f"Celery, {way}", sys.executable, os.path.join(APPLICATIONS, "celery_app.py"), part,
+                       *arguments)
+        self.spawn(cleanups, f"Sidekiq, {way}", "sidekiq", "--require", os.path.join(APPLICATIONS, "sidekiq_app.rb"),
+                   "--queue", way, "--concurrency", "2", WAY=way, TOKEN=self.nodes.token, ADDRESSES=" ".join(addresses))
+
+    def fail_first_node(self, failure):
+        if failure == "cut":
+            self.network.cut([1], [2, 3])
+            return
+        if failure == "power":
+            self.network.cut_way(1, namespaces.TEST_NUMBER)
+            self.network.cut([1], [2, 3])
+        self.nodes.kill(1)
+
+    def await_jobs(self, added_after, seconds):
+        """Returns when each application first finished a job that was added after that time."""
+        def first_times():
+            return {name: done for name, jobs in list(self.finished.items())
+                    for done, added in reversed(jobs) if added > added_after}
+        try:
+            cluster.wait_for("all applications finish jobs", lambda: len(first_times()) == 6, seconds)
+        except AssertionError:
+            print("".join(self.output[-200:]), first_times(), flush=True)
+            raise
+        return first_times()
+
+    def measure(self, cleanups, failure):
+        self.finished, self.output = {}, []
+        self.start_nodes(cleanups)
+        self.start_proxy(cleanups)
+        self.start_applications(cleanups, "sentinel", [f"{host}:{PORT}" for host in self.network.hosts()])
+        self.start_applications(cleanups, "proxy", [f"127.0.0.1:{PORT}"])
+        self.await_jobs(0, START_SECONDS)
+        self.await_jobs(time.time(), START_SECONDS)
+        self.fail_first_node(failure)
+        failed = time.time()
+        outages = {name: round(done - failed, 1) for name, done in self.await_jobs(failed, 30).items()}
+        print(f"{failure}: seconds until a new job is finished: {dict(sorted(outages.items()))}", flush=True)
+        self.await_jobs(time.time(), 30)
+        self.assertLess(max(outages.values()), OUTAGE_SECONDS_MAX, "".join(self.output[-200:]))
+
+    def test_job_queues_resume(self):
+        for failure in os.environ.get("BRUSIO_FAILURES", "cut").split():
+            with self.subTest(failure), contextlib.ExitStack() as cleanups:
+                self.measure(cleanups, failure)
+
+
+if __name__ == "__main__":
+    unittest.main()
