@@ -114,6 +114,7 @@ class FullQueues(cluster.ClusterTest):
             self.nodes.stop_node(1)
             small_disks.fill(self.home(1))
             self.nodes.restart(1)
+        self.assertEqual(self.client().eval("#!lua flags=allow-oom\nreturn redis.call('incr', KEYS[1])", 1, "key"), 1)
         self.drain(3000)
 
     def test_a_write_that_is_larger_than_the_log_survives_a_crash(self):

@@ -107,6 +107,10 @@ void script_call_run(struct call *call, const struct script_id *id, unsigned fla
                                  .seed = rng_u64(call->txn->setting.rng),
                                  .execute = execute,
                                  .context = &nested};
+    // With allow-oom, the script's commands may add data too, as far as the store has headroom.
+    bool is_full = call->txn->setting.is_full;
+    call->txn->setting.is_full = is_full && (flags & SCRIPT_ALLOW_OOM) == 0;
     scripts_run(&call->context->scripts, call, id, &script);
+    call->txn->setting.is_full = is_full;
     buf_release(&nested_out.bytes);
 }
