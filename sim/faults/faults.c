@@ -260,6 +260,25 @@ static bool break_disk(struct faults *faults, struct fault_event *event, struct 
     return true;
 }
 
+// Most disks get a limit, which the workload reaches by itself. No node may stop because of it.
+static bool fill_disks(struct faults *faults, struct rng *rng)
+{
+    enum { SPARE_BYTES_MAX = 2000, SMALL_RESERVE_BYTES = 1000, LARGE_RESERVE_BYTES = 4 << 20 };
+    for (unsigned i = 0; i < faults->cluster->node_count; i++) {
+        uint64_t spare_bytes = rng_below(rng, SPARE_BYTES_MAX);
+        uint64_t reserve_bytes = rng_one_in(rng, 2) ? SMALL_RESERVE_BYTES : LARGE_RESERVE_BYTES;
+        if (!rng_one_in(rng, 4))
+            store_sim_limit_space(faults->cluster->nodes[i].data, spare_bytes, reserve_bytes);
+    }
+    return true;
+}
+
+static void free_disks(struct faults *faults)
+{
+    for (unsigned i = 0; i < faults->cluster->node_count; i++)
+        store_sim_lift_limit(faults->cluster->nodes[i].data);
+}
+
 static bool fail_reads(struct faults *faults, struct fault_event *event, struct rng *rng)
 {
     struct sim_node *node = fault_node(faults, event->fault, rng);
@@ -326,8 +345,9 @@ static bool take_effect(struct fault_event *event, struct rng *rng)
     case FAULT_KINDS_LOST:
         return hold_kinds(faults, event->fault, rng);
     case FAULT_DISK_BREAKS:
-    case FAULT_DISK_FULL:
         return break_disk(faults, event, rng);
+    case FAULT_DISK_FULL:
+        return rng_one_in(rng, 2) ? fill_disks(faults, rng) : break_disk(faults, event, rng);
     case FAULT_READS_FAIL:
         return fail_reads(faults, event, rng);
     case FAULT_STOP_ALL:
@@ -372,9 +392,12 @@ static void end_fault(struct fault_event *event)
         if (event->fault->messages == 0 || faults->held.kinds == 0)
             held_kinds_end(&faults->held, faults->cluster->net);
         break;
+    case FAULT_DISK_FULL:
+        free_disks(faults);
+        mend_node(faults, event->from);
+        break;
     case FAULT_SHUT_DOWN:
     case FAULT_DISK_BREAKS:
-    case FAULT_DISK_FULL:
     case FAULT_READS_FAIL:
         mend_node(faults, event->from);
         break;

@@ -93,7 +93,7 @@ static struct linear_outcome outcome_of(const struct attempt *attempt, const str
     } else if (reply->error == ERR_MISMATCH) {
         outcome.result = LINEAR_MISMATCH;
     } else if (reply->error == ERR_UNAVAILABLE || reply->error == ERR_BUSY ||
-               reply->error == ERR_NETWORK) {
+               reply->error == ERR_NETWORK || reply->error == ERR_FULL) {
         outcome.result = LINEAR_REFUSED;
     }
     if (attempt->operation.tells_former && reply->value.length > 0)
