@@ -1,6 +1,7 @@
 """Lua scripts and functions on a cluster: the script cache, failover, backups, runaway scripts and tokens."""
 
 import hashlib
+import tempfile
 import typing
 
 import redis  # type: ignore[import]
@@ -153,3 +154,20 @@ class ScriptsTest(cluster.ClusterTest):
         self.assertEqual(survivor.fcall("versions", 0), 3)
         survivor.function_delete("versions")
         self.assertRaisesRegex(redis.ResponseError, "Function not found", survivor.fcall, "versions", 0)
+
+    def test_a_backup_restores_the_functions(self) -> None:
+        client = self.connect(1)
+        self.addCleanup(client.function_flush)
+        for name in ("kept", "dropped"):
+            client.function_load(library(name, "return redis.call('get', keys[1])"))
+        client.function_delete("dropped")
+        client.flushdb()
+        client.set("greeting", "hello")
+        other = self.new_cluster(1, "--redis-port", ports.redis_block())
+        with tempfile.TemporaryDirectory() as folder:
+            self.cluster.succeed("backup", f"{folder}/saved")
+            other.succeed("restore", f"{folder}/saved")
+        with redis.Redis(port=other.described[0]["redis_port"], password=other.token) as restored:
+            self.assertEqual(restored.function_list(withcode=True), client.function_list(withcode=True))
+            self.assertEqual(restored.fcall("kept", 1, "greeting"), b"hello")
+            self.assertEqual(restored.keys(), [b"greeting"])

@@ -73,7 +73,7 @@ static enum err add_to_digest(void *context, size_t item, const struct snapshot_
         digest_add(&reader->contents.items[item].digest, snapshot_entry_hash(entry));
     else
         content_add_entry(&reader->contents.items[item], entry);
-    reader->has_unsupported_types |= entry->type >= VALUE_TYPE_COUNT;
+    reader->has_unsupported_types |= !snapshot_entry_is_known(entry);
     return ERR_OK;
 }
 

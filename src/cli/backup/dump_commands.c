@@ -263,7 +263,7 @@ static enum err write_if_large(void *context, size_t keyspace, const struct snap
     (void)keyspace;
     (void)left;
     bool is_large = json_object_getn(dump->large, name_of(entry->key), entry->key.length) != NULL;
-    return is_large ? write_entry(dump, *entry, detail) : ERR_OK;
+    return is_large && entry->type != SNAPSHOT_LIBRARY ? write_entry(dump, *entry, detail) : ERR_OK;
 }
 
 static enum err export_large_by_pages(struct dump *dump, struct errmsg *detail)
