@@ -94,6 +94,25 @@ class FullQueues(cluster.ClusterTest):
     def test_large_jobs(self):
         self.check_fill_and_drain([100], 4 * MIB)
 
+    def test_a_push_that_is_larger_than_the_reserve(self):
+        self.start(80)
+        self.assertFalse(self.push(self.client(), 1100, 30 * MIB))
+        self.assertTrue(self.push(self.client(), 1100))
+        self.drain(1100)
+
+    def test_a_new_node_with_too_little_space_waits_for_deletes(self):
+        self.start(200)
+        while self.pushed < 50:
+            self.assertTrue(self.push(self.client(), MIB))
+        self.nodes.add_place()
+        self.ports += ports.free(1)
+        small_disks.mount(self, self.home(2), 50 * MIB)
+        self.nodes.spawn(2)
+        cluster.wait_for("node 2 is full", lambda: "the disk of this node is full" in self.nodes.log(2))
+        self.assertEqual(self.client().delete("jobs"), 1)
+        self.nodes.settle()
+        self.assert_all_running()
+
     def test_three_nodes(self):
         self.check_fill_and_drain([80, 80, 80], 3000)
 

@@ -566,6 +566,7 @@ static void cancel(struct router *router, struct effects *effects, struct relay 
         on_reply(router, effects, relay, &(struct reply){.error = ERR_TIMEOUT});
 }
 
+// A request that is still waiting to run on this node is withdrawn, so its outcome is known.
 static void give_up(struct router *router, struct effects *effects, struct relay *relay)
 {
     if (relay->state == RELAY_HERE && strong_withdraw(router->strong, relay->id)) {
@@ -669,7 +670,6 @@ static void hasten_astray(const struct router *router, struct relay *relay)
         relay->retry_us = again_us;
 }
 
-// A request that is still waiting to run on this node is withdrawn, so its outcome is known.
 // Looks at every relay; those that have an answer now are gone afterwards.
 static void look_at_all(struct router *router, struct effects *effects, bool new_map)
 {

@@ -40,6 +40,11 @@ static size_t written_size(const struct txn_write *write)
            write->long_key.length + OVERHEAD;
 }
 
+static int64_t stored_size(const struct txn_write *write)
+{
+    return write->record.dead ? 0 : (int64_t)written_size(write);
+}
+
 static struct entry *entry_new(const struct txn_write *write, bool with_value)
 {
     struct slice value = with_value ? write->record.value : slice_of(NULL, 0);
@@ -98,6 +103,7 @@ void txn_abort(struct txn *txn)
     }
     txn->request_bytes += txn->read_bytes + txn->written_bytes;
     txn->reads = txn->read_bytes = txn->written_bytes = 0;
+    txn->grown_bytes = 0;
     txn->flushed = (struct stamp){0};
     txn->error = ERR_OK;
 }
@@ -115,10 +121,23 @@ void txn_begin(struct txn *txn, const struct txn_setting *setting)
     buf_clear(&txn->waits);
 }
 
+// The reply to a write is stored too. The store's reserve has space for a reply of one value, so
+// that any element can be popped.
+static bool exceeds_space(const struct txn *txn)
+{
+    uint64_t limit = txn->setting.growth_bytes_max;
+    if (limit == 0)
+        return false;
+    return (txn->grown_bytes > 0 && (uint64_t)txn->grown_bytes > limit) ||
+           (txn->output.length > VALUE_BYTES_MAX && txn->output.length - VALUE_BYTES_MAX > limit);
+}
+
 enum err txn_commit(struct txn *txn)
 {
     if (!list_empty(&txn->written) && txn->output.length > TXN_WRITE_REPLY_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);
+    if (!list_empty(&txn->written) && exceeds_space(txn))
+        txn_fail(txn, ERR_FULL);
     enum err error = txn->error;
     if (error == ERR_OK && !list_empty(&txn->written)) {
         for (struct list *link = txn->written.next; link != &txn->written; link = link->next)
@@ -224,6 +243,7 @@ static void replace(struct txn *txn, struct entry *old, const struct record *rec
     write.record.stamp = txn->setting.stamp;
     write.long_key = long_key;
     txn->written_bytes += written_size(&write);
+    txn->grown_bytes += stored_size(&write) - stored_size(&old->write);
     txn->written_bytes -= old->is_written ? written_size(&old->write) : 0;
     if (record->value.length > VALUE_BYTES_MAX || txn->written_bytes > TXN_WRITTEN_BYTES_MAX)
         txn_fail(txn, ERR_TOO_LARGE);

@@ -91,8 +91,10 @@ struct txn_setting {
     enum txn_reach reach;
     // if false, a write fails with ERR_RETRY, and the primary reruns the request
     bool may_write;
-    bool may_wait;      // a blocking command may call key_wait
-    bool is_full;       // a replica is low on space, so only commands that free space may write
+    bool may_wait; // a blocking command may call key_wait
+    bool is_full;  // a replica is low on space, so only commands that free space may write
+    // If not 0, a transaction fails with ERR_FULL if it enlarges the records by more than this.
+    uint64_t growth_bytes_max;
     uint64_t now_ms;    // the UTC time; it does not advance during a request
     uint64_t doubt_ms;  // how much later it may be (cluster_time.h); added to every TTL
     struct stamp stamp; // the version of the next transaction that writes
@@ -115,6 +117,7 @@ struct txn {
     size_t reads;
     size_t read_bytes;
     size_t written_bytes;
+    int64_t grown_bytes;  // by how much the writes enlarge the records
     size_t request_bytes; // bytes that the request's earlier transactions have read and written
     bool has_written;     // one of the request's transactions has committed a write
     bool has_spanned;     // the request has used a record outside `slot`

@@ -47,6 +47,19 @@ static void run_flush(void *context, struct txn *txn, struct slice name)
 
 static const struct executor flusher = {.run_task = run_flush};
 
+TXN_TEST(test_txn__growth_is_limited_but_shrinking_is_not)
+{
+    struct slice name = slice_of_text("key");
+    put(name, "a value of some length", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+    source.txn.setting.growth_bytes_max = 4;
+    put(name, "a value of some more length", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_FULL);
+    assert_true(has(name, "a value of some length"));
+    put(name, "a shorter value", 0);
+    assert_int_equal(txn_commit(&source.txn), ERR_OK);
+}
+
 TXN_TEST(test_txn__an_abort_leaves_no_trace)
 {
     put(slice_of_text("a"), "1", 0);

@@ -15,7 +15,10 @@ enum {
     FETCH_ITEMS_MAX = 2048,
     SYMBOLS_FEW = 512,
     // Fetching pauses while this many bytes of records wait for the disk or for a commit.
-    UNFLUSHED_BYTES_MAX = 32 << 20
+    UNFLUSHED_BYTES_MAX = 32 << 20,
+    // It also pauses while the store has less headroom than this. The rest of the store's reserve
+    // takes a last large value.
+    HEADROOM_BYTES_MIN = 2 << 20
 };
 
 enum phase { IDLE, SETTLING, OPENING, DECODING, FETCHING, PACING, PERSISTING };
@@ -324,6 +327,9 @@ static void fetch_next(struct catch_up *catch_up, struct effects *effects)
         learner->fetched++;
     if (learner->fetched == total) {
         finish_range(catch_up, effects);
+    } else if (storage_headroom(catch_up->storage) < HEADROOM_BYTES_MIN) {
+        learner->phase = PACING;
+        effects_wake(effects, effects->now_us + STORE_ROOM_STALE_MS * UINT64_C(1000));
     } else if (effects->now_us < catch_up->promotions.paced_us ||
                (catch_up->storage->tail.bytes >= UNFLUSHED_BYTES_MAX &&
                 !list_empty(&catch_up->storage->tail.flushing))) {

@@ -115,8 +115,11 @@ static enum err check_capacity(const struct call *call)
         shard_want_shrink(call->execution->replication, call->shard, call->slot);
         return ERR_BUSY;
     }
-    return call->shard->queue.bytes >= SHARD_BYTES_MAX ||
-                   call->execution->storage->tail.bytes >= TAIL_BYTES_MAX
+    // The store's headroom does not reflect the records that are still waiting to be written.
+    const struct storage *storage = call->execution->storage;
+    size_t waiting_bytes = call->shard->queue.bytes;
+    return waiting_bytes >= SHARD_BYTES_MAX || storage->tail.bytes >= TAIL_BYTES_MAX ||
+                   waiting_bytes > storage_headroom(storage)
                ? ERR_BUSY
                : ERR_OK;
 }

@@ -97,6 +97,15 @@ static enum txn_reach reach_of(const struct keyspace *keyspace)
     return keyspace->together ? TXN_PARTING : TXN_ONE_SLOT;
 }
 
+// A delete or a pop can enlarge the records slightly, for example by a task that frees a
+// collection's pages. It must succeed even in a store without headroom.
+static uint64_t growth_max(const struct storage *storage)
+{
+    enum { BOOKKEEPING_BYTES = 512 };
+    uint64_t headroom = storage_headroom(storage);
+    return headroom > BOOKKEEPING_BYTES ? headroom : BOOKKEEPING_BYTES;
+}
+
 struct txn *shard_view_begin(struct shard_view *view, struct execution *execution,
                              struct shard *shard, uint16_t slot, bool may_write, bool may_wait)
 {
@@ -119,6 +128,7 @@ struct txn *shard_view_begin(struct shard_view *view, struct execution *executio
         .may_wait = may_wait,
         .is_full = may_write && ((shard->followers & execution->full) != 0 ||
                                  storage_is_full(execution->storage)),
+        .growth_bytes_max = may_write ? growth_max(execution->storage) : 0,
         .now_ms = execution->time.now_ms,
         .doubt_ms = execution->time.doubt_ms,
         .stamp = stamp_make(local_epoch(execution->local), execution->replication->sequence + 1,

@@ -54,4 +54,10 @@ static inline bool storage_is_full(const struct storage *storage)
     return storage->data->ops->room(storage->data->self) != STORE_ROOM_PLENTY;
 }
 
+// Returns how many bytes of records the store can still take, including its reserve.
+static inline uint64_t storage_headroom(const struct storage *storage)
+{
+    return store_headroom(storage->data);
+}
+
 #endif
