@@ -11,7 +11,7 @@
 
 // These limits bound the memory of a command and the time for which it occupies the event loop. A
 // step reads or looks up one member of one input.
-enum { INPUTS_MAX = 1 << 14, STEPS_MAX = 1 << 20, RESULTS_FIRST = 64 };
+enum { INPUTS_MAX = 1 << 14, STEPS_MAX = 8 << 20, RESULTS_FIRST = 64 };
 
 enum operation_kind { UNION, INTERSECTION, DIFFERENCE };
 enum output { OUTPUT_REPLY, OUTPUT_STORE, OUTPUT_COUNT };

@@ -73,11 +73,11 @@ COMMAND_TEST(test_sorted_set_commands__the_destination_may_be_an_input)
 
 COMMAND_TEST(test_sorted_set_commands__a_union_of_too_many_members_is_refused)
 {
-    enum { MEMBERS = 1100, INPUTS = 1000 };
+    enum { MEMBERS = 1100, INPUTS = 8000 };
     static struct slice words[2 + INPUTS];
     fill("z", MEMBERS);
     words[0] = slice_of_text("zunion");
-    words[1] = slice_of_text("1000");
+    words[1] = slice_of_text("8000");
     for (size_t i = 0; i < INPUTS; i++)
         words[2 + i] = slice_of_text("z");
     (void)run_arguments((struct arguments){words, 2 + INPUTS});
