@@ -1,5 +1,6 @@
 // Passes any bytes to the parsers that scripts can reach: MessagePack, struct formats, patterns,
-// JSON and Lua itself. Each script must end within its budget, and what was decoded must encode.
+// JSON and Lua itself, as a script or a library. Each script must end within its budget, and what
+// was decoded must encode.
 #include "adapter/lua/script_lua.h"
 #include "base/check.h"
 #include "input.h"
@@ -51,9 +52,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     struct slice source = choice < SOURCE_COUNT ? slice_of_text(sources[choice]) : arguments[1];
 
     struct script_engine engine = script_lua_open((struct clock){0});
-    struct script_id id = {.digest = sha1_hex_of(source)};
+    struct script_id id = {.digest = sha1_hex_of(source),
+                           .is_library = choice == SOURCE_COUNT && arguments[0].length > 0};
     struct script_budget budget = {.limit_us = 1000};
-    struct script_call call = {.arguments = arguments, .argument_count = 2, .execute = execute};
+    struct script_call call = {
+        .function = arguments[0], .arguments = arguments, .argument_count = 2, .execute = execute};
     struct buf reply;
     buf_init(&reply, 1 << 20);
     enum script_outcome outcome = engine.ops->load(engine.self, &id, source, 0, &budget, &reply);

@@ -40,7 +40,7 @@ static void encode_string(const struct encoder *encoder, int index)
             continue;
         const char *hex = "0123456789abcdef";
         const char escape[] = {
-            '\\', letter != 0 ? (char)letter : 'u', '0', '0', hex[byte >> 4], hex[byte & 15]};
+            '\\', (char)(letter != 0 ? letter : 'u'), '0', '0', hex[byte >> 4], hex[byte & 15]};
         buf_append_slice(encoder->out, slice_of(text.bytes + plain, i - plain));
         buf_append_slice(encoder->out, slice_of(escape, letter != 0 ? 2 : sizeof escape));
         plain = i + 1;

@@ -44,7 +44,8 @@ FIXED = [
 ]
 JSON_SCALARS = ["0", "-0", "12", "-1.5e3", "1e15", "123456789012345", "0.1", "true", "false", "null", '""',
                 r'"a/\/\"\\\b\t"', r'"\u00e9\u20ac\ud83d\ude00\u0000\u007f"', '"é"', "0x1f", "+1", "007"]
-JSON_DEFECTS = ["", " ", ",", ":", "]", "}", '"', "\\", "\\u12", "\\ud83d", "\\ude00", "-", "nan", "Infinity", "tru", "\0"]
+JSON_DEFECTS = ["", " ", ",", ":", "]", "}", '"', "\\", "\\u12", "\\ud83d", "\\ude00", "-", "nan", "Infinity",
+                "tru", "\0"]
 IN_MULTI = "Inside MULTI, SCRIPT commands run last, and a script of EVAL is stored before the transaction runs."
 STORED = ["return {KEYS, ARGV}", "return redis.call('incr', 'string2')"]
 
