@@ -26,7 +26,7 @@ PATIENCE_SECONDS = 8  # several rounds of the script
 
 
 class Rollout(unittest.TestCase):
-    def setUp(self):
+    def setUp(self) -> None:
         namespaces.leave_for_own_network()
         scratch = tempfile.TemporaryDirectory()
         self.addCleanup(scratch.cleanup)
@@ -47,30 +47,30 @@ class Rollout(unittest.TestCase):
         self.spawn("kube-controller-manager", "--kubeconfig=config", "--controllers=statefulset,disruption",
                    "--leader-elect=false", "--secure-port=0")
 
-    def spawn(self, *words):
+    def spawn(self, *words: str | pathlib.Path) -> subprocess.Popen[bytes]:
         process = subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
 
-    def kubectl(self, *words):
+    def kubectl(self, *words: str | pathlib.Path) -> bytes:
         return subprocess.run(["kubectl", *words], check=True, stdout=subprocess.PIPE).stdout
 
-    def images(self):
+    def images(self) -> dict[str, str]:
         pods = json.loads(self.kubectl("get", "pods", "--output=json"))["items"]
         return {pod["metadata"]["name"]: pod["spec"]["containers"][0]["image"] for pod in pods}
 
-    def set_ready(self, name, is_ready):
+    def set_ready(self, name: str, is_ready: bool) -> None:
         status = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": str(is_ready)}]}}
         self.kubectl("patch", "pod", name, "--subresource=status", "--patch", json.dumps(status))
 
-    def roll_out(self, image):
+    def roll_out(self, image: str) -> subprocess.Popen[bytes]:
         self.kubectl("set", "image", "statefulset/brusio", f"brusiod={image}")
         return self.spawn(PACKAGING / "kubernetes-rollout", "--namespace", "default")
 
-    def await_replacement(self, script, image, done):
+    def await_replacement(self, script: subprocess.Popen[bytes], image: str, done: list[str]) -> str:
         """Returns the one further pod that the script replaces while that pod stays not ready."""
-        def replaced():
+        def replaced() -> list[str]:
             return [name for name, each in self.images().items() if each == image and name not in done]
         [name] = cluster.wait_for("a pod is replaced", replaced)
         self.set_ready(name, False)
@@ -78,7 +78,7 @@ class Rollout(unittest.TestCase):
         self.assertEqual((replaced(), len(self.images())), ([name], 3))
         return name
 
-    def test_only_one_pod_is_down_at_a_time(self):
+    def test_only_one_pod_is_down_at_a_time(self) -> None:
         self.kubectl("apply", "--validate=strict", "--filename", PACKAGING / "kubernetes.yaml")
         cluster.wait_for("the pods exist", lambda: len(self.images()) == 3)
         for name in self.images():
@@ -89,7 +89,7 @@ class Rollout(unittest.TestCase):
         script.kill()
 
         script = self.roll_out("repaired")
-        done = []
+        done: list[str] = []
         while len(done) < 3:
             done.append(self.await_replacement(script, "repaired", done))
             self.set_ready(done[-1], True)

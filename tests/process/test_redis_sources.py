@@ -8,6 +8,7 @@ import socket
 import subprocess
 import tempfile
 import threading
+import typing
 
 import redis  # type: ignore[import]
 
@@ -23,36 +24,36 @@ MARK = b"0123456789abcdef0123456789abcdef01234567"
 class SourceTest(test_redis.RedisTest):
     NODES = 1
 
-    def setUp(self):
+    def setUp(self) -> None:
         self.scratch = tempfile.mkdtemp(prefix="brusio-redis-")
         self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
         self.target = self.new_client(1)
         self.target.flushall()
 
-    def connect(self, server, **options):
+    def connect(self, server: redis_servers.Server, **options: typing.Any) -> redis.Redis:
         client = redis.Redis(port=server.port, **options)
         self.addCleanup(client.close)
         return client
 
-    def start_filled(self, *options):
+    def start_filled(self, *options: typing.Any) -> redis_servers.Server:
         server = redis_servers.start(self, self.scratch, *options)
         self.connect(server).mset(dict.fromkeys(KEYS, "old"))
         return server
 
-    def imported(self, source, **how):
+    def imported(self, source: str, **how: typing.Any) -> list[str]:
         """Checks that all keys arrive, and returns the codes of the warnings."""
         self.target.flushall()
         report = self.cluster.succeed("--json", "import", source, **how).json()
         self.assertEqual((report["keys"], sorted(self.target.keys())), (len(KEYS), sorted(KEYS)))
         return [warning["code"] for warning in report["warnings"]]
 
-    def assert_refused(self, source, message, **how):
+    def assert_refused(self, source: str, message: str, **how: typing.Any) -> None:
         self.target.flushall()
         ran = self.cluster.command("import", source, **how)
         self.assertEqual((ran.status != 0, message in ran.errors, "secret" in ran.errors, self.target.dbsize()),
                          (True, True, False, 0), ran)
 
-    def start_shards(self):
+    def start_shards(self) -> tuple[list[redis_servers.Server], list[redis.Redis]]:
         """Starts a Redis Cluster of two primaries, in which the last hash slot is not served."""
         buses = ports.free(2)
         servers = [redis_servers.start(self, tempfile.mkdtemp(dir=self.scratch), "--cluster-enabled", "yes",
@@ -69,7 +70,7 @@ class SourceTest(test_redis.RedisTest):
             clients[clients[0].execute_command("CLUSTER", "KEYSLOT", key) >= 8000].rpush(key, 1)
         return servers, clients
 
-    def test_all_shards_of_a_cluster_are_imported(self):
+    def test_all_shards_of_a_cluster_are_imported(self) -> None:
         servers, clients = self.start_shards()
         url = f"redis://127.0.0.1:{servers[1].port}"
         self.assertEqual(self.imported(url), ["missing_slots"])
@@ -81,18 +82,18 @@ class SourceTest(test_redis.RedisTest):
         servers[0].process.wait()
         self.assert_refused(url, f"127.0.0.1:{servers[0].port}")
 
-    def test_the_output_of_redis_cli_is_imported(self):
+    def test_the_output_of_redis_cli_is_imported(self) -> None:
         server = self.start_filled()
         piped = subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", "-"], check=True, capture_output=True)
         for newlines in (b"", b"\n\n"):
             self.assertEqual(self.imported("-", standard_input=piped.stdout + newlines), [])
         self.assert_refused("-", "other data follows", standard_input=piped.stdout * 2)
 
-    def test_newlines_after_the_end_mark_are_ignored(self):
+    def test_newlines_after_the_end_mark_are_ignored(self) -> None:
         self.connect(self.start_filled()).save()
         snapshot = pathlib.Path(self.scratch, "dump.rdb").read_bytes()
         with socket.create_server(("127.0.0.1", 0)) as listener:
-            def act_like_redis_7_0_0():
+            def act_like_redis_7_0_0() -> None:
                 with listener.accept()[0] as connection:
                     while b"SYNC" not in connection.recv(4096):
                         connection.sendall(b"-ERR This instance has cluster support disabled\r\n")
@@ -101,7 +102,7 @@ class SourceTest(test_redis.RedisTest):
             threading.Thread(target=act_like_redis_7_0_0, daemon=True).start()
             self.assertEqual(self.imported(f"redis://127.0.0.1:{listener.getsockname()[1]}"), [])
 
-    def test_the_user_of_a_replica_is_sufficient(self):
+    def test_the_user_of_a_replica_is_sufficient(self) -> None:
         server = self.start_filled()
         client = self.connect(server)
         client.execute_command("ACL", "SETUSER", "replica", "on", ">secret", "+psync", "+replconf", "+ping")
@@ -110,12 +111,12 @@ class SourceTest(test_redis.RedisTest):
         client.execute_command("ACL", "SETUSER", "replica", "+cluster|nodes")
         self.assertEqual(self.imported(url), [])
 
-    def test_a_wrong_url_is_not_printed(self):
+    def test_a_wrong_url_is_not_printed(self) -> None:
         for url in ("redis+sentinel://:secret@127.0.0.1", "redis://secret:1#2@127.0.0.1", "redis://:secret/1@127.0.0.1",
                     "redis://127.0.0.1?password=secret"):
             self.assert_refused(url, "the URL m")
 
-    def test_a_client_certificate_is_presented(self):
+    def test_a_client_certificate_is_presented(self) -> None:
         certificate, key = (os.path.join(self.scratch, name) for name in ("certificate.pem", "private key.pem"))
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
@@ -128,7 +129,7 @@ class SourceTest(test_redis.RedisTest):
         self.assert_refused(url, "ssl_certfile")
         self.assertEqual(self.imported(f"{url}&ssl_certfile={certificate}&ssl_keyfile={key.replace(' ', '%20')}"), [])
 
-    def test_an_append_only_file_is_refused_with_advice_that_works(self):
+    def test_an_append_only_file_is_refused_with_advice_that_works(self) -> None:
         server = self.start_filled("--appendonly", "yes", "--appendfsync", "always")
         server.process.kill()
         server.process.wait()
