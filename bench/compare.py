@@ -23,31 +23,33 @@ def side(name: str, load: str, reads: bool = False, depth: int = 1) -> servers.S
 
 INTERVAL = "brusio, interval"
 COMMIT = "brusio, commit"
+REDIS = servers.redis_name()
+SYNCED = f"{REDIS}, synced"
 ZIPF = 0
 
 
 def batch(name: str, kind: str, commands: int = 1, keys: int = servers.KEYS, fsync: bool = False,
           connections: int = servers.CONNECTIONS) -> Case:
     """Returns a case from batch.c. Redis gets one WAIT per pipeline."""
-    pair = (COMMIT, "Redis, synced") if fsync else (INTERVAL, "Redis")
+    pair = (COMMIT, SYNCED) if fsync else (INTERVAL, REDIS)
     return Case(name, [servers.Side(group, f"redis-batch:{kind}:{commands}:{keys}:{waits}", commands=commands,
                                     connections=connections) for waits, group in enumerate(pair)])
 
 
 CASES = [
-    Case("read", [side(INTERVAL, "redis-get", True), side("Redis", "redis-get", True)]),
-    Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side("Redis", "redis-get", True, 16)]),
-    Case("replicated write", [side(INTERVAL, "redis-set"), side("Redis", "redis-set-wait")]),
+    Case("read", [side(INTERVAL, "redis-get", True), side(REDIS, "redis-get", True)]),
+    Case("read, pipeline of 16", [side(INTERVAL, "redis-get", True, 16), side(REDIS, "redis-get", True, 16)]),
+    Case("replicated write", [side(INTERVAL, "redis-set"), side(REDIS, "redis-set-wait")]),
     batch("replicated write, pipeline of 16", "set", 16),
     batch("pipeline of 16, Zipf keys", "set", 16, ZIPF),
     batch("pipeline of 16, 10 keys", "set", 16, 10),
     batch("pipeline of 16, half reads", "half", 16),
-    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("Redis, synced", "redis-set-wait")]),
+    Case("replicated write, fsync", [side(COMMIT, "redis-set"), side(SYNCED, "redis-set-wait")]),
     Case("replicated write, fsync", [side(COMMIT, "redis-set"), side("etcd", "etcd-put", True)]),
     batch("fsync, pipeline of 16, Zipf keys", "set", 16, ZIPF, fsync=True),
     batch("fsync, one client", "set", fsync=True, connections=1),
     batch("fsync, one client, 100 mixed", "half", 100, fsync=True, connections=1),
-    Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side("Redis", "redis-mixed")]),
+    Case("95% reads, 5% writes", [side(INTERVAL, "redis-mixed"), side(REDIS, "redis-mixed")]),
     Case("linearizable read", [side(INTERVAL, "redis-get", True), side("etcd", "etcd-get", True)]),
     Case("read over HTTP", [side(INTERVAL, "http-get", True), side(servers.BARE, "http-get")]),
     batch("LPUSH and LPOP, one key", "list"),
@@ -56,7 +58,7 @@ CASES = [
     batch("XADD, one key", "xadd"),
     batch("ZADD, one key", "zadd"),
     batch("rate-limiter script", "limit"),
-    Case("BullMQ jobs", [side(INTERVAL, f"{servers.BULLMQ}0"), side("Redis", f"{servers.BULLMQ}2")]),
+    Case("BullMQ jobs", [side(INTERVAL, f"{servers.BULLMQ}0"), side(REDIS, f"{servers.BULLMQ}2")]),
     batch("write of 16 KB", "wide", keys=5000),
     batch("small writes beside 8 MB ones", "large"),
 ]

@@ -77,6 +77,11 @@ def redis_program() -> str:
     return os.environ.get("REDIS_SERVER") or shutil.which("redis-server") or "redis-check-rdb"
 
 
+def redis_name() -> str:
+    """Returns the name under which the tables list that server."""
+    return "Valkey" if "valkey" in os.path.basename(redis_program()) else "Redis"
+
+
 def wait_until(what: str, holds: typing.Callable[[], bool]) -> None:
     for _ in range(600):
         with contextlib.suppress(OSError):
@@ -213,7 +218,7 @@ class Bench:
             kind, _, how = name.partition(", ")
             if kind == "brusio":
                 self.running[name] = self.start_brusio(how)
-            elif kind == "Redis":
+            elif kind == redis_name():
                 self.running[name] = self.start_redis(how == "synced")
             elif kind == "etcd":
                 self.running[name] = self.start_etcd()
