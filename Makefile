@@ -20,7 +20,7 @@ PROGRAMS := brusiod brusio
 # $(call configure,DIRECTORY,PRESET[,OPTIONS]): applies a preset of CMakePresets.json. An existing directory keeps its generator.
 configure = @cmake --preset $(2) $(3) $(if $(wildcard $(1)/CMakeCache.txt),,$(if $(shell command -v ninja),-G Ninja)) \
 	--log-level=WARNING >/dev/null
-compile = @cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
+compile = @tools/timed "$(strip compile $(1) $(2))" cmake --build $(1) --parallel $(JOBS) $(if $(2),--target $(2))
 
 .PHONY: help
 help: ## list the targets
@@ -88,11 +88,11 @@ test-long: ## run many seeds, the models, linters and fuzzers, and the leak, bro
 	$(call configure,build/test,sanitize)
 	$(call compile,build/test)
 	$(call configure,build/clang,clang)
-	$(call compile,build/clang)
+	$(call compile,build/clang,$(PROGRAMS) brusio-sim benches)
 	@$(MAKE) --no-print-directory mutants
 	$(call configure,build/fuzz,fuzz)
 	$(call compile,build/fuzz,fuzzers)
-	@tools/build-release $(RELEASE) $(JOBS)
+	@tools/timed "compile release $(RELEASE)" tools/build-release $(RELEASE) $(JOBS)
 	@$(PYTHON) tools/run-tests --long --build build/test --mutants build/mutants --clang build/clang --fuzz build/fuzz \
 		--older "$${BRUSIO_OLDER_DIR:-build/releases/$(RELEASE)}" --jobs $(JOBS) $(call leaks,yes)
 

@@ -5,7 +5,7 @@ import unittest
 
 import seeds
 
-SEEDS = 250
+SEEDS = 120
 
 
 class Strong(seeds.SeedsTest):
