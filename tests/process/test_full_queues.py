@@ -1,7 +1,6 @@
 """Queues that fill a disk. The nodes keep running, restart, and let the queue drain."""
 
 import os
-import unittest
 
 import redis  # type: ignore[import]
 
@@ -17,16 +16,16 @@ PUSH_BYTES = 300_000
 class NodesOnDisks(daemons.Daemons):
     """The directories of these nodes exist before their first start."""
 
-    def role(self, node):
+    def role(self, node: int) -> list[str]:
         return super().role(node) if node in self.processes or node > 1 else ["--init"]
 
 
 class FullQueues(cluster.ClusterTest):
-    def start(self, *disk_mib, durability="commit"):
+    def start(self, *disk_mib: int, durability: str = "commit") -> None:
         """Starts a node on each disk."""
         self.ports = ports.free(len(disk_mib))
         self.nodes = NodesOnDisks(len(disk_mib), "--durability", durability, "--lease-ms", "10000",
-                                     redis_ports=self.ports)
+                                  redis_ports=self.ports)
         self.addCleanup(self.nodes.end)
         self.own_clusters = [self.nodes]
         for node, size in enumerate(disk_mib, 1):
@@ -34,19 +33,19 @@ class FullQueues(cluster.ClusterTest):
         self.nodes.start()
         self.pushed = 0
 
-    def home(self, node):
+    def home(self, node: int) -> str:
         return self.nodes.path(f"node-{node}")
 
-    def client(self, node=1):
+    def client(self, node: int = 1) -> redis.Redis:
         client = redis.Redis(port=self.ports[node - 1], password=self.nodes.token, socket_timeout=60)
         self.addCleanup(client.close)
         return client
 
     @staticmethod
-    def job(number, size):
+    def job(number: int, size: int) -> bytes:
         return b"%010d" % number + bytes(size - 10)
 
-    def push(self, client, size, push_bytes=PUSH_BYTES):
+    def push(self, client: redis.Redis, size: int, push_bytes: int = PUSH_BYTES) -> bool:
         """Returns False if the jobs were refused for lack of space."""
         count = max(1, push_bytes // size)
         try:
@@ -57,12 +56,12 @@ class FullQueues(cluster.ClusterTest):
         self.pushed += count
         return True
 
-    def fill(self, size, push_bytes=PUSH_BYTES):
+    def fill(self, size: int, push_bytes: int = PUSH_BYTES) -> None:
         client = self.client()
         while self.push(client, size, push_bytes):
             pass
 
-    def drain(self, size, node=1):
+    def drain(self, size: int, node: int = 1) -> None:
         client = self.client(node)
         popped = 0
         while jobs := client.lpop("jobs", max(1, PUSH_BYTES // size)):
@@ -71,10 +70,10 @@ class FullQueues(cluster.ClusterTest):
         self.assertEqual(popped, self.pushed)
         self.pushed = 0
 
-    def assert_all_running(self):
+    def assert_all_running(self) -> None:
         self.assertEqual([process.poll() for process in self.nodes.processes.values()], [None] * self.nodes.count)
 
-    def check_fill_and_drain(self, disk_mib, size, push_bytes=PUSH_BYTES):
+    def check_fill_and_drain(self, disk_mib: list[int], size: int, push_bytes: int = PUSH_BYTES) -> None:
         self.start(*disk_mib)
         self.fill(size, push_bytes)
         self.assertGreater(self.pushed * size, MIB)
@@ -85,22 +84,22 @@ class FullQueues(cluster.ClusterTest):
         cluster.wait_for("there is space again", lambda: self.push(self.client(), size))
         self.assert_all_running()
 
-    def test_small_jobs(self):
+    def test_small_jobs(self) -> None:
         self.check_fill_and_drain([48], 300)
 
-    def test_jobs_that_waste_most_of_a_page(self):
+    def test_jobs_that_waste_most_of_a_page(self) -> None:
         self.check_fill_and_drain([100], 2100)
 
-    def test_large_jobs(self):
+    def test_large_jobs(self) -> None:
         self.check_fill_and_drain([100], 4 * MIB)
 
-    def test_a_push_that_is_larger_than_the_reserve(self):
+    def test_a_push_that_is_larger_than_the_reserve(self) -> None:
         self.start(80)
         self.assertFalse(self.push(self.client(), 1100, 30 * MIB))
         self.assertTrue(self.push(self.client(), 1100))
         self.drain(1100)
 
-    def test_a_new_node_with_too_little_space_waits_for_deletes(self):
+    def test_a_new_node_with_too_little_space_waits_for_deletes(self) -> None:
         self.start(200)
         while self.pushed < 50:
             self.assertTrue(self.push(self.client(), MIB))
@@ -113,10 +112,10 @@ class FullQueues(cluster.ClusterTest):
         self.nodes.settle()
         self.assert_all_running()
 
-    def test_three_nodes(self):
+    def test_three_nodes(self) -> None:
         self.check_fill_and_drain([80, 80, 80], 3000)
 
-    def test_a_node_restarts_after_another_program_filled_its_disk(self):
+    def test_a_node_restarts_after_another_program_filled_its_disk(self) -> None:
         self.start(200, durability="interval")
         client = self.client()
         while self.pushed * 3000 < 30 * MIB:
@@ -126,7 +125,7 @@ class FullQueues(cluster.ClusterTest):
         self.nodes.restart(1)
         self.drain(3000)
 
-    def test_a_stopped_node_starts_on_a_full_disk(self):
+    def test_a_stopped_node_starts_on_a_full_disk(self) -> None:
         self.start(60)
         self.assertTrue(self.push(self.client(), 3000))
         for _ in range(2):
@@ -136,7 +135,7 @@ class FullQueues(cluster.ClusterTest):
         self.assertEqual(self.client().eval("#!lua flags=allow-oom\nreturn redis.call('incr', KEYS[1])", 1, "key"), 1)
         self.drain(3000)
 
-    def test_a_write_that_is_larger_than_the_log_survives_a_crash(self):
+    def test_a_write_that_is_larger_than_the_log_survives_a_crash(self) -> None:
         self.start(100)
         self.assertTrue(self.push(self.client(), 3 * MIB))
         self.nodes.stop_node(1)
@@ -150,12 +149,8 @@ class FullQueues(cluster.ClusterTest):
         self.nodes.restart(1)
         self.drain(3 * MIB)
 
-    def test_overwrites_do_not_fill_the_disk_with_the_log(self):
+    def test_overwrites_do_not_fill_the_disk_with_the_log(self) -> None:
         self.start(80, durability="interval")
         client = self.client()
         for _ in range(400):
             client.set("key", bytes(PUSH_BYTES))
-
-
-if __name__ == "__main__":
-    unittest.main()
