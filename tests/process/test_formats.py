@@ -15,6 +15,8 @@ note since. 51c1fb7.backup is a backup of the same cluster, in format 2.
 
 import os
 import shutil
+import socket
+import struct
 import tarfile
 import unittest
 import urllib.parse
@@ -38,13 +40,19 @@ ELEMENTS = 300
 READER_TOKEN = "brusio_b82a643f6fb4b3dd581ae3ee8f79f42d769a7e15"
 MEMBER_HOSTS = ["127.0.51.1", "127.0.51.2"]
 
+# The first message of a peer connection: a magic string, the protocol version, the store id, the priority class, a
+# nonce, the oldest protocol version, and the newest and the current cluster version.
+HELLO = struct.Struct(">8sIQB32sIII20x")
+OLD_CLUSTER_VERSION = 8
+OLD_HELLO = HELLO.pack(b"BRUSIO\r\n", 4, 3, 0, bytes(32), 3, OLD_CLUSTER_VERSION, OLD_CLUSTER_VERSION)
+
 
 class ArchiveTest(cluster.ClusterTest):
     """Each test starts this release on the directories of an older one."""
 
     def open_archive(self, name: str, durability: str, *options: str, count: int = 3, **places: Any) -> None:
         """Starts all nodes together, as one does after an upgrade, at other addresses than before."""
-        self.nodes = daemons.Daemons(count, "--durability", durability, *options, redis_ports=ports.free(count + 1),
+        self.nodes = daemons.Daemons(count, "--durability", durability, *options, redis_ports=ports.free(count),
                                      **places)
         self.own_clusters = [self.nodes]
         self.addCleanup(self.nodes.end)
@@ -134,6 +142,50 @@ class OldDirectories(ArchiveTest):
                            self.nodes)
         self.write_all({"left": "new", "ticket": "new too"}, self.nodes)
         self.expect_values({"left": "new", "right": "30", "ticket": "new too"}, self.nodes)
+
+
+class MemberGone(ArchiveTest):
+    """Node 3 never runs this release, so the cluster must not wait for it to leave the old cluster version."""
+
+    def expect_new_commands(self, client: redis.Redis) -> None:
+        """Runs commands of each family that 27053bd lacks."""
+        self.assertEqual([client.hset("hash", "a", 1), client.sadd("set", "a"), client.zadd("zset", {"a": 1}),
+                          client.xadd("stream", {"a": 1}, id="1-0"), client.pfadd("visitors", "a"),
+                          client.set("k" * 5000, 1), client.rpush("list", "job"), client.blpop("list", 1),
+                          client.eval("return redis.call('incr', KEYS[1])", 1, "counter")],
+                         [1, 1, 1, b"1-0", 1, True, 1, (b"list", b"job"), 42])
+
+    def test_a_cluster_of_27053bd_serves_everything_and_removes_the_member(self) -> None:
+        self.open_archive("27053bd-member-gone.tar.xz", "commit", count=2)
+        client = self.nodes.client(2)
+        cluster.wait_for("writes without node 3", lambda: client.put("new", b"value").status < 300)
+        cluster.wait_for("the expired key is deleted", lambda: self.connect(1).dbsize() == 4)
+        for node in (1, 2):
+            self.expect_keys(node)
+        self.expect_idempotency_key()
+        cluster.wait_for("sorted listings", lambda: client.page(start="").status == 200)
+        self.assertEqual([entry["key"] for entry in client.pages(start="")], ["counter", "expiring", "new", "string"])
+        self.expect_new_commands(self.connect(2))
+        self.assertTrue(self.connect(2, database=5).set("a", 1))
+        self.expect(client.post("/v1/tokens", {"name": "reader", "role": "read"}), 201)
+        people.write(client, "films", "welcome")
+        people.ask(client, "POST", "/v1/people", {"name": "Anna", "channels": ["films"], "role": "write"}, 201)
+        self.expect(client.ask("DELETE", "/v1/keyspaces/notes"), 204)
+
+        cluster.wait_for("the removal of node 3 begins", lambda: client.ask("DELETE", "/v1/nodes/3").status != 504)
+        cluster.wait_for("the newest cluster version", lambda: "all members run the new release" in self.nodes.log(2))
+        self.assertEqual([node["node_id"] for node in client.nodes()], [1, 2])
+
+    def test_a_node_that_meets_a_member_of_27053bd_says_that_it_is_too_old(self) -> None:
+        self.open_archive("27053bd-member-gone.tar.xz", "commit", count=2)
+        with socket.create_connection(("127.0.0.1", self.nodes.peer_port(1)), cluster.ANSWER_SECONDS) as peer:
+            peer.sendall(OLD_HELLO)
+            with peer.makefile("rb") as stream:
+                answer = stream.read()
+        # The answer names a cluster version that the old release does not know, so it can log the reason too.
+        self.assertGreater(HELLO.unpack(answer)[-1], OLD_CLUSTER_VERSION)
+        cluster.wait_for("the warning", lambda: "too old for a rolling upgrade: stop all nodes" in self.nodes.log(1))
+        self.nodes.await_serving(1)
 
 
 class EveryDataType(ArchiveTest):
