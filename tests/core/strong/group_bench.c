@@ -9,15 +9,6 @@ void group_next_map(struct strong_bench *bench, node_set live, node_set in_sync,
         bench_tell(bench, id);
 }
 
-struct strong_bench *group_bench_new(void)
-{
-    struct strong_bench *bench = bench_new(3);
-    bench->together = true;
-    group_next_map(bench, ALL, ALL, P);
-    bench_run(bench);
-    return bench;
-}
-
 uint64_t group_put_both(struct strong_bench *bench, const char *value)
 {
     const struct request request = {.kind = REQUEST_CONDITIONAL,

@@ -8,8 +8,6 @@ enum { P = 1, B = 2, Q = 3 };
 
 #define ALL (node_bit(P) | node_bit(B) | node_bit(Q))
 
-// Returns a bench whose primary is P. The caller frees it with bench_free.
-struct strong_bench *group_bench_new(void);
 // Creates the next map and delivers it to the live nodes.
 void group_next_map(struct strong_bench *bench, node_set live, node_set in_sync, node_id primary);
 

@@ -1,4 +1,4 @@
-// New epochs: takeovers, receipts, restarts and the upgrade from the per-key protocol.
+// New epochs: takeovers, receipts and restarts.
 
 #include "broken_rule.h"
 #include "shard_bench.h"
@@ -207,46 +207,4 @@ TEST_WITH(test_failover__a_write_intent_keeps_a_tombstone_across_a_restart, NULL
 {
     assert_false(restart_exposes_an_uncommitted_delete());
     broken_rule_goes_wrong(RULE_KEEP_MARKS, restart_exposes_an_uncommitted_delete);
-}
-
-// --- data of older releases
-
-// Stores an uncommitted record as the per-key protocol did: a delete leaves a tombstone, and each
-// record has its own write intent. A NULL value stands for a delete.
-static void store_old_write(struct strong_bench *bench, const char *key, const char *value)
-{
-    const struct record record = {.stamp = stamp_make(bench->map.epoch, 1000, P),
-                                  .dead = value == NULL,
-                                  .value = slice_of_text(value != NULL ? value : "")};
-    struct store_key name;
-    struct buf bytes;
-    store_key_of_key(&name, BENCH_KEYSPACE, slice_of_text(key));
-    buf_init(&bytes, VALUE_BYTES_MAX);
-    record_encode(&bytes, &record);
-    memory_disk_queue(&bench->nodes[Q]->memory, STORE_RECORDS, false, store_key_slice(&name),
-                      buf_slice(&bytes));
-    memory_disk_queue(&bench->nodes[Q]->memory, STORE_MARKS, false, store_key_slice(&name),
-                      slice_of(NULL, 0));
-    buf_release(&bytes);
-}
-
-TEST(test_failover__completes_the_writes_that_an_older_release_left_in_flight)
-{
-    struct strong_bench *bench = group_bench_new();
-    (void)bench_put(bench, P, "gone", "1");
-    bench_run(bench);
-    store_old_write(bench, ONE, "1");
-    store_old_write(bench, TWO, "1");
-    store_old_write(bench, "gone", NULL);
-    bench_durable(bench, Q);
-    bench_restart(bench, P);
-    bench_restart(bench, Q);
-    group_next_map(bench, ALL, ALL, P);
-    bench_run(bench);
-    for (node_id id = P; id <= (node_id)Q; id++) {
-        assert_true(shard_reads(bench, id, ONE, "1") && shard_reads(bench, id, TWO, "1"));
-        assert_true(shard_reads(bench, id, "gone", NULL));
-        assert_int_equal(bench_kept(bench, id), 2);
-    }
-    bench_free(bench);
 }
