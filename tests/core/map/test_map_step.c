@@ -4,6 +4,7 @@
 
 #include "core/map/map_step.h"
 #include "map_fixture.h"
+#include "model/change.h"
 #include "testing.h"
 
 #define JOIN_EPOCH 4

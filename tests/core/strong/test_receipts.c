@@ -1,5 +1,6 @@
 // How long the replicas keep the replies that make a gateway's retries safe (rule 26).
 
+#include "base/check.h"
 #include "scenario.h"
 #include "testing.h"
 
