@@ -66,29 +66,32 @@ static struct values current_values(const struct client *client)
 
 // --- CONFIG GET
 
-static void find_matches(struct slice pattern, bool is_asked[SETTINGS])
+// Sets the names under which the matching settings are reported. Like Redis, the reply repeats the
+// spelling of a name that is not a pattern.
+static void find_matches(struct slice pattern, struct slice asked[SETTINGS])
 {
     struct buf lower;
     buf_init(&lower, pattern.length);
     for (size_t i = 0; i < pattern.length; i++)
         buf_append_u8(&lower, text_lower(pattern.bytes[i]));
     for (int i = 0; i < SETTINGS; i++)
-        is_asked[i] |= glob_matches(buf_slice(&lower), slice_of_text(names[i]));
+        if (asked[i].length == 0 && glob_matches(buf_slice(&lower), slice_of_text(names[i])))
+            asked[i] = argument_is(pattern, names[i]) ? pattern : slice_of_text(names[i]);
     buf_release(&lower);
 }
 
 static void config_get(struct client *client)
 {
     struct values values = current_values(client);
-    bool is_asked[SETTINGS] = {false};
+    struct slice asked[SETTINGS] = {0};
     size_t mark = writer_mark(&client->out);
     size_t count = 0;
     for (size_t i = 2; i < client_argument_count(client); i++)
-        find_matches(client_argument(client, i), is_asked);
+        find_matches(client_argument(client, i), asked);
     for (int i = 0; i < SETTINGS; i++) {
-        if (!is_asked[i])
+        if (asked[i].length == 0)
             continue;
-        writer_text(&client->out, names[i]);
+        writer_bytes(&client->out, asked[i]);
         writer_text(&client->out, values.of[i]);
         count++;
     }

@@ -34,7 +34,7 @@ struct resp_server_config {
     // clients. Port 0 stands for the port that was picked. Copied.
     const char *advertised_address;
     const char *sentinel_name; // copied; NULL for SENTINEL_NAME_DEFAULT
-    // Returns whether the peer with this store id is known to have exited.
+    // Returns whether the peer with this store id is known to have exited. May be NULL.
     bool (*has_exited)(void *context, uint64_t store_id);
     void *context;     // for `has_exited`
     const char *token; // 1 to TOKEN_BYTES_MAX bytes, copied

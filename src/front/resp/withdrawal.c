@@ -6,6 +6,8 @@
 enum {
     // For the default lease. The router starts to fail requests slightly later.
     PATIENCE_US = 300 * 1000,
+    // For a node that was marked as down for its silence, but can reach a quorum again.
+    REJOINING_US = 3 * 1000 * 1000,
     // How long a client may take to read its last replies.
     CLOSING_US = 500 * 1000
 };
@@ -17,8 +19,14 @@ static bool is_quorum(const struct cluster_map *map, node_set nodes)
     return 2 * node_set_count(nodes & map->voters) > node_set_count(map->voters);
 }
 
+static bool is_rejoining(const struct map_node *self)
+{
+    return self->state == NODE_DOWN && self->down_reason != DOWN_BROKEN_LINK &&
+           self->down_reason != DOWN_SLOW_DISK;
+}
+
 // If the whole cluster is down, an error that says so is more useful than a refused connection.
-static bool others_may_serve(const struct resp *resp)
+static bool others_serve_sooner(const struct resp *resp, uint64_t stall_us)
 {
     const struct cluster_map *map = host_map(resp->host);
     const struct map_node *self = resp_own_member(resp);
@@ -26,10 +34,14 @@ static bool others_may_serve(const struct resp *resp)
         return false;
     const struct health *health = host_health(resp->host);
     node_set running = resp_possibly_running(resp);
-    if (self->state != NODE_UP)
-        return is_quorum(map, running);
-    return is_quorum(map, running & (health_unheard(health, map, self->id, resp->run_us) |
-                                     health_unreachable(health, self->id)));
+    node_set unreachable =
+        health_unheard(health, map, self->id, resp->run_us) | health_unreachable(health, self->id);
+    if (is_quorum(map, running & unreachable))
+        return true;
+    if (is_rejoining(self) && !resp->withdrawal.is_active &&
+        stall_us < cluster_map_paced_us(map, REJOINING_US))
+        return false;
+    return self->state != NODE_UP && is_quorum(map, running);
 }
 
 static bool must_withdraw(struct resp *resp)
@@ -40,10 +52,13 @@ static bool must_withdraw(struct resp *resp)
         withdrawal->stalled_us = 0;
         return false;
     }
-    if (withdrawal->stalled_us == 0)
+    // After a pause of this process, the node needs time to hear from the others again.
+    if (withdrawal->stalled_us == 0 || withdrawal->pauses != resp->pauses)
         withdrawal->stalled_us = resp->run_us;
-    return resp->run_us - withdrawal->stalled_us >= cluster_map_paced_us(map, PATIENCE_US) &&
-           others_may_serve(resp);
+    withdrawal->pauses = resp->pauses;
+    uint64_t stall_us = resp->run_us - withdrawal->stalled_us;
+    return (withdrawal->is_active || stall_us >= cluster_map_paced_us(map, PATIENCE_US)) &&
+           others_serve_sooner(resp, stall_us);
 }
 
 static bool stores_optimistic_database(const struct resp *resp)

@@ -4,7 +4,8 @@
 // Guarantees
 //  1. A node withdraws only after it has been unable to serve for 0.3 lease periods, and only if
 //     the cluster has marked it as down or the voters that it cannot reach could form a quorum. A
-//     failover of another node therefore never causes a withdrawal.
+//     failover of another node therefore never causes a withdrawal. A node that is about to
+//     rejoin, such as after a pause, waits for 3 lease periods.
 //  2. A withdrawn node fails its clients' pending commands, closes their connections, and refuses
 //     new connections. It returns as soon as it serves again.
 //  3. A node that stores an optimistic database keeps accepting connections, and keeps those that
@@ -19,6 +20,7 @@ struct resp;
 
 struct withdrawal {
     uint64_t stalled_us; // when the node stopped serving; 0 while it serves
+    uint64_t pauses;     // the count of process pauses when `stalled_us` was last checked
     bool is_active;
     bool refuses_connections;
 };
