@@ -64,7 +64,7 @@ class WrongTimeOfDay(unittest.TestCase):
         self.assertEqual(self.cluster.client(WRONG).get(key).status, 200)
         cluster.wait_for("the log names the clock", lambda: "ahead of most other nodes" in self.cluster.log(WRONG))
         self.cluster.kill(WRONG)
-        self.cluster.start_node(WRONG)
+        self.cluster.restart(WRONG)
         self.cluster.settle()
         for node in (WRONG, *OTHERS):
             self.assertEqual(self.cluster.client(node).get(key).status, 200)
