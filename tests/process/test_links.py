@@ -72,6 +72,14 @@ class Links(people.PeopleTest):
         self.assertEqual(self.links()[0]["title"], "Title")
         self.assertNotIn("has_title", ask(self.owner, "PATCH", path, {"text": "Comment"})["annotation"])
 
+    def test_an_empty_title_survives_an_export(self):
+        """The author's signature covers the mark, so a restore would otherwise refuse the note."""
+        note = write(self.owner, self.channel, "\nComment", has_title=True)
+        exported = ask(self.owner, "GET", "/v1/annotations/export?channel=" + self.channel)
+        ask(self.owner, "DELETE", "/v1/annotations/" + note["id"], status=204)
+        ask(self.owner, "POST", "/v1/annotations/import", exported)
+        self.assertTrue(self.links()[0]["latest"].get("has_title"))
+
     def test_a_chosen_id_creates_one_note(self):
         person_id, person = self.add_person("Ada", self.channel)
         fields = {"channel": self.channel, "link": people.LINK, "text": "once", "id": person_id + "-00000000000000a1"}

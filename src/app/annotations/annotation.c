@@ -38,8 +38,8 @@ struct slice annotation_title(const struct annotation *annotation)
 
 void annotation_match_title(struct annotation *annotation, struct slice title)
 {
-    annotation->has_title = title.length > 0;
-    annotation->has_title &= slice_equal(annotation_title(annotation), title);
+    annotation->has_title = true; // for annotation_title
+    annotation->has_title = slice_equal(annotation_title(annotation), title);
 }
 
 bool annotation_is_reply(const struct annotation *annotation)

@@ -81,7 +81,7 @@ struct slice annotation_identity(const struct annotation *annotation);
 // Returns the title that the annotation gives its link, or no bytes. Borrows from the text.
 struct slice annotation_title(const struct annotation *annotation);
 
-// Sets `has_title` to whether the first line of the text is `title`. An empty title never matches.
+// Sets `has_title` to whether the first line of the text is `title`.
 void annotation_match_title(struct annotation *annotation, struct slice title);
 
 bool annotation_is_reply(const struct annotation *annotation);

@@ -247,7 +247,8 @@ static void set_title(struct annotation *annotation, const struct source_note *n
     struct buf title;
     buf_init(&title, COMPOSED_BYTES_MAX);
     append_clean(&title, buf_slice(&note->title), false);
-    annotation_match_title(annotation, buf_slice(&title));
+    if (title.length > 0)
+        annotation_match_title(annotation, buf_slice(&title));
     buf_release(&title);
 }
 
