@@ -18,7 +18,7 @@ enum {
     ADDRESS_MS = 2500,
     // The kernel closes an outgoing connection if sent data stays unacknowledged for this long, and
     // probes one that has been silent for KEEPALIVE_S. The probes cost about 1 MB a day.
-    UNACKNOWLEDGED_MS = 5000,
+    UNACKNOWLEDGED_MS = 4000,
     KEEPALIVE_S = 10
 };
 

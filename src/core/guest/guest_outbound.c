@@ -391,6 +391,15 @@ static void watch_writes(struct guest_outbound *outbound)
     outbound->writes_mark = mark;
 }
 
+// Reports a lost connection without waiting for the next attempt, which can take long to fail.
+// Returns the time of the next check.
+static uint64_t watch_link(struct guest_outbound *outbound)
+{
+    if (outbound->state == GUEST_LINK_UP && now_of(outbound) >= outbound->cut_off_us)
+        report(outbound, GUEST_LINK_DOWN, GUEST_REPORT_OFFLINE, "the connection was lost");
+    return outbound->state == GUEST_LINK_UP ? outbound->cut_off_us : UINT64_MAX;
+}
+
 uint64_t guest_outbound_tick(struct guest_outbound *outbound)
 {
     const struct guest_local *local = outbound->local;
@@ -411,5 +420,6 @@ uint64_t guest_outbound_tick(struct guest_outbound *outbound)
         if (next_us < wake_us)
             wake_us = next_us;
     }
-    return wake_us;
+    uint64_t check_us = watch_link(outbound);
+    return check_us < wake_us ? check_us : wake_us;
 }
