@@ -264,8 +264,8 @@ static const struct command keyspaces[] = {
      .summary = "create a keyspace",
      .detail = "A strong keyspace takes --strategy, --replication-factor, --min-in-sync and\n"
                "--primaries. An optimistic keyspace takes the other options, which cannot be\n"
-               "changed later. A family, such as 'notes', is a namespace of channels, such as\n"
-               "'notes/home'. A channel is created on first use.",
+               "changed later. A family, such as 'lists', is a namespace of channels, such as\n"
+               "'lists/home'. A channel is created on first use.",
      .examples = "brusio keyspaces create orders --strategy consistent --min-in-sync 2\n"
                  "brusio keyspaces create carts --mode optimistic --retention 30d",
      .options = OPTIONS_OF_CLIENT | BITS_PLACEMENT | BITS_OPTIMISTIC,
