@@ -73,7 +73,7 @@ async function visit(context, address, use) {
     }
 }
 
-/** Visits `address` in a new profile. Caching the page takes time, so service workers are off unless `options` differ. */
+/** Visits `address` in a new profile. Caching the page takes time, so service workers are off by default. */
 export async function withPage(address, use, options = {}) {
     await visit(await browser.newContext({ serviceWorkers: "block", ...options }), address, use);
 }

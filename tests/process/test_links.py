@@ -1,6 +1,7 @@
 """The routes that the web page relies on: links, tags, titles, chosen ids, further devices and lost access."""
 
 import json
+from typing import Any
 
 import cluster
 import people
@@ -10,31 +11,32 @@ from people import ask, write
 class Links(people.PeopleTest):
     NODES = 1
 
-    def setUp(self):
+    def setUp(self) -> None:
         self.owner = self.cluster.client(1)
         self.channel = self.id().rsplit(".test_", 1)[1][:40].strip("_")
 
-    def links(self, query="", client=None):
+    def links(self, query: str = "") -> list[Any]:
         """Returns the links of all pages."""
-        found, cursor = [], ""
+        found: list[Any] = []
+        cursor = ""
         while cursor is not None:
-            page = ask(client or self.owner, "GET", f"/v1/links?channel={self.channel}{query}{cursor}")
+            page = ask(self.owner, "GET", f"/v1/links?channel={self.channel}{query}{cursor}")
             found += page["links"]
             cursor = page["cursor"] and "&cursor=" + page["cursor"]
         return found
 
-    def import_notes(self, items):
+    def import_notes(self, items: list[Any]) -> None:
         collection = ask(self.owner, "GET", "/v1/annotations/export?channel=" + self.channel)
         collection["first"]["items"] = items
         collection["total"] = len(items)
         ask(self.owner, "POST", "/v1/annotations/import", collection)
 
-    def convert(self, table):
+    def convert(self, table: str) -> Any:
         answer = self.owner.ask("POST", "/v1/annotation-files?channel=" + self.channel, table.encode())
         self.expect(answer, 200)
         return answer.json()["items"]
 
-    def test_each_link_is_listed_once_with_its_summary(self):
+    def test_each_link_is_listed_once_with_its_summary(self) -> None:
         person_id, person = self.add_person("Ada", self.channel)
         write(person, self.channel, "link", link="https://example.org/first")
         self.import_notes(self.convert(
@@ -45,7 +47,8 @@ class Links(people.PeopleTest):
         latest = write(person, self.channel, "Fine.", rating=2)
         for limit in 1, 2, 100:
             film, _, other = self.links(f"&limit={limit}")
-            self.assertEqual((film["title"], film["annotations"], film["rating"], film["ratings"]), ("A film", 3, 3.5, 2))
+            self.assertEqual((film["title"], film["annotations"], film["rating"], film["ratings"]),
+                             ("A film", 3, 3.5, 2))
             self.assertEqual((film["latest"]["id"], film["latest"]["author_name"]), (latest["id"], "Ada"))
             self.assertEqual((other["title"], other["annotations"], other["rating"]), (None, 1, None))
         self.assertEqual([(link["latest"]["text"], link["annotations"]) for link in self.links("&tag=old")],
@@ -56,12 +59,12 @@ class Links(people.PeopleTest):
         ask(self.owner, "PUT", f"/v1/authors/{person_id}/mute")
         self.assertEqual([(link["annotations"], link["rating"]) for link in self.links()], [(2, 5), (1, None)])
 
-    def test_a_future_time_does_not_pin_a_note(self):
+    def test_a_future_time_does_not_pin_a_note(self) -> None:
         write(self.owner, self.channel, "now")
         self.import_notes(self.convert("url,title,date\nhttps://example.org/future,future,2090-01-01\n"))
         self.assertEqual([link["latest"]["text"] for link in self.links("&limit=1")], ["now", "future"])
 
-    def test_a_title_survives_edits_and_an_export(self):
+    def test_a_title_survives_edits_and_an_export(self) -> None:
         note = write(self.owner, self.channel, "Title\n\nComment", has_title=True)
         path = "/v1/annotations/" + note["id"]
         self.assertEqual(ask(self.owner, "PATCH", path, {"rating": 3})["annotation"]["text"], "Title\n\nComment")
@@ -72,7 +75,7 @@ class Links(people.PeopleTest):
         self.assertEqual(self.links()[0]["title"], "Title")
         self.assertNotIn("has_title", ask(self.owner, "PATCH", path, {"text": "Comment"})["annotation"])
 
-    def test_an_empty_title_survives_an_export(self):
+    def test_an_empty_title_survives_an_export(self) -> None:
         """The author's signature covers the mark, so a restore would otherwise refuse the note."""
         note = write(self.owner, self.channel, "\nComment", has_title=True)
         exported = ask(self.owner, "GET", "/v1/annotations/export?channel=" + self.channel)
@@ -80,7 +83,7 @@ class Links(people.PeopleTest):
         ask(self.owner, "POST", "/v1/annotations/import", exported)
         self.assertTrue(self.links()[0]["latest"].get("has_title"))
 
-    def test_a_chosen_id_creates_one_note(self):
+    def test_a_chosen_id_creates_one_note(self) -> None:
         person_id, person = self.add_person("Ada", self.channel)
         fields = {"channel": self.channel, "link": people.LINK, "text": "once", "id": person_id + "-00000000000000a1"}
         self.assertEqual(ask(person, "POST", "/v1/annotations", fields, 201)["annotation"]["id"], fields["id"])
@@ -89,9 +92,10 @@ class Links(people.PeopleTest):
         ask(person, "POST", "/v1/annotations", {**fields, "id": "a1"}, 400)
         listing = ask(person, "GET", "/v1/annotations")
         counter, origin = (int(part, 16) for part in listing["annotations"][0]["version"].split("-"))
-        self.assertEqual((listing["total"], int(listing["checksum"], 16)), (1, 0xa1 * (2 * (counter + origin) + 1) % 2**64))
+        self.assertEqual(listing["total"], 1)
+        self.assertEqual(int(listing["checksum"], 16), 0xa1 * (2 * (counter + origin) + 1) % 2**64)
 
-    def test_a_person_adds_a_device(self):
+    def test_a_person_adds_a_device(self) -> None:
         person_id, person = self.add_person("Ada", self.channel, "read")
         ask(self.owner, "POST", "/v1/device-invitations", {}, 403)
         secrets = [people.secret_of(ask(person, "POST", "/v1/device-invitations", {}, 201)["link"]) for _ in range(5)]
@@ -104,10 +108,10 @@ class Links(people.PeopleTest):
         ask(self.owner, "DELETE", "/v1/people/" + person_id)
         ask(stranger, "POST", "/v1/invitation/accept", {"secret": unused}, 404)
 
-    def test_a_person_learns_why_access_has_ended(self):
+    def test_a_person_learns_why_access_has_ended(self) -> None:
         person_id, person = self.add_person("Ada", self.channel)
 
-        def await_reasons(*reasons):
+        def await_reasons(*reasons: str) -> None:
             expected = [{"name": self.channel, "reason": reason} for reason in reasons]
             cluster.wait_for(f"lost is {expected}", lambda: ask(person, "GET", "/v1/channels")["lost"] == expected)
 

@@ -197,7 +197,8 @@ export function useResource(path) {
 export function useListing(path, name, itemsMin = 1) {
     /**
      * `first` is the first page, after which the other pages were fetched.
-     * @typedef {{path: string, first: unknown, items: Item[] | null, cursor: string | null, error: ApiError | null}} Pages
+     * @typedef {{path: string, first: unknown, items: Item[] | null, cursor: string | null,
+     *     error: ApiError | null}} Pages
      */
     /** @type {Resource<ListingPage<Name, Item>>} */
     const first = useResource(path);

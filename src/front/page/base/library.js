@@ -17,8 +17,8 @@ export { createContext, render } from "../vendor/preact.js";
 const BIDI_CONTROL = /[\u202a-\u202e\u2066-\u2069]/g;
 
 /**
- * Shows bidirectional controls as code points, so that they cannot make "gpj.exe" read as "exe.jpg". This is the rule of
- * src/app/annotations/safe_text.h.
+ * Shows bidirectional controls as code points, so that they cannot make "gpj.exe" read as "exe.jpg". This is the rule
+ * of src/app/annotations/safe_text.h.
  * @param {string} text
  */
 export const safeText = (text) =>

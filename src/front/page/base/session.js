@@ -13,7 +13,7 @@ import { decodeSegment } from "./route.js";
 const RETRY_MS = 1000;
 const OFFLINE_RETRY_MS = 5000;
 const SIGNED_OUT = { signed_in: false };
-// Only the node can remove the session cookie. This key is set from the moment of signing out until the node has done so.
+// Only the node can remove the session cookie. This key is set from signing out until the node has done so.
 const SIGNING_OUT_KEY = "brusio signing out";
 
 /** @param {string} token */

@@ -1,7 +1,7 @@
 // Keeps a copy of the session, the channels and the newest notes on the device.
 //
-// An update fetches the newest notes, and stops as soon as the listing's checksum shows that the older notes in the copy
-// are unchanged. It therefore usually needs one small request, and still finds deletions and notes that arrive late.
+// An update fetches the newest notes, and stops as soon as the listing's checksum shows that the older notes in the
+// copy are unchanged. It usually needs one small request, and still finds deletions and notes that arrive late.
 import { getJson, withQuery } from "../base/api.js";
 import { useEffect } from "../base/library.js";
 import { useAnnotationChanges } from "../base/live.js";

@@ -85,7 +85,7 @@ async function deliver(change) {
     try {
         return await write(change, isProbablyNew ? null : await fetchNote(change));
     } catch (error) {
-        // The note is not as expected. An earlier attempt may have succeeded, also one that the browser repeated itself.
+        // An earlier attempt may have succeeded. The browser also repeats a request by itself when a connection breaks.
         if (error.status !== PRECONDITION_FAILED && error.status !== NOT_FOUND) throw error;
         return write(change, await fetchNote(change));
     }
@@ -101,7 +101,7 @@ export const delivered = [];
 const announceChange = ({ id, channel, link }) => announce("annotation", { id, channel, link: link.identity });
 
 /**
- * Replaces a change in the outbox, or removes it if `next` is null. Does nothing if the user has changed the note again.
+ * Replaces a change in the outbox, or removes it if `next` is null. Does nothing if the note was changed again.
  * @param {Change} change
  * @param {Change | null} next
  */
