@@ -227,7 +227,7 @@ TEST_WITH(test_server__turns_away_who_is_too_many, testbed_setup, testbed_teardo
 {
     struct testbed *t = *state;
     enum { OTHERS = TESTBED_CONNECTIONS_MAX };
-    struct testbed others[OTHERS];
+    static struct testbed others[OTHERS]; // too large for the stack
     // All are busy, with one more than there may be.
     t->host.holds = true;
     testbed_open_others(t, others, OTHERS);

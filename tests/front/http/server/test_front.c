@@ -87,7 +87,7 @@ TEST_WITH(test_front__gives_the_host_so_much_at_once, testbed_setup, testbed_tea
 {
     struct testbed *t = *state;
     enum { OTHERS = 3 };
-    struct testbed others[OTHERS];
+    static struct testbed others[OTHERS]; // too large for the stack
     char *body = make_body();
     t->host.holds = true;
     testbed_open_others(t, others, OTHERS);
@@ -135,7 +135,7 @@ TEST_WITH(test_front__drops_answers_that_there_is_no_room_for, testbed_setup, te
 {
     struct testbed *t = *state;
     enum { BYTES = 50000, OTHERS = 2 };
-    struct testbed others[OTHERS];
+    static struct testbed others[OTHERS]; // too large for the stack
     char *value = calloc(1, BYTES);
     t->host.holds = true;
     testbed_open_others(t, others, OTHERS);
