@@ -28,8 +28,10 @@ class DestroyedReplica(LastCopyTest):
     def test_with_two_copies_required_the_replica_that_was_down_takes_over(self):
         fleet = self.fleet
         fleet.begin(3, "--min-in-sync", "2")
-        made = fleet.client(1).post("/v1/keyspaces", {"name": "other"})
-        self.assertIn(b'"min_in_sync":2', made.body.replace(b" ", b""))
+        fleet.client(1).post("/v1/keyspaces", {"name": "other"})
+        keyspaces = fleet.client(1).ask("GET", "/v1/keyspaces").json()["keyspaces"]
+        self.assertEqual({each["name"]: each["min_in_sync"] for each in keyspaces if each["mode"] == "strong"},
+                         {"default": 2, "other": 2})
         self.fail_node(3, cluster=fleet)
         self.write_kept([1])
         # A write is in flight when node 2 fails.
