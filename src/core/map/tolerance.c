@@ -26,6 +26,7 @@ void tolerance_of(const struct cluster_map *map, const struct map_keyspace *keys
         if (copies == 0 && out->awaited == 0)
             out->awaited = set->in_sync;
     }
+    out->has_single_copy &= 2 * out->votes > out->voters;
 }
 
 static unsigned majority(const struct tolerance *tolerance)

@@ -78,6 +78,22 @@ TEST_WITH(test_cluster__reports_its_health, testbed_setup, testbed_teardown)
     json_decref(answer);
 }
 
+TEST_WITH(test_cluster__warns_of_a_single_copy_and_of_a_halt, testbed_setup, testbed_teardown)
+{
+    struct testbed *t = *state;
+    t->host.map.voters = 7;
+    set_state(t, 2, NODE_DOWN);
+    json_t *answer = ask(t, "GET /v1/cluster");
+    assert_non_null(strstr(text_of(answer, "sentence"), "with only one complete copy"));
+    json_decref(answer);
+    t->host.status.rolled_back = node_bit(1);
+    t->host.status.witness = 2;
+    answer = ask(t, "GET /v1/cluster");
+    assert_string_equal(text_of(answer, "state"), "critical");
+    assert_non_null(strstr(text_of(answer, "sentence"), "`brusio resolve-rollback 2`"));
+    json_decref(answer);
+}
+
 // A roaming peer contacts only some members, so it does not report the others as unreachable.
 TEST_WITH(test_cluster__is_reported_by_roaming_peers, testbed_setup, testbed_teardown)
 {
