@@ -3,6 +3,7 @@
 // them, or is refused.
 #include "base/check.h"
 #include "base/hash.h"
+#include "core/map/copy_ages.h"
 #include "core/map/voter_store.h"
 #include "host/identity.h"
 #include "input.h"
@@ -46,6 +47,25 @@ static void check_written(const struct store *store, const char *name, struct ef
     effects_clear(effects);
 }
 
+// Any record gives each slot an age, and advances to a record that gives the same ages.
+static void check_copy_ages(const struct store *store, const struct cluster_map *map)
+{
+    static uint32_t ages[2][SLOTS];
+    if (map->keyspace_count == 0)
+        return;
+    uint32_t keyspace = map->keyspaces[map->keyspace_count - 1].keyspace.id;
+    const struct identity unadmitted = {.store_id = map->nodes[0].store_id,
+                                        .incarnation = map->nodes[0].incarnation + 1};
+    struct buf record;
+    buf_init(&record, CLUSTER_MAP_BYTES_MAX);
+    voter_store_copy_ages(store, &record);
+    copy_ages_read(buf_slice(&record), map, unadmitted.store_id, keyspace, ages[0]);
+    CHECK(!copy_ages_advance(&record, map, map, &unadmitted));
+    copy_ages_read(buf_slice(&record), map, unadmitted.store_id, keyspace, ages[1]);
+    CHECK(memcmp(ages[0], ages[1], sizeof ages[0]) == 0);
+    buf_release(&record);
+}
+
 static void read_all(const struct store *store, struct effects *effects)
 {
     static struct cluster_map map;
@@ -59,6 +79,7 @@ static void read_all(const struct store *store, struct effects *effects)
     if (voter_store_map(store, &map) == ERR_OK) {
         voter_store_put_map(effects, &map);
         check_written(store, "map", effects);
+        check_copy_ages(store, &map);
     }
     CHECK(map.epoch > 0 || map.node_count == 0);
     cluster_map_release(&map);
@@ -98,6 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     put_value(&voter, "map", &input);
     put_value(&voter, "acceptor", &input);
     put_value(&data, "owner", &input);
+    put_value(&voter, "copies", &input);
     (void)voter.ops->commit(voter.self);
     (void)data.ops->commit(data.self);
     read_all(&voter, &effects);
