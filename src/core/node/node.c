@@ -165,6 +165,19 @@ static void settle(struct node *node, struct effects *effects)
     hear_of_map(node, effects);
 }
 
+static void configure_strong(struct node *node, const struct node_config *config)
+{
+    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
+    node->strong.execution.executor = executor_open();
+    if (config->sync_range_items != 0)
+        node->strong.catch_up.sync_range_items = config->sync_range_items;
+    node->strong.execution.txn.page_entries_max = config->page_entries_max;
+    executor_scripts(&node->strong.execution.executor)->engine = config->script_engine;
+    set_script_budget(node);
+    node->strong.replication.answer = router_answer;
+    node->strong.replication.answer_context = &node->router;
+}
+
 enum err node_new(const struct node_config *config, const struct identity *identity,
                   const struct node_stores *stores, struct effects *effects, struct node **out)
 {
@@ -215,15 +228,7 @@ enum err node_new(const struct node_config *config, const struct identity *ident
     router_init(&node->router, &node->agreement, &node->strong, rng_u64(&rng));
     peering_init(&node->peering, config, &node->agreement, stores->data, rng_u64(&rng));
     cluster_clock_init(&node->clock, &node->agreement, &node->peering.gossip.clocks);
-    node->strong.catch_up.sync_bytes_per_s = config->sync_bytes_per_s;
-    node->strong.execution.executor = executor_open();
-    if (config->sync_range_items != 0)
-        node->strong.catch_up.sync_range_items = config->sync_range_items;
-    node->strong.execution.txn.page_entries_max = config->page_entries_max;
-    executor_scripts(&node->strong.execution.executor)->engine = config->script_engine;
-    set_script_budget(node);
-    node->strong.replication.answer = router_answer;
-    node->strong.replication.answer_context = &node->router;
+    configure_strong(node, config);
     node->rng = rng;
     node->min_in_sync = config->min_in_sync;
     effects->incarnation = identity->incarnation;

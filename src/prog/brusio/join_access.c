@@ -42,8 +42,8 @@ static const char *explanation_of(const char *reason)
     if (strcmp(reason, "removed") == 0)
         return "an administrator has removed you. Ask for a new invitation,\nand pass it to "
                "'brusio join'.";
-    return "an administrator has revoked this computer's access. Ask for\na new invitation for your "
-           "name, and pass it to 'brusio join' with a new --dir.";
+    return "an administrator has revoked this computer's access. Ask for\na new invitation for "
+           "your name, and pass it to 'brusio join' with a new --dir.";
 }
 
 void join_access_explain(const struct join_access *access, struct buf *out)

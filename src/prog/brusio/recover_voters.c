@@ -161,8 +161,8 @@ static enum err describe(const struct rescue *rescue, struct errmsg *detail)
     case RECOVERY_LOSS:
         return errmsg_set(
             detail, ERR_ILLEGAL,
-            "no survivor has the data of these slots in full: %s. Bring back a node that had them, or "
-            "continue from the best remaining copies with --accept-loss",
+            "no survivor has the data of these slots in full: %s. Bring back a node that had "
+            "them, or continue from the best remaining copies with --accept-loss",
             losses_text(recovery, losses));
     case RECOVERY_INCOMPLETE:
         return errmsg_set(detail, ERR_ILLEGAL,

@@ -1,4 +1,5 @@
 #include "lone_voter.h"
+#include "model/change.h"
 #include "testing.h"
 
 #define SECOND_US (1000 * 1000)
@@ -76,9 +77,9 @@ TEST_WITH(test_proposer__a_promise_of_nonsense_is_none, lone_voter_open, lone_vo
     lone_voter_propose(voter, 7, NODE_NONE);
     promise(voter, 2, 1, slice_of(NULL, 0));
     promise(voter, 2, 1, slice_of_text("no map"));
-    voter->agreement.map.epoch++;
+    voter->agreement.map.epoch += RAISED_EPOCH_MAX;
     struct slice skipping = lone_voter_bytes(voter, 8, NODE_NONE);
-    voter->agreement.map.epoch--;
+    voter->agreement.map.epoch -= RAISED_EPOCH_MAX;
     promise(voter, 2, 1, skipping);
     promise(voter, 1, 0, slice_of(NULL, 0));
     assert_int_equal(lone_voter_sent(voter, 1, MESSAGE_ACCEPT), 0);

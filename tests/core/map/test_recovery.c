@@ -1,5 +1,6 @@
 #include "core/map/copy_ages.h"
 #include "core/map/recovery.h"
+#include "model/change.h"
 #include "model/stamp.h"
 #include "lone_voter.h"
 #include "map_fixture.h"
@@ -211,7 +212,7 @@ TEST_WITH(test_recovery__acceptances_of_ended_instances_or_illegal_steps_do_not_
     accept(disaster, 9, 90, FIXTURE_EPOCH + 1); // decided since, as something else
     disaster->map.epoch++;
     add_survivor(disaster, 3);
-    accept(disaster, 8, 80, FIXTURE_EPOCH + 3); // skips an epoch
+    accept(disaster, 8, 80, RAISED_EPOCH_MAX + 1); // skips too many epochs
     add_survivor(disaster, 4);
     accept(disaster, 7, 70, FIXTURE_EPOCH + 2);
     disaster->survivors[disaster->count - 1].acceptor.accepted_map.length--; // damaged

@@ -174,23 +174,49 @@ TEST(test_batches__writes_wait_while_the_tail_is_full)
     bench_free(bench);
 }
 
-TEST(test_batches__blocked_requests_are_served_in_order_in_the_writers_batch)
+// Returns the handle of a pop that the gateway J has forwarded to P, and that waits there.
+static uint64_t block(struct strong_bench *bench, uint64_t since_ms, struct request *out)
+{
+    *out = shard_pop(bench, ONE, RUN_WAIT_MS_MAX);
+    out->run.wait_since_ms = since_ms;
+    return bench_request(bench, P, out);
+}
+
+TEST(test_batches__the_earliest_blocked_request_pops_when_its_gateway_confirms_it)
 {
     struct strong_bench *bench = shard_bench_new();
-    struct request pop = shard_pop(bench, ONE, RUN_WAIT_MS_MAX);
-    pop.run.wait_since_ms = 2;
-    uint64_t later = bench_request(bench, P, &pop);
-    pop = shard_pop(bench, ONE, RUN_WAIT_MS_MAX);
-    pop.run.wait_since_ms = 1;
-    uint64_t earlier = bench_request(bench, P, &pop);
+    struct request pop;
+    uint64_t later = block(bench, 2, &pop);
+    uint64_t earlier = block(bench, 1, &pop);
     (void)bench_put(bench, P, ONE, "job");
-    assert_int_equal(bench_count(bench, P, B, MESSAGE_BATCH), 1);
-    assert_int_equal(bench_error(bench, earlier), ERR_COUNT);
+    bench_run(bench);
+    assert_int_equal(bench_error(bench, earlier), ERR_CONFIRM);
+    assert_true(shard_reads(bench, B, ONE, "job"));
+    earlier = bench_request(bench, P, &pop);
     bench_run(bench);
     assert_true(bench_gave(bench, earlier, "job"));
     assert_int_equal(bench_error(bench, later), ERR_COUNT);
     bench_pass(bench, RUN_WAIT_MS_MAX * UINT64_C(1000));
     assert_true(bench_gave(bench, later, ""));
+    bench_free(bench);
+}
+
+TEST(test_batches__twice_as_many_waiters_are_asked_while_none_confirms)
+{
+    enum { WAITERS = 8, OFFER_US = 20 * 1000 };
+    struct strong_bench *bench = shard_bench_new();
+    struct request pop;
+    uint64_t handles[WAITERS];
+    for (unsigned i = 0; i < WAITERS; i++)
+        handles[i] = block(bench, 1 + i, &pop);
+    (void)bench_put(bench, P, ONE, "job");
+    for (unsigned asked = 1; asked < WAITERS; asked = 2 * asked + 1) {
+        bench_run(bench);
+        assert_int_equal(bench_error(bench, handles[asked - 1]), ERR_CONFIRM);
+        assert_int_equal(bench_error(bench, handles[asked]), ERR_COUNT);
+        bench_pass(bench, OFFER_US);
+    }
+    assert_true(shard_reads(bench, B, ONE, "job"));
     bench_free(bench);
 }
 

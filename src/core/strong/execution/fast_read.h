@@ -6,10 +6,10 @@
 
 // Implements strong_read_now.
 bool fast_read(const struct execution *execution, const struct request *request,
-                struct reply *reply);
+               struct reply *reply);
 
 // Returns a watermark that every later delete of the key exceeds (rule 47).
 uint64_t fast_read_watermark(const struct execution *execution, uint32_t keyspace,
-                              struct slice key);
+                             struct slice key);
 
 #endif
