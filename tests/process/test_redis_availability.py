@@ -1,4 +1,4 @@
-"""Redis clients are sent away from a node that cannot serve them, and never miss a message or an invalidation unawares."""
+"""A node that cannot serve sends its Redis clients away, and no client silently misses a message or invalidation."""
 
 import signal
 import socket

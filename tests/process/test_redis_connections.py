@@ -1,4 +1,4 @@
-"""Commands about connections on a cluster: CLIENT, client-side caching, MONITOR, CONFIG, shard channels and Sentinel."""
+"""CLIENT, client-side caching, MONITOR, CONFIG, shard channels and Sentinel, on a cluster of three nodes."""
 
 import unittest
 

@@ -37,6 +37,6 @@ if part == "worker":
 while part == "producer":
     try:
         tick.delay(time.time())
-    except Exception as error:  # noqa: BLE001 (an application would report any failure and go on)
+    except Exception as error:  # an application reports any failure and continues
         print(error, file=sys.stderr)
     time.sleep(0.1)
