@@ -1,6 +1,7 @@
 // Ordered batches within one epoch: commits, gaps, held replies and memory bounds.
 
 #include "broken_rule.h"
+#include "core/strong/replication/held.h"
 #include "shard_bench.h"
 #include "testing.h"
 
@@ -171,6 +172,26 @@ TEST(test_batches__writes_wait_while_the_tail_is_full)
     for (unsigned i = 0; i < WRITES - 1; i++)
         assert_int_equal(bench_error(bench, puts[i]), ERR_OK);
     assert_int_equal(bench_kept(bench, Q), WRITES - 1);
+    bench_free(bench);
+}
+
+TEST(test_batches__reads_wait_while_the_held_replies_are_large)
+{
+    enum { VALUE_BYTES = 4 << 20, READS = HELD_BYTES_MAX / VALUE_BYTES + 4 };
+    struct strong_bench *bench = shard_bench_new();
+    char *value = calloc(1, VALUE_BYTES + 1);
+    uint64_t reads[READS];
+    memset(value, 'v', VALUE_BYTES);
+    (void)bench_put(bench, P, ONE, value);
+    for (unsigned i = 0; i < READS; i++)
+        reads[i] = bench_read(bench, P, ONE);
+    assert_in_range(bench->nodes[P]->strong.replication.held_bytes, HELD_BYTES_MAX,
+                    HELD_BYTES_MAX + VALUE_BYTES);
+    bench_run(bench);
+    bench_pass(bench, 0);
+    for (unsigned i = 0; i < READS; i++)
+        assert_int_equal(bench_error(bench, reads[i]), ERR_OK);
+    free(value);
     bench_free(bench);
 }
 

@@ -202,7 +202,9 @@ static enum outcome try_read(const struct call *call)
 static enum outcome try_call(struct call *call)
 {
     const struct request *request = call->request;
-    if (call->execution->time.is_pending && request->consistency != CONSISTENCY_LOCAL)
+    if (request->consistency != CONSISTENCY_LOCAL &&
+        (call->execution->time.is_pending ||
+         call->execution->replication->held_bytes >= HELD_BYTES_MAX))
         return PARKED;
     if (request_kinds[request->kind].is_listing)
         return key_listing_run(call->execution->listings, call->effects, call->handle, request)
