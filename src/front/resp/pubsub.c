@@ -179,8 +179,8 @@ static void handle_spublish(struct client *client)
 
 bool pubsub_join(struct client *client, const struct command *command)
 {
-    bool is_sharded = client->query->kind == QUERY_SHARD_PUBLISH;
-    if (command->serve != (is_sharded ? handle_spublish : handle_publish) ||
+    bool is_spublish = client->query->kind == QUERY_SHARD_PUBLISH;
+    if (command->serve != (is_spublish ? handle_spublish : handle_publish) ||
         !topics_allow_publishing(client, client_argument(client, 1)))
         return false;
     query_add_message(client->query, client_argument(client, 1), client_argument(client, 2));

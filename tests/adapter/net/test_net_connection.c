@@ -1,5 +1,6 @@
 #include "adapter/net/net_connection.h"
 
+#include "base/level.h"
 #include "base/random.h"
 #include "net_testbed.h"
 #include "testing.h"
@@ -14,8 +15,10 @@ static void prove_falsely(struct testbed *bed, int raw, enum false_proof attempt
 {
     uint8_t hello[NET_HELLO_BYTES];
     uint8_t proof[NET_PROOF_BYTES];
-    struct net_hello own = {
-        .version = NET_VERSION_SEALED - 1, .store_id = ID_RAW, .lane = NET_LANE_BULK};
+    struct net_hello own = {.version = NET_VERSION_SEALED - 1,
+                            .level_known = LEVEL_KNOWN,
+                            .store_id = ID_RAW,
+                            .lane = NET_LANE_BULK};
     struct buf out;
     buf_init(&out, 256);
     net_hello_encode(&out, &own);
