@@ -393,8 +393,9 @@ static void resolve(struct run *run, uint64_t rollback_us)
 
 static void boot_after_rollback(struct run *run)
 {
-    struct sim_node *nodes[CLUSTER_SIM_NODES_MAX];
+    struct sim_node *nodes[CLUSTER_SIM_NODES_MAX] = {0};
     unsigned total = run->cluster.node_count;
+    CHECK(total >= 3);
     shuffle_nodes(run, nodes);
     run->cluster.allows_two_histories = true;
     roll_back(run, nodes, 1 + (unsigned)rng_below(&run->rng, total - 1));

@@ -145,7 +145,7 @@ class Comparison:
         return None
 
     def run(self, setup: list[Call], calls: list[Call], mode: str) -> Mismatch | None:
-        """Starts without keys, scripts and functions. Returns the first mismatch, unless it is an accepted difference."""
+        """Starts without keys, scripts and functions. Returns the first mismatch that is not an accepted one."""
         for server in self.servers:
             server.client.require(b"DEL", LAST_KEY, *server.keys())
             server.client.require(b"SCRIPT", b"FLUSH")
