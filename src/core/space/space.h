@@ -239,7 +239,7 @@ struct space_written {
 // Writes here and now (rule R6). A delete of nothing is no operation: ERR_NOT_FOUND. ERR_MISMATCH:
 // the condition does not hold of the local winner. ERR_TOO_LARGE: the value; or a put finds no room
 // among the headers of the key, which a delete does.
-// ERR_DENIED: a signed space, and no author whose key this is. ERR_FULL: the store, for a put.
+// ERR_DENIED: a signed space, and no author whose key this is. ERR_FULL: the store lacks room.
 // ERR_BUSY: too much waits for the store. ERR_INVALID: the keyspace may not hold it. It may be
 // acknowledged and spread once what was written until now is durable.
 WARN_UNUSED enum err space_write(struct space *space, struct effects *effects,

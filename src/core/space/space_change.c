@@ -396,9 +396,31 @@ static enum err check_author(const struct space *space, struct slice key,
     return may_write(space, key, &public) ? ERR_OK : ERR_DENIED;
 }
 
+// Returns whether the disk can take an operation for the loaded key. The live versions that the
+// operation supersedes may be written again with their values, which stable reads still need.
+static bool fits_on_disk(const struct space *space, size_t value_bytes)
+{
+    enum { DELETE_BYTES_MAX = 64 << 10 }; // a store without headroom still takes this much
+    uint64_t headroom = store_headroom(space->store->base);
+    uint64_t needed = overlay_bytes(space->store) + value_bytes;
+    uint64_t rewritten = 0;
+    if (needed + (uint64_t)space->versions.count * STORE_VALUE_BYTES_MAX <= headroom)
+        return true;
+    for (uint32_t i = 0; i < space->versions.count; i++) {
+        const struct version *version = &space->versions.list[i];
+        struct space_key name;
+        struct slice stored;
+        name_of(space, version, &name);
+        if (!version->is_new && version->was == VERSION_LIVE &&
+            overlay_get(space->store, STORE_OPERATIONS, space_key_slice(&name), &stored) == ERR_OK)
+            rewritten += stored.length;
+    }
+    return needed + rewritten <= headroom || (value_bytes == 0 && rewritten <= DELETE_BYTES_MAX);
+}
+
 static enum err check_room(const struct space *space, const struct space_write *write)
 {
-    if (!write->dead && space->room_low)
+    if ((!write->dead && space->room_low) || !fits_on_disk(space, write->value.length))
         return ERR_FULL;
     return space_has_room(space, write->value.length) ? ERR_OK : ERR_BUSY;
 }
@@ -714,7 +736,8 @@ static enum space_outcome apply_to_key(struct space *space, struct effects *effe
     bool changes = result.arrival != ARRIVAL_KNOWN && result.arrival != ARRIVAL_TWIN;
     if (!changes && !result.learned)
         return SPACE_KNOWN;
-    if (note_dot(space, effects, operation->dot, result) != ERR_OK)
+    if (!fits_on_disk(space, operation->value.length) ||
+        note_dot(space, effects, operation->dot, result) != ERR_OK)
         return SPACE_REFUSED;
     space_hand_store(space, effects, operation->key, operation);
     advance_clock(space, operation->counter);
