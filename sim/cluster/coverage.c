@@ -146,8 +146,8 @@ static bool message_is_spared(unsigned kind)
     // Only the Redis front starts pub/sub queries.
     if (kind == MESSAGE_PUBSUB_QUERY || kind == MESSAGE_PUBSUB_ANSWER)
         return true;
-    // Only blocking commands need this.
-    if (kind == MESSAGE_FORWARD_CANCEL)
+    // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
+    if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
         return true;
     return message_is_optimistic((enum message_kind)kind);
 }

@@ -79,6 +79,21 @@ TEST(test_router__knows_no_outcome_of_what_it_sent_before_a_pause)
     node_bench_free(bench);
 }
 
+TEST(test_router__looks_up_the_reply_that_it_missed_before_a_pause)
+{
+    struct node_bench *bench = node_bench_new(3);
+    const char *key = node_bench_key_of(bench, 3);
+    bench->lost_kind = MESSAGE_ANSWER;
+    uint64_t old = node_bench_put(bench, 2, key, "old");
+    node_bench_run(bench, 100 * BENCH_MS);
+    bench->lost_kind = MESSAGE_KIND_COUNT;
+    sleep_while(bench, 2, key, "new");
+    assert_int_equal(node_bench_await(bench, old), ERR_OK);
+    node_bench_run(bench, 2 * BENCH_SECOND);
+    await_value(bench, key, "new");
+    node_bench_free(bench);
+}
+
 // Shorter than its lease: nobody can have taken over.
 TEST(test_router__goes_on_after_a_short_pause)
 {
