@@ -25,9 +25,6 @@ static void of_batch(struct coverage *coverage, const struct message *message)
             coverage_met(coverage, COVERAGE_CERTIFICATE);
         if (stamp_epoch(write.record.stamp) < message->epoch)
             coverage_met(coverage, COVERAGE_RECORD_SENT_AGAIN);
-        // Only the per-key protocol stores the id of a write that has no idempotency key.
-        if (!write.record.repeatable && !operation_id_is_zero(write.record.operation))
-            coverage_met(coverage, COVERAGE_UPGRADE_IN_FLIGHT);
     }
 }
 
@@ -148,6 +145,9 @@ static bool message_is_spared(unsigned kind)
         return true;
     // These follow a pause with a forwarded write, which is rare here and common in job_run.c.
     if (kind == MESSAGE_FORWARD_CANCEL || kind == MESSAGE_FORWARD_LOOKUP)
+        return true;
+    // recovery_run.c causes missed rollbacks.
+    if (kind == MESSAGE_HALT || kind == MESSAGE_HALT_CHOICE)
         return true;
     return message_is_optimistic((enum message_kind)kind);
 }

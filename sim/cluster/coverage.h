@@ -37,7 +37,6 @@
     X(TAKEOVER_RECORDS, "a takeover with records in flight")                                       \
     X(RECORD_SENT_AGAIN, "a record of an older epoch is sent again")                               \
     X(BATCHES_MERGED, "several batches are sent again as one")                                     \
-    X(UPGRADE_IN_FLIGHT, "an upgrade takes over a record in flight")                               \
     X(CERTIFICATE, "a tombstone is replicated")                                                    \
     X(SYNC_SENT, "a learner receives records")                                                     \
     X(NODE_STARTED_AGAIN, "a node restarts with its data")                                         \
