@@ -193,7 +193,9 @@ static enum outcome try_read(const struct call *call)
         return refuse(call, call->shard->is_primary && call->execution->replication->ready
                                 ? ERR_UNAVAILABLE
                                 : ERR_RETRY);
-    // Postpone a read of uncommitted data until the first batch of this epoch is committed.
+    // Postpone a read of uncommitted data until the first batch of this epoch is committed. Before
+    // that, this node may have only part of the writes that an early build of 0.1.0 was
+    // replicating, because that build replicated each key independently.
     if (reply.error == ERR_BUSY || (batch != 0 && call->shard->committed == 0))
         return PARKED;
     return hold(call, &reply, batch);
