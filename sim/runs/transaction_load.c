@@ -138,9 +138,7 @@ static void add_read(struct transaction_call *call, struct transaction_key *key)
     call->steps[call->step_count++] = (struct transaction_step){.key = key};
 }
 
-// Returns a random padding size for a value, usually 0. The sizes cross two thresholds: the per-key
-// replication protocol resends a record of 1 KiB or more only on request, and a message above 4 KiB
-// may be fragmented.
+// Returns a random padding size for a value, usually 0. A message above 4 KiB may be fragmented.
 static uint32_t draw_padding_bytes(struct transaction_load *load)
 {
     if (!rng_one_in(&load->rng, load->large_one_in))

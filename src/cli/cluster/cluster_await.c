@@ -129,19 +129,29 @@ static enum err explain_removal(unsigned number, struct errmsg *detail)
     return errmsg_set(detail, ERR_LOCKED, "node %u was removed by another command", number);
 }
 
-// Checks once whether the node is ready. Returns ERR_BUSY if waiting may help, and sets `missing`
-// to the reason.
-static enum err check_once(struct cluster *cluster, struct client *client, unsigned number,
-                           bool others, struct errmsg *missing, struct errmsg *detail)
+static size_t reload_and_find(struct cluster *cluster, unsigned number)
 {
     struct cluster_file *latest = memory_zeroed(1, sizeof *latest);
     if (cluster_file_load(latest, cluster->directory, NULL) == ERR_OK)
         cluster->file = *latest;
     free(latest);
-    size_t at = cluster_file_find(&cluster->file, number);
+    return cluster_file_find(&cluster->file, number);
+}
+
+// Checks once whether the node is ready. Returns ERR_BUSY if waiting may help, and sets `missing`
+// to the reason.
+static enum err check_once(struct cluster *cluster, struct client *client, unsigned number,
+                           bool others, struct errmsg *missing, struct errmsg *detail)
+{
+    size_t at = reload_and_find(cluster, number);
+    // Another command records that it stops a node before it does so, perhaps since that reload.
+    bool has_exited =
+        at < cluster->file.node_count && !process_running(&cluster->file.nodes[at].process);
+    if (has_exited)
+        at = reload_and_find(cluster, number);
     if (at == cluster->file.node_count)
         return explain_removal(number, detail);
-    if (!process_running(&cluster->file.nodes[at].process))
+    if (has_exited && !process_running(&cluster->file.nodes[at].process))
         return explain_exit(cluster, &cluster->file.nodes[at], detail);
     enum err e = probe(client, &cluster->file, number, others, missing);
     if (e == ERR_OK)
